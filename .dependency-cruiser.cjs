@@ -1,6 +1,6 @@
 // The import ladders of docs/architecture.md: a room may import only the rooms listed for it, and only through their index.
 const base = ['base'];
-const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'format', 'bucket', 'drive', 'cluster'];
+const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster'];
 const belowDoors = [...belowStore, 'config', 'store', 'content', 'iam', 'events', 'select'];
 const ladder = {
   base: [],
@@ -8,17 +8,18 @@ const ladder = {
   erasure: base,
   net: base,
   xml: base,
+  schema: base,
   config: base,
   format: [...base, 'hash', 'erasure'],
-  bucket: [...base, 'xml', 'format'],
+  bucket: [...base, 'schema', 'xml', 'format'],
   content: [...base, 'hash', 'net', 'format'],
-  iam: [...base, 'config', 'net'],
+  iam: [...base, 'schema', 'config', 'net'],
   events: [...base, 'hash', 'config', 'net', 'bucket'],
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],
   cluster: [...base, 'hash', 'erasure', 'net', 'format', 'drive'],
   store: belowStore,
-  client: [...base, 'hash', 'bucket', 'config'],
+  client: [...base, 'schema', 'hash', 'bucket', 'config'],
   tiers: [...base, 'format', 'store', 'client'],
   s3: belowDoors,
   admin: [...belowDoors, 's3'],

@@ -2,10 +2,10 @@
  * The text of a file as people's editors save it: UTF-8, also with a byte-order mark, or UTF-16 (Windows), known by its mark or, where
  * the first character is of ASCII, by the zero beside it.
  */
-export function decodeText(bytes: Uint8Array): string {
+export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   const [first, second] = bytes;
   const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
   const isLittleEndian = (first === 0xff && second === 0xfe) || (second === 0 && first !== 0);
   const encoding = isBigEndian ? 'utf-16be' : isLittleEndian ? 'utf-16le' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
+  return new TextDecoder(encoding, options).decode(bytes);
 }

@@ -1,0 +1,62 @@
+/** Validation against a schema, with valibot's first issue converted to a SchemaError. */
+import type * as Valibot from 'valibot';
+import { schemaBuilders, typeName, valibot, type SchemaBuilders } from './builders.js';
+import { SchemaError } from './error.js';
+import { jsonText, lineOf, parseJson } from './json.js';
+
+/** A schema that is built, and valibot loaded, on first use. */
+type LazySchema<Output> = () => Valibot.GenericSchema<unknown, Output>;
+
+/** The type of a valid document: `SchemaOutput<typeof schema>`. */
+export type SchemaOutput<Schema> = Schema extends LazySchema<infer Output> ? Output : never;
+
+/** Import valibot only as types and take its functions from `v`; otherwise every command pays for loading it. */
+export function defineSchema<Output>(
+  build: (v: SchemaBuilders) => Valibot.GenericSchema<unknown, Output>,
+): LazySchema<Output> {
+  let schema: Valibot.GenericSchema<unknown, Output> | undefined;
+  return () => (schema ??= build(schemaBuilders()));
+}
+
+/** Validates a value that is already parsed. Throws SchemaError, without a line. */
+export function validate<Output>(schema: LazySchema<Output>, value: unknown): Output {
+  const result = valibot().safeParse(schema(), value, { abortEarly: true, message: defaultMessage });
+  if (result.success) return result.output;
+  const [{ message, path = [] }] = result.issues;
+  throw new SchemaError(
+    message,
+    path.map(({ key }) => (typeof key === 'number' ? key : String(key))),
+  );
+}
+
+/** Parses and validates a JSON document. Throws SchemaError, with the line of the problem. */
+export function readJson<Output>(schema: LazySchema<Output>, input: string | Uint8Array): Output {
+  const text = jsonText(input);
+  const value = parseJson(text);
+  try {
+    return validate(schema, value);
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    throw new SchemaError(error.problem, error.path, lineOf(text, error.path));
+  }
+}
+
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  string: 'a string',
+  number: 'a number',
+  boolean: 'true or false',
+  Array: 'a list',
+};
+
+/** For the checks to which a schema gives no message of its own. */
+function defaultMessage({ kind, type, expected, input }: Valibot.BaseIssue<unknown>): string {
+  if (kind === 'schema') {
+    const types = (expected ?? 'another type').replace(/^\((.*)\)$/, '$1').split(' | ');
+    return `expected ${types.map((name) => TYPE_NAMES[name] ?? name).join(' or ')}, found ${typeName(input)}`;
+  }
+  if (type === 'integer' || type === 'safe_integer') return 'expected a whole number';
+  if (type === 'non_empty') return 'must not be empty';
+  if (type.endsWith('_value')) return `expected a value ${expected}`;
+  if (type.endsWith('_length')) return `expected a length ${expected}`;
+  return `invalid value (${type.replaceAll('_', ' ')})`;
+}
