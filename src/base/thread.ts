@@ -3,17 +3,21 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
 /**
  * A thread that runs a script of this project.
  * @param youngHeapMb limit of the heap's young generation
+ * @param options.oldHeapMb limit of the old generation; a thread that exceeds it fails with ERR_WORKER_OUT_OF_MEMORY
  */
 export function startThread(
   script: URL,
   youngHeapMb: number,
-  options: Pick<WorkerOptions, 'name' | 'workerData'> = {},
+  { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
   // Node refuses it for scripts that are files, and threads inherit it from a program that is given on the command line.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));
   return new Worker(script, {
     ...options,
     ...(isInherited && { execArgv: [] }),
-    resourceLimits: { maxYoungGenerationSizeMb: youngHeapMb },
+    resourceLimits: {
+      maxYoungGenerationSizeMb: youngHeapMb,
+      ...(oldHeapMb !== undefined && { maxOldGenerationSizeMb: oldHeapMb }),
+    },
   });
 }
