@@ -28,8 +28,8 @@ function refuseFewFiles() {
   const files = Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? filesMin);
   if (files >= filesMin) return;
   process.stderr.write(
-    `mts: <ERROR> The server may have ${files} files open at once and needs ${filesMin} at least: each connection is one. ` +
-      'Run `ulimit -n 65536` before it (as root, where the hard limit is lower), or set LimitNOFILE=65536 in its systemd unit.\n',
+    `mts: <ERROR> The open file limit is ${files}, but the server needs at least ${filesMin} (one per connection). ` +
+      'Run `ulimit -n 65536` first (as root if the hard limit is lower), or set LimitNOFILE=65536 in the systemd unit.\n',
   );
   process.exit(1);
 }

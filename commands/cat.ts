@@ -6,21 +6,21 @@ import { openObject, parseRewind } from '../src/client/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKeyFlags } from '../src/view/index.js';
 
 export default class Cat extends MtsCommand<typeof Cat> {
-  static override summary = 'Write the content of objects and files to standard output.';
-  static override description = `For \`-\` standard input is copied. ${EXIT_HELP}`;
+  static override summary = 'Write the contents of objects and files to standard output.';
+  static override description = `Use \`-\` to copy standard input. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    rewind: Flags.string({ description: 'the content at that time: 7d10h, 2026.01.31' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'the content of this version' }),
-    offset: Flags.integer({ description: 'leave out that many first bytes', min: 0 }),
-    tail: Flags.integer({ description: 'only that many last bytes', min: 0 }),
-    'part-number': Flags.integer({ description: 'only this part of a multipart object', min: 1, max: 10_000 }),
+    rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'read this object version' }),
+    offset: Flags.integer({ description: 'skip this many bytes at the start', min: 0 }),
+    tail: Flags.integer({ description: 'output only this many bytes from the end', min: 0 }),
+    'part-number': Flags.integer({ description: 'output only this part of a multipart object', min: 1, max: 10_000 }),
     ...readKeyFlags,
   };
   static override examples = [
     { description: 'Show an object.', command: '<%= config.bin %> cat local/notes/today.txt' },
     {
-      description: 'Save its last kilobyte as it was yesterday.',
+      description: 'Save the last kilobyte of an object as it was one day ago.',
       command: '<%= config.bin %> cat --rewind 1d --tail 1024 local/logs/app.log > tail.log',
     },
   ];

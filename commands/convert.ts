@@ -5,28 +5,36 @@ import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } 
 import { convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
 
 export default class Convert extends MtsCommand<typeof Convert> {
-  static override summary = 'Bring the objects of old drives to new ones, or to a server.';
-  static override description = `SOURCE is a drive or a range of drives of MinIO, of any release since 2016: one drive without erasure coding (FS), or erasure sets. TARGET is a range of new or mts drives, in any number, or the alias of a server. No server may use the drives. The source is opened for reading only: not a byte of it changes.
-
-Every version of every object keeps its name, bytes, etag, times, metadata, tags and version id, and each bucket its policy and other settings. Each is read back from the target and compared before it counts as done. A run that was interrupted, or killed, is completed by the same command: what is there is only compared.
-
-On a server, mts or a real MinIO whose alias is an administrator's keeps ids, times and ETags as well; another S3 gives new ids and times, and the same ETags where
-it is known in which parts an object came. What differs is counted at the end, and told for each version with --json. Something else of the same name is never overwritten.
-
-What is stored encrypted or compressed goes to drives as it is. To a server it goes in the clear, given its keys: MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as the old server had them, --enc-c for those of clients.
-Users, groups and policies come along to drives; where the old server sealed them with its root credential (2019 to 2021), set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.
-
-At night:
-  1. Stop the server of the old drives.
-  2. See what there is:   mts convert /mnt/old /mnt/new{1...4} --dry-run
-  3. Bring it over:       mts convert /mnt/old /mnt/new{1...4}
-  4. Serve the new ones:  mts server /mnt/new{1...4}
-
-Exit status: 0 everything is there and the same, 1 failed, or some versions could not be brought (they are named), 130 interrupted.`;
+  static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';
+  static override description =
+    'SOURCE is a drive or a range of drives written by any MinIO release since 2016: either a single drive ' +
+    'without erasure coding (FS mode) or erasure sets. TARGET is a range of any number of empty or mts drives, ' +
+    'or a server alias. No server may be using the drives. The source is opened read-only and is never ' +
+    'modified.\n\n' +
+    'Each object version keeps its name, data, ETag, timestamps, metadata, tags and version ID. Each bucket ' +
+    'keeps its policy and other configuration. Every version is read back from the target and verified before it ' +
+    'is counted as migrated. To resume an interrupted or killed run, repeat the same command; versions already ' +
+    'on the target are only verified.\n\n' +
+    'An mts or MinIO target server preserves version IDs, timestamps and ETags if the alias has administrator ' +
+    'credentials. Other S3 servers assign new version IDs and timestamps, and preserve ETags only if the ' +
+    'original part sizes are known. Differences are counted in the summary and reported per version with --json. ' +
+    'A different object with the same name is never overwritten.\n\n' +
+    'Encrypted and compressed objects are copied to target drives unchanged. For a target server they are ' +
+    'decrypted and decompressed first, which requires their keys: MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set ' +
+    'on the old server, and --enc-c for SSE-C keys.\n' +
+    'Users, groups and policies are migrated to target drives. If the old server encrypted them with its root ' +
+    'credentials (2019 to 2021), set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.\n\n' +
+    'Procedure:\n' +
+    '  1. Stop the server that uses the old drives.\n' +
+    '  2. Preview the migration: mts convert /mnt/old /mnt/new{1...4} --dry-run\n' +
+    '  3. Migrate the data:      mts convert /mnt/old /mnt/new{1...4}\n' +
+    '  4. Start the new server:  mts server /mnt/new{1...4}\n\n' +
+    'Exit status: 0 all versions migrated and verified, 1 failed or some versions were not migrated (these are ' +
+    'listed), 130 interrupted.';
   static override args = {
-    source: Args.string({ description: 'old drive, or range of drives', ignoreStdin: true }),
+    source: Args.string({ description: 'source drive or range of drives', ignoreStdin: true }),
     target: Args.string({
-      description: 'new drives, or an alias; with several sources or targets use --to',
+      description: 'target drives or alias; use --to for multiple sources or targets',
       ignoreStdin: true,
     }),
   };
@@ -34,27 +42,26 @@ Exit status: 0 everything is there and the same, 1 failed, or some versions coul
     to: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description:
-        'range of drives of a target pool, or an alias; may be given again, and all arguments are sources then',
+      description: 'range of drives of a target pool, or an alias; with this flag, all arguments are sources',
     }),
     ...RescueCommand.keyFlags,
-    'dry-run': Flags.boolean({ description: 'only say what would be brought' }),
+    'dry-run': Flags.boolean({ description: 'report what would be migrated without changing anything' }),
   };
   static override examples = [
     {
-      description: 'A drive without erasure coding to four drives.',
+      description: 'Migrate an FS-mode drive to four erasure-coded drives.',
       command: '<%= config.bin %> convert /mnt/fs /mnt/new{1...4}',
     },
     {
-      description: 'Sixteen drives of 2017 to eight.',
+      description: 'Migrate sixteen drives from a 2017 release to eight drives.',
       command: '<%= config.bin %> convert /mnt/old{1...16} /mnt/new{1...8}',
     },
     {
-      description: 'Sixteen drives to a running MinIO.',
+      description: 'Migrate sixteen drives to a running MinIO server.',
       command: '<%= config.bin %> convert /mnt/old{1...16} newminio',
     },
     {
-      description: 'Two pools into one, as a report only.',
+      description: 'Preview merging two pools into one.',
       command: '<%= config.bin %> convert /mnt/a{1...4} /mnt/b{1...4} --to /mnt/new{1...8} --dry-run',
     },
   ];
@@ -65,11 +72,11 @@ Exit status: 0 everything is there and the same, 1 failed, or some versions coul
     const paths =
       to.length > 0 ? { sources: given, targets: to } : { sources: given.slice(0, 1), targets: given.slice(1) };
     if (paths.sources.length === 0 || paths.targets.length === 0)
-      throw new UsageError('a source and a target are needed', 'mts convert /mnt/old /mnt/new{1...4}');
+      throw new UsageError('a source and a target are required', 'mts convert /mnt/old /mnt/new{1...4}');
     if (to.length === 0 && given.length > 2)
       throw new UsageError(
-        'it is not clear which of these drives are the source',
-        'give the target with --to, or each side as one range',
+        'cannot determine which of these drives are the source',
+        'specify the target with --to, or specify the source and the target as one range each',
       );
     const display =
       this.terminal.isTty && !this.flags.json && !this.flags.quiet
@@ -82,7 +89,7 @@ Exit status: 0 everything is there and the same, 1 failed, or some versions coul
         display?.update({ caption: name, movedBytes: doneBytes, sizeBytes, itemCount: versionCount, doneCount }),
       onDifference: (difference) => this.say({ status: 'success', type: 'difference', ...difference }, undefined),
       onFailure: ({ bucket, key, versionId, reason }) =>
-        this.itemFailed(`${bucket}/${key} (${versionId}) was not brought: ${reason}`),
+        this.itemFailed(`${bucket}/${key} (${versionId}) was not migrated: ${reason}`),
     };
     const target = this.#target(paths.targets);
     const report = await convertDrives({
@@ -103,9 +110,10 @@ Exit status: 0 everything is there and the same, 1 failed, or some versions coul
     const isAlias = (text: string): boolean => this.session.aliases.find(text.split('/')[0] ?? '') !== undefined;
     const remote = targets.filter(isAlias).map((text) => this.place(text, 'target'))[0];
     if (remote?.kind !== 'remote') return targets;
-    if (targets.length > 1) throw new UsageError('there is one target where it is a server', 'give the alias alone');
+    if (targets.length > 1)
+      throw new UsageError('a server cannot be combined with other targets', 'specify only the alias');
     if (remote.bucket !== '')
-      throw new UsageError('buckets keep their names on a server', `give ${remote.alias} alone`);
+      throw new UsageError('buckets cannot be renamed when migrating to a server', `specify only ${remote.alias}`);
     return remote;
   }
 }

@@ -4,9 +4,11 @@ import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/v
 
 export default class Cp extends TransferCommand<typeof Cp> {
   static override summary = 'Copy files and objects.';
-  static override description = `Copies between files, objects and servers. A target that ends with a slash, or is a folder already, keeps the sources' names;
-a recursive source that ends with a slash stands for what is in it. Large objects travel in parts, several at a time, and an
-interrupted copy goes on where it stopped when the same command runs again. ${EXIT_HELP}`;
+  static override description =
+    'Copies between the local file system and servers, or between servers. If the target ends with a slash or is ' +
+    'an existing directory or prefix, the source names are kept. In a recursive copy, a source that ends with a ' +
+    'slash means its contents. Large objects are transferred in parallel parts. To resume an interrupted copy, ' +
+    `run the same command again. ${EXIT_HELP}`;
   static override usage = 'cp [FLAGS] SOURCE... TARGET';
   static override examples = [
     '<%= config.bin %> cp photo.jpg local/album/',
@@ -17,11 +19,13 @@ interrupted copy goes on where it stopped when the same command runs again. ${EX
   static override args = targetArguments;
   static override flags = {
     ...copyFlags,
-    rewind: Flags.string({ description: 'objects as they were at that time: 7d, 2024.05.01T10:00' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'this version of the object' }),
-    'retention-mode': Flags.string({ description: 'retain the new objects: governance or compliance' }),
-    'retention-duration': Flags.string({ description: 'for how long: 30d or 1y' }),
-    'legal-hold': Flags.string({ description: 'put the new objects under legal hold: on or off' }),
+    rewind: Flags.string({
+      description: 'copy objects as they were at this point in time, e.g. 7d or 2024.05.01T10:00',
+    }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
+    'retention-mode': Flags.string({ description: 'retention mode for the new objects: governance or compliance' }),
+    'retention-duration': Flags.string({ description: 'retention period, e.g. 30d or 1y' }),
+    'legal-hold': Flags.string({ description: 'legal hold status for the new objects: on or off' }),
   };
 
   async run(): Promise<void> {

@@ -2,15 +2,18 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
-  static override summary = 'Watch a cluster live on one screen.';
-  static override description = `Pools, sets, nodes and drives by state, traffic, healing, the scanner, recent errors and slow requests, and buckets by size, of mts and
-MinIO servers. Keys: arrows, tab for the next panel, / to filter, h to heal what is chosen (asks first), t for a live trace, ? for
-help, q to quit. It needs a terminal; without one use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
+  static override summary = 'Monitor a cluster in a live terminal dashboard.';
+  static override description =
+    'Shows the state of pools, erasure sets, nodes and drives, along with traffic, healing, the scanner, recent ' +
+    'errors, slow requests and buckets by size. Works with mts and MinIO servers.\n' +
+    'Keys: arrow keys to move, Tab for the next panel, / to filter, h to heal the selection (after ' +
+    'confirmation), t for a live trace, ? for help, q to quit.\n' +
+    `The dashboard requires a terminal; without one, use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override examples = [
-    { description: 'Watch the cluster.', command: '<%= config.bin %> dashboard local' },
+    { description: 'Open the dashboard.', command: '<%= config.bin %> dashboard local' },
     {
-      description: 'Without colours: states have letters too.',
+      description: 'Disable color; states are also shown as letters.',
       command: 'NO_COLOR=1 <%= config.bin %> dashboard local',
     },
   ];
@@ -20,13 +23,13 @@ help, q to quit. It needs a terminal; without one use \`mts cluster status ALIAS
     const { admin, alias } = await this.target(text);
     if (this.flags.json || !this.terminal.isTty || process.stdin.isTTY !== true || process.env['TERM'] === 'dumb') {
       throw new Failure(
-        'The dashboard needs a terminal that it can draw on.',
-        new Error(`Use \`mts cluster status ${alias} --watch\` here`),
+        'The dashboard requires an interactive terminal.',
+        new Error(`Use \`mts cluster status ${alias} --watch\` instead`),
       );
     }
     // A server that cannot be asked is said before the screen is taken; one that goes away later is waited for.
     await admin.info(this.signal).catch((error: unknown) => {
-      throw new Failure('Unable to get the state of the cluster.', error);
+      throw new Failure('Unable to get the cluster status.', error);
     });
     const { runDashboard } = await import('../src/tui/index.js');
     const end = await runDashboard({

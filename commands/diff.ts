@@ -4,13 +4,15 @@ import { kindOf, loadMirror, loadTransfers, type Place } from '../src/client/ind
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Diff extends MtsCommand<typeof Diff> {
-  static override summary = 'List what differs between two folders, by name, size and content.';
-  static override description = `\`<\` is only in the first, \`>\` only in the second, \`!\` differs in size or content.
-Contents are compared by ETags, or the MD5 of files; what was found equal is remembered in the config folder until it is changed.
-Differences are no failure. ${EXIT_HELP}`;
+  static override summary = 'List differences in name, size and content between two directories or buckets.';
+  static override description =
+    '`<` marks entries only in the first location, `>` entries only in the second, and `!` entries that differ ' +
+    'in size or content. Content is compared by ETag, or by MD5 for files. Matches are cached in the ' +
+    'configuration directory until the file or object changes. Differences do not cause a failure exit status. ' +
+    `${EXIT_HELP}`;
   static override args = { first: targetArguments.target, second: targetArguments.target };
   static override examples = [
-    { description: 'Compare a folder with a bucket.', command: '<%= config.bin %> diff ./photos local/photos' },
+    { description: 'Compare a directory with a bucket.', command: '<%= config.bin %> diff ./photos local/photos' },
   ];
 
   async run(): Promise<void> {

@@ -14,23 +14,23 @@ import {
 import { EXIT_HELP, Failure, formatTightSize, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Du extends MtsCommand<typeof Du> {
-  static override summary = 'Add up the sizes of what is below a folder.';
+  static override summary = 'Show the disk usage of a bucket, prefix or directory.';
   static override description = EXIT_HELP;
   static override args = targetArguments;
   static override flags = {
     depth: Flags.integer({
       char: 'd',
-      description: 'show folders down to this level; 1 shows only the sum',
+      description: 'show prefixes down to this depth; 1 shows only the total',
       default: 1,
       min: 1,
     }),
-    recursive: Flags.boolean({ char: 'r', description: 'show folders of all levels' }),
-    versions: Flags.boolean({ description: 'count all versions' }),
-    rewind: Flags.string({ description: 'as it was at that time: 7d10h, 2026.01.31' }),
+    recursive: Flags.boolean({ char: 'r', description: 'show prefixes at all depths' }),
+    versions: Flags.boolean({ description: 'include all object versions' }),
+    rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
   };
   static override examples = [
-    { description: 'Add up a bucket.', command: '<%= config.bin %> du local/photos' },
-    { description: 'Show each folder at the top of a bucket.', command: '<%= config.bin %> du -d 2 local/photos' },
+    { description: 'Show the total size of a bucket.', command: '<%= config.bin %> du local/photos' },
+    { description: 'Show the size of each top-level prefix.', command: '<%= config.bin %> du -d 2 local/photos' },
   ];
 
   async run(): Promise<void> {

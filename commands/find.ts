@@ -28,35 +28,38 @@ const URL_EXPIRY_SECONDS = 604_800;
 
 export default class Find extends MtsCommand<typeof Find> {
   static override summary = 'Find objects and files by name, size, age, metadata and tags.';
-  static override description = `Patterns know * (any text, slashes too) and ?. In --exec and --print, {} is the key, {base} its last element, {dir} its folder; also {size}, {time}, {version}, {url} (a link without keys). ${EXIT_HELP}`;
+  static override description =
+    'Patterns support * (any characters, including slashes) and ?. In --exec and --print, {} is replaced by the ' +
+    'key, {base} by its last path element and {dir} by its parent. {size}, {time}, {version} and {url} (a ' +
+    `presigned URL) are also available. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    name: Flags.string({ description: 'pattern for the last element of the name' }),
-    path: Flags.string({ description: 'pattern for the whole name, alias included' }),
-    regex: Flags.string({ description: 'regular expression found in the whole name' }),
-    ignore: Flags.string({ description: 'pattern for whole names to leave out' }),
+    name: Flags.string({ description: 'match the last path element against this pattern' }),
+    path: Flags.string({ description: 'match the full path, including the alias, against this pattern' }),
+    regex: Flags.string({ description: 'search the full path for this regular expression' }),
+    ignore: Flags.string({ description: 'exclude full paths that match this pattern' }),
     larger: Flags.string({ description: 'larger than this size, e.g. 64MiB' }),
     smaller: Flags.string({ description: 'smaller than this size' }),
-    'older-than': Flags.string({ description: 'changed longer ago than e.g. 7d10h' }),
-    'newer-than': Flags.string({ description: 'changed later than e.g. 7d10h ago' }),
+    'older-than': Flags.string({ description: 'modified longer ago than this duration, e.g. 7d10h' }),
+    'newer-than': Flags.string({ description: 'modified within this duration, e.g. 7d10h' }),
     maxdepth: Flags.integer({
-      description: "cut names to that many elements, the target's own last one counted",
+      description: 'truncate paths to this many elements, counting the last element of the target',
       min: 0,
     }),
-    versions: Flags.boolean({ description: 'find all versions' }),
+    versions: Flags.boolean({ description: 'include all object versions' }),
     metadata: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'key=regex that the metadata must fit',
+      description: 'match metadata: key=regex',
     }),
-    tags: Flags.string({ multiple: true, multipleNonGreedy: true, description: 'key=regex that a tag must fit' }),
-    exec: Flags.string({ description: 'run this command for each (not through a shell)' }),
-    print: Flags.string({ description: 'print this for each' }),
+    tags: Flags.string({ multiple: true, multipleNonGreedy: true, description: 'match tags: key=regex' }),
+    exec: Flags.string({ description: 'run this command for each match (without a shell)' }),
+    print: Flags.string({ description: 'print this template for each match' }),
   };
   static override examples = [
     { description: 'Find large videos.', command: "<%= config.bin %> find local/media --name '*.mp4' --larger 1GiB" },
     {
-      description: 'Fetch what came in since yesterday.',
+      description: 'Download the objects added in the last day.',
       command: "<%= config.bin %> find local/inbox --newer-than 1d --exec 'mts cp {} /tmp/inbox/'",
     },
   ];
@@ -66,7 +69,7 @@ export default class Find extends MtsCommand<typeof Find> {
     const place = this.place(target);
     const { makeFilter, makePairTests, withDetails } = await loadFind();
     const { flags } = this;
-    if (flags.exec?.trim() === '') throw new UsageError('--exec is empty: it names no command.');
+    if (flags.exec?.trim() === '') throw new UsageError('--exec requires a command.');
     if (flags.exec !== undefined) refuseEmptyFlags(flags, ['name', 'path', 'regex', 'ignore']);
     const ago = (text: string | undefined, flag: string): Date | undefined =>
       text === undefined ? undefined : new Date(Date.now() - parseAgeMs(text, flag));

@@ -5,11 +5,11 @@ import { EXIT_HELP, Failure, readKeyFlags, TransferCommand } from '../src/view/i
 
 export default class Get extends TransferCommand<typeof Get> {
   static override summary = 'Download one object.';
-  static override description = `Downloads an object into a file, large ones in ranges, several at a time. ${EXIT_HELP}`;
+  static override description = `Downloads an object to a file. Large objects are downloaded in parallel ranges. ${EXIT_HELP}`;
   static override usage = 'get [FLAGS] SOURCE FILE';
   static override examples = ['<%= config.bin %> get local/images/disk.img ./disk.img'];
   static override flags = {
-    'version-id': Flags.string({ aliases: ['vid'], description: 'this version of the object' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
     ...readKeyFlags,
   };
 

@@ -6,18 +6,18 @@ import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKe
 
 export default class Head extends MtsCommand<typeof Head> {
   static override summary = 'Show the first lines of objects and files.';
-  static override description = `Content packed with gzip is unpacked on the way. Without a target standard input is read. ${EXIT_HELP}`;
+  static override description = `gzip-compressed content is decompressed automatically. Without a target, reads standard input. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    lines: Flags.integer({ char: 'n', description: 'that many lines', default: 10, min: 0 }),
-    rewind: Flags.string({ description: 'the content at that time: 7d10h, 2026.01.31' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'the content of this version' }),
+    lines: Flags.integer({ char: 'n', description: 'number of lines to show', default: 10, min: 0 }),
+    rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'read this object version' }),
     ...readKeyFlags,
   };
   static override examples = [
     { description: 'Show the first ten lines.', command: '<%= config.bin %> head local/logs/app.log' },
     {
-      description: 'Show the first line of a packed table.',
+      description: 'Show the first line of a compressed CSV file.',
       command: '<%= config.bin %> head -n 1 local/data/table.csv.gz',
     },
   ];

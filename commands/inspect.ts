@@ -10,26 +10,31 @@ import {
 } from '../src/view/index.js';
 
 export default class Inspect extends MtsCommand<typeof Inspect> {
-  static override summary = 'Show what a drive holds of an object, or what is in any file of metadata.';
-  static override description = `Decodes an xl.meta: every version with its place, parts, metadata and checksums. Inline data is checked against its bitrot hashes, part files for their size. Of a release before 2021, xl.json.
-Other files of metadata, of every generation, are shown value by value: format.json, fs.json, uploads.json, part.N.meta, .healing.bin, .usage.json, and
-what .metadata.bin, pool.bin and the files of users and policies hold. Those are objects on the drives: \`mts rescue cat DRIVE... .minio.sys/buckets/NAME/.metadata.bin\`
-gives the file. Secrets are not shown. Changes nothing; no server is needed.
-Exit status: 0 nothing wrong was found, 1 otherwise.`;
+  static override summary = "Inspect an object's on-disk metadata (xl.meta) or another metadata file.";
+  static override description =
+    'Decodes an xl.meta file and shows every version with its location, parts, metadata and checksums. Inline ' +
+    'data is verified against its bitrot checksums, and part files are checked by size. For releases before ' +
+    '2021, decodes xl.json.\n' +
+    'Other metadata files from any release are shown field by field: format.json, fs.json, uploads.json, ' +
+    'part.N.meta, .healing.bin, .usage.json, .metadata.bin, pool.bin, and user and policy files. The last four ' +
+    'are stored as objects; extract them first, for example with `mts rescue cat DRIVE... ' +
+    '.minio.sys/buckets/NAME/.metadata.bin`.\n' +
+    'Secrets are redacted. The command is read-only and needs no server.\n' +
+    'Exit status: 0 no problems found, 1 otherwise.';
   static override args = {
-    object: Args.string({ description: "a file of metadata, or an object's folder on a drive", ignoreStdin: true }),
+    object: Args.string({ description: "metadata file, or an object's directory on a drive", ignoreStdin: true }),
   };
   static override examples = [
     {
-      description: 'Look at an object on one drive.',
+      description: 'Inspect an object on one drive.',
       command: '<%= config.bin %> inspect /mnt/drive1/photos/2026/cat.jpg',
     },
     {
-      description: 'Read the ids of its versions.',
+      description: "List an object's version IDs.",
       command: '<%= config.bin %> inspect --json /mnt/drive1/photos/2026/cat.jpg/xl.meta | jq -r .versions[].versionId',
     },
     {
-      description: 'How far is the heal of a drive?',
+      description: 'Show the healing progress of a drive.',
       command: '<%= config.bin %> inspect /mnt/drive1/.minio.sys/buckets/.healing.bin',
     },
   ];

@@ -13,25 +13,27 @@ import {
 
 export default class Ls extends MtsCommand<typeof Ls> {
   static override summary = 'List buckets, objects and local files.';
-  static override description = `Without a slash at its end a target lists everything whose name starts with it. ${EXIT_HELP}`;
+  static override description = `A target without a trailing slash lists every name that starts with it. ${EXIT_HELP}`;
   static override hiddenAliases = ['list'];
   static override args = targetArguments;
   static override flags = {
-    recursive: Flags.boolean({ char: 'r', description: 'list all levels' }),
+    recursive: Flags.boolean({ char: 'r', description: 'list recursively' }),
     versions: Flags.boolean({ description: 'list all versions and delete markers' }),
-    rewind: Flags.string({ description: 'list as it was at that time: 7d10h, 2026.01.31, 2026.01.31T15:04:05' }),
-    incomplete: Flags.boolean({ char: 'I', description: 'list unfinished uploads' }),
-    summarize: Flags.boolean({ description: 'end with the number of objects and their size' }),
+    rewind: Flags.string({
+      description: 'list the state at this point in time, e.g. 7d10h, 2026.01.31 or 2026.01.31T15:04:05',
+    }),
+    incomplete: Flags.boolean({ char: 'I', description: 'list incomplete multipart uploads' }),
+    summarize: Flags.boolean({ description: 'print the total number and size of objects' }),
     'storage-class': Flags.string({ aliases: ['sc'], description: 'list only objects of this storage class' }),
   };
   static override examples = [
     { description: 'List the buckets of a server.', command: '<%= config.bin %> ls local' },
     {
-      description: 'List a bucket with all folders, and count.',
+      description: 'List a bucket recursively, with totals.',
       command: '<%= config.bin %> ls -r --summarize local/photos',
     },
     {
-      description: 'List what a prefix held an hour ago.',
+      description: 'List a prefix as it was one hour ago.',
       command: '<%= config.bin %> ls --rewind 1h local/photos/2026/',
     },
   ];

@@ -5,19 +5,19 @@ import { EXIT_HELP, MtsCommand, targetArguments } from '../src/view/index.js';
 import { UsageError } from '../src/base/index.js';
 
 export default class Mb extends MtsCommand<typeof Mb> {
-  static override summary = 'Make buckets, or local folders.';
+  static override summary = 'Create buckets or local directories.';
   static override description = EXIT_HELP;
   static override args = targetArguments;
   static override flags = {
-    'ignore-existing': Flags.boolean({ char: 'p', description: 'succeed where the bucket is there already' }),
-    'with-lock': Flags.boolean({ char: 'l', description: 'with object lock (and versioning)' }),
-    'with-versioning': Flags.boolean({ description: 'with versioning' }),
+    'ignore-existing': Flags.boolean({ char: 'p', description: 'succeed if the bucket already exists' }),
+    'with-lock': Flags.boolean({ char: 'l', description: 'enable object lock (and versioning)' }),
+    'with-versioning': Flags.boolean({ description: 'enable versioning' }),
     region: Flags.string({ description: 'region of the bucket', default: '' }),
   };
   static override examples = [
-    { description: 'Make a bucket.', command: '<%= config.bin %> mb local/photos' },
+    { description: 'Create a bucket.', command: '<%= config.bin %> mb local/photos' },
     {
-      description: 'Make a bucket that keeps old versions, unless it is there.',
+      description: 'Create a versioned bucket if it does not exist.',
       command: '<%= config.bin %> mb -p --with-versioning local/photos',
     },
   ];
@@ -44,7 +44,10 @@ export default class Mb extends MtsCommand<typeof Mb> {
     if (bucket.length < 3) throw new UsageError('Bucket name cannot be shorter than 3 characters');
     if (bucket.length > 63) throw new UsageError('Bucket name cannot be longer than 63 characters');
     if (key !== '')
-      throw new UsageError('A bucket name has no slash in it.', 'Folders in buckets come with the objects in them.');
+      throw new UsageError(
+        'A bucket name cannot contain a slash.',
+        'Prefixes are created implicitly when you upload objects.',
+      );
     const {
       region,
       'with-lock': withLock,

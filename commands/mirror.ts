@@ -24,11 +24,14 @@ import {
 } from '../src/view/index.js';
 
 export default class Mirror extends TransferCommand<typeof Mirror> {
-  static override summary = 'Make one folder or bucket like another.';
-  static override description = `Copies what the target lacks. What differs is replaced only with --overwrite, what the source lacks is removed only with --remove.
-Files and objects of one size are compared by content, never by the clocks of two machines: ETags, or the MD5 of the file. What was found
-equal is remembered in the config folder, so that a file is read again only after it was changed.
-With an alias as the target, missing buckets are created; a folder's folders are its buckets. ${EXIT_HELP}`;
+  static override summary = 'Mirror (synchronize) a directory or bucket to another.';
+  static override description =
+    'Copies files and objects that are missing from the target. Entries that differ are replaced only with ' +
+    '--overwrite, and entries that are not in the source are removed only with --remove.\n' +
+    'Entries of equal size are compared by content (ETag, or MD5 for files), not by modification time. Matches ' +
+    'are cached in the configuration directory, so a file is read again only after it changes.\n' +
+    'If the target is an alias, missing buckets are created, and each subdirectory of a local source becomes a ' +
+    `bucket. ${EXIT_HELP}`;
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
   static override examples = [
     '<%= config.bin %> mirror ./photos local/album',
@@ -37,30 +40,30 @@ With an alias as the target, missing buckets are created; a folder's folders are
   ];
   static override flags = {
     ...bulkFlags,
-    overwrite: Flags.boolean({ description: 'replace what differs' }),
-    remove: Flags.boolean({ description: 'remove what the source does not have' }),
-    dangerous: Flags.boolean({ description: 'with --remove, allow a whole server as the target' }),
-    watch: Flags.boolean({ char: 'w', description: 'go on mirroring changes until Ctrl-C' }),
-    'dry-run': Flags.boolean({ description: 'change nothing, only say what would be done' }),
+    overwrite: Flags.boolean({ description: 'overwrite entries that differ' }),
+    remove: Flags.boolean({ description: 'remove entries that are not in the source' }),
+    dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
+    watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
+    'dry-run': Flags.boolean({ description: 'report what would be done without changing anything' }),
     exclude: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'leave out names that match: "*.tmp"',
+      description: 'exclude names that match this pattern, e.g. "*.tmp"',
     }),
     'exclude-bucket': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'leave out buckets that match',
+      description: 'exclude buckets that match this pattern',
     }),
     'exclude-storageclass': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'leave out objects of this storage class',
+      description: 'exclude objects of this storage class',
     }),
-    'skip-errors': Flags.boolean({ description: 'go on even if the disk is full or the server away' }),
-    retry: Flags.boolean({ description: 'try failing requests many more times' }),
+    'skip-errors': Flags.boolean({ description: 'continue even if the disk is full or the server is unreachable' }),
+    retry: Flags.boolean({ description: 'increase the number of retries for failed requests' }),
     summary: Flags.boolean({ description: 'print the totals only' }),
-    region: Flags.string({ default: 'us-east-1', description: 'region of buckets that are created' }),
+    region: Flags.string({ default: 'us-east-1', description: 'region for new buckets' }),
   };
 
   async run(): Promise<void> {

@@ -4,8 +4,9 @@ import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/v
 
 export default class Mv extends TransferCommand<typeof Mv> {
   static override summary = 'Move files and objects.';
-  static override description = `Copies like cp, and removes each source after its copy is complete. With -r a name means the object and the folder
-called so, never longer names. ${EXIT_HELP}`;
+  static override description =
+    'Copies like cp, then removes each source after its copy completes. With -r, a name matches only the object ' +
+    `and the folder with exactly that name, never longer names. ${EXIT_HELP}`;
   static override usage = 'mv [FLAGS] SOURCE... TARGET';
   static override examples = [
     '<%= config.bin %> mv report.pdf local/archive/',
@@ -14,7 +15,7 @@ called so, never longer names. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
     ...copyFlags,
-    dangerous: Flags.boolean({ description: 'with -r, allow a whole server as the source' }),
+    dangerous: Flags.boolean({ description: 'with -r, allow an entire server as the source' }),
   };
 
   async run(): Promise<void> {

@@ -11,10 +11,12 @@ import {
 import { EXIT_HELP, MtsCommand, PERF_COLUMNS, perfCells, perfRowJson, renderTable } from '../src/view/index.js';
 
 export default class Perf extends MtsCommand<typeof Perf> {
-  static override summary = 'Measure how fast S3 servers are.';
-  static override description = `Sends one kind of request after another and shows throughput, requests per second and latencies. With --vs the two servers take
-turns in short slices, so that whatever else the machines do weighs on both alike. Works in a temporary bucket unless --bucket
-names one; either way only what it wrote is removed. ${EXIT_HELP}`;
+  static override summary = 'Benchmark the performance of S3 servers.';
+  static override description =
+    'Runs each operation in turn and reports throughput, requests per second and latency. With --vs, the two ' +
+    'servers are measured in short alternating intervals so that background load affects both equally. The ' +
+    'benchmark uses a temporary bucket unless you specify --bucket, and removes only the objects that it ' +
+    `created. ${EXIT_HELP}`;
   static override usage = 'perf [FLAGS] ALIAS';
   static override examples = [
     '<%= config.bin %> perf local',
@@ -24,13 +26,19 @@ names one; either way only what it wrote is removed. ${EXIT_HELP}`;
     vs: Flags.string({ description: 'another alias to compare with' }),
     op: Flags.string({
       default: 'put,get,stat,list,delete,mixed',
-      description: `what to measure: ${PERF_OPS.join(', ')}`,
+      description: `operations to measure: ${PERF_OPS.join(', ')}`,
     }),
-    size: Flags.string({ default: '1MiB', description: 'size of the objects' }),
-    concurrency: Flags.integer({ char: 'c', default: 8, min: 1, max: 1000, description: 'requests in flight' }),
-    duration: Flags.string({ char: 'd', default: '5s', description: 'time for each operation and server' }),
-    objects: Flags.integer({ default: 500, min: 1, description: 'objects to read, list or delete' }),
-    bucket: Flags.string({ description: 'bucket to work in, instead of a temporary one' }),
+    size: Flags.string({ default: '1MiB', description: 'object size' }),
+    concurrency: Flags.integer({
+      char: 'c',
+      default: 8,
+      min: 1,
+      max: 1000,
+      description: 'number of concurrent requests',
+    }),
+    duration: Flags.string({ char: 'd', default: '5s', description: 'duration per operation and server' }),
+    objects: Flags.integer({ default: 500, min: 1, description: 'number of objects to read, list or delete' }),
+    bucket: Flags.string({ description: 'bucket to use instead of a temporary bucket' }),
   };
 
   async run(): Promise<void> {
@@ -41,7 +49,7 @@ names one; either way only what it wrote is removed. ${EXIT_HELP}`;
     const endpoints = [name, ...(flags.vs === undefined ? [] : [flags.vs])].map((alias) => this.#endpoint(alias));
     const durationMs = parseDurationMs(flags.duration);
     if (durationMs === undefined || durationMs <= 0)
-      throw new UsageError(`\`${flags.duration}\` is no duration.`, 'Write it like 10s or 1m.');
+      throw new UsageError(`\`${flags.duration}\` is not a valid duration.`, 'Use a value such as 10s or 1m.');
     const run = this.#measure(endpoints, {
       ops,
       sizeBytes: parseSize(flags.size, '--size'),
@@ -97,6 +105,6 @@ names one; either way only what it wrote is removed. ${EXIT_HELP}`;
 
 function parseOp(text: string): PerfOp {
   const op = PERF_OPS.find((candidate) => candidate === text);
-  if (!op) throw new UsageError(`\`${text}\` is no operation.`, `Choose from ${PERF_OPS.join(', ')}.`);
+  if (!op) throw new UsageError(`\`${text}\` is not a valid operation.`, `Valid values: ${PERF_OPS.join(', ')}.`);
   return op;
 }

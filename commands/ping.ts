@@ -19,17 +19,17 @@ interface Tally {
 const milliseconds = (ns: number): string => `${(ns / 1e6).toFixed(2)}ms`;
 
 export default class Ping extends MtsCommand<typeof Ping> {
-  static override summary = 'Ask servers whether they are alive, and how fast.';
-  static override description = `Goes on until Ctrl-C unless a count is given. ${EXIT_HELP}`;
+  static override summary = 'Ping servers to check liveness and latency.';
+  static override description = `Runs until you press Ctrl-C, unless you specify --count. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    count: Flags.integer({ char: 'c', description: 'that many rounds, 0 for no end', default: 0, min: 0 }),
-    'error-count': Flags.integer({ char: 'e', description: 'end after that many errors in a row', min: 1 }),
-    exit: Flags.boolean({ char: 'x', description: 'end when all servers answer' }),
-    interval: Flags.integer({ char: 'i', description: 'seconds between rounds', default: 1, min: 0 }),
+    count: Flags.integer({ char: 'c', description: 'number of pings; 0 for unlimited', default: 0, min: 0 }),
+    'error-count': Flags.integer({ char: 'e', description: 'exit after this many consecutive errors', min: 1 }),
+    exit: Flags.boolean({ char: 'x', description: 'exit when all servers respond' }),
+    interval: Flags.integer({ char: 'i', description: 'seconds between pings', default: 1, min: 0 }),
   };
   static override examples = [
-    { description: 'Four rounds.', command: '<%= config.bin %> ping -c 4 local' },
+    { description: 'Ping four times.', command: '<%= config.bin %> ping -c 4 local' },
     { description: 'Wait until a server is up.', command: '<%= config.bin %> ping -x local' },
   ];
 
@@ -64,7 +64,7 @@ export default class Ping extends MtsCommand<typeof Ping> {
     if (place.kind === 'local')
       throw new Failure(
         `Unable to ping \`${target}\`.`,
-        unknownAlias(target.split('/')[0] ?? '').cause ?? new UsageError('It is no alias.'),
+        unknownAlias(target.split('/')[0] ?? '').cause ?? new UsageError('The target is not an alias.'),
       );
     return place;
   }

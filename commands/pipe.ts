@@ -7,9 +7,10 @@ import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from 
 const PART_SIZE = 16 * 1024 * 1024;
 
 export default class Pipe extends TransferCommand<typeof Pipe> {
-  static override summary = 'Store standard input as an object.';
-  static override description = `Reads standard input to its end and stores it as an object or a file. When the input breaks off or Ctrl-C is pressed nothing
-is stored. ${EXIT_HELP}`;
+  static override summary = 'Upload standard input as an object.';
+  static override description =
+    'Reads standard input until end of file and stores it as an object or a file. Nothing is stored if reading ' +
+    `the input fails or you press Ctrl-C. ${EXIT_HELP}`;
   static override usage = 'pipe [FLAGS] TARGET';
   static override examples = ['tar c photos | <%= config.bin %> pipe local/backups/photos.tar'];
   static override flags = {
@@ -22,9 +23,9 @@ is stored. ${EXIT_HELP}`;
       default: 4,
       min: 1,
       max: 64,
-      description: 'parts held in memory and sent at the same time',
+      description: 'number of parts to buffer in memory and upload concurrently',
     }),
-    'part-size': Flags.string({ description: 'size of each part [default: 16MiB, growing with the input]' }),
+    'part-size': Flags.string({ description: 'size of each part [default: 16MiB, increasing with the input size]' }),
   };
 
   async run(): Promise<void> {

@@ -5,7 +5,7 @@ import { encryptionFlags, EXIT_HELP, Failure, TransferCommand, writeFlags } from
 
 export default class Put extends TransferCommand<typeof Put> {
   static override summary = 'Upload one file.';
-  static override description = `Uploads a file, with a say in how it is cut into parts. ${EXIT_HELP}`;
+  static override description = `Uploads a file, with control over the part size and concurrency of the multipart upload. ${EXIT_HELP}`;
   static override usage = 'put [FLAGS] FILE TARGET';
   static override examples = [
     '<%= config.bin %> put disk.img local/images/',
@@ -21,9 +21,9 @@ export default class Put extends TransferCommand<typeof Put> {
       default: 4,
       min: 1,
       max: 64,
-      description: 'parts under way at the same time',
+      description: 'number of parts to upload concurrently',
     }),
-    'part-size': Flags.string({ char: 's', default: '16MiB', description: 'size of each part, 5MiB at least' }),
+    'part-size': Flags.string({ char: 's', default: '16MiB', description: 'size of each part, at least 5MiB' }),
   };
 
   async run(): Promise<void> {

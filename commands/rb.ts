@@ -4,17 +4,18 @@ import { emptyBucket, isS3Error, kindOf, list, type Place, type RemotePlace } fr
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Rb extends MtsCommand<typeof Rb> {
-  static override summary = 'Remove buckets, or local folders.';
-  static override description = `Only empty ones, unless --force is given: then all objects and versions go with the bucket, for good,
-and a bucket that is not there is no failure. ${EXIT_HELP}`;
+  static override summary = 'Remove buckets or local directories.';
+  static override description =
+    'Without --force, only empty buckets are removed. With --force, all objects and versions in the bucket are ' +
+    `permanently deleted, and a bucket that does not exist is not an error. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    force: Flags.boolean({ description: 'remove everything in it too, all versions' }),
-    dangerous: Flags.boolean({ description: 'with --force, allow to remove all buckets of a server' }),
+    force: Flags.boolean({ description: 'also delete all objects and versions' }),
+    dangerous: Flags.boolean({ description: 'with --force, allow removing all buckets of a server' }),
   };
   static override examples = [
     { description: 'Remove an empty bucket.', command: '<%= config.bin %> rb local/photos' },
-    { description: 'Remove a bucket and all that it holds.', command: '<%= config.bin %> rb --force local/photos' },
+    { description: 'Remove a bucket and all of its contents.', command: '<%= config.bin %> rb --force local/photos' },
   ];
 
   async run(): Promise<void> {

@@ -13,12 +13,14 @@ interface Health {
 }
 
 export default class Ready extends MtsCommand<typeof Ready> {
-  static override summary = 'Wait until a cluster can serve.';
-  static override description = `Asks every five seconds until the answer is yes. ${EXIT_HELP}`;
+  static override summary = 'Wait until a cluster is ready to serve requests.';
+  static override description = `Polls the health endpoint every 5 seconds until the cluster is ready. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    'cluster-read': Flags.boolean({ description: 'wait only until it can be read' }),
-    maintenance: Flags.boolean({ description: 'wait until it could go on without the server that answers' }),
+    'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
+    maintenance: Flags.boolean({
+      description: 'wait until the responding node can be taken offline without losing quorum',
+    }),
   };
   static override examples = [
     {
@@ -30,7 +32,8 @@ export default class Ready extends MtsCommand<typeof Ready> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const place = this.place(target);
-    if (place.kind === 'local') throw new Failure(`Unable to ask \`${target}\`.`, unknownAlias(target).cause);
+    if (place.kind === 'local')
+      throw new Failure(`Unable to check the readiness of \`${target}\`.`, unknownAlias(target).cause);
     for (;;) {
       const health = await this.#ask(place.s3);
       const sentence = `The cluster '${place.alias}' is ${health.healthy ? 'ready' : 'not ready'}`;
@@ -62,7 +65,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
       };
     } catch (error) {
       if (isS3Error(error) && error.status === 404)
-        throw new Failure('The server does not know this health check.', error);
+        throw new Failure('The server does not support this health check.', error);
       return { healthy: false, maintenanceMode: maintenance, writeQuorum: 0, healingDrives: 0 };
     }
   }

@@ -8,9 +8,12 @@ const IRREVERSIBLE =
 
 export default class Rm extends TransferCommand<typeof Rm> {
   static override summary = 'Remove objects and files.';
-  static override description = `Removes objects, all under a prefix, single versions, or unfinished uploads. With -r a name means the object and the folder
-called so, not longer names: \`live-1\` is never \`live-10\`. Where nothing is called so, all names that begin so are meant.
-A path with an empty part, as scripts make it of an empty variable, is refused. Buckets are removed with rb. ${EXIT_HELP}`;
+  static override description =
+    'Removes objects, all objects under a prefix, individual versions or incomplete multipart uploads. With -r, ' +
+    'a name matches only the object and the folder with exactly that name: `live-1` does not match `live-10`. If ' +
+    'neither exists, the name is treated as a prefix.\n' +
+    'A path with an empty element, such as one produced by an unset shell variable, is rejected. To remove a ' +
+    `bucket, use rb. ${EXIT_HELP}`;
   static override usage = 'rm [FLAGS] TARGET...';
   static override examples = [
     '<%= config.bin %> rm local/album/photo.jpg',
@@ -21,16 +24,16 @@ A path with an empty part, as scripts make it of an empty variable, is refused. 
   static override args = targetArguments;
   static override flags = {
     ...ageFlags,
-    recursive: Flags.boolean({ char: 'r', description: 'all under a prefix or folder' }),
-    force: Flags.boolean({ description: 'yes, remove many' }),
-    dangerous: Flags.boolean({ description: 'yes, everything on this server' }),
-    versions: Flags.boolean({ description: 'all versions' }),
-    'non-current': Flags.boolean({ description: 'only versions that are not the current one (with --versions -r)' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'this version of the object' }),
-    rewind: Flags.string({ description: 'the versions that were current at that time' }),
-    incomplete: Flags.boolean({ char: 'I', description: 'unfinished uploads' }),
-    'dry-run': Flags.boolean({ description: 'only say what would be removed' }),
-    stdin: Flags.boolean({ description: 'read names from standard input, one a line' }),
+    recursive: Flags.boolean({ char: 'r', description: 'remove everything under a prefix or directory' }),
+    force: Flags.boolean({ description: 'confirm the removal of multiple objects' }),
+    dangerous: Flags.boolean({ description: 'confirm the removal of everything on a server' }),
+    versions: Flags.boolean({ description: 'remove all versions' }),
+    'non-current': Flags.boolean({ description: 'remove only noncurrent versions (requires --versions -r)' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
+    rewind: Flags.string({ description: 'remove the versions that were current at this point in time' }),
+    incomplete: Flags.boolean({ char: 'I', description: 'remove incomplete multipart uploads' }),
+    'dry-run': Flags.boolean({ description: 'report what would be removed without removing anything' }),
+    stdin: Flags.boolean({ description: 'read names from standard input, one per line' }),
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };
 

@@ -29,26 +29,28 @@ const ofVariables: object = Object.fromEntries(
 
 /** Runs until it is stopped; signals are the server's own business, so it does not stand on the base of the other commands. */
 export default class Server extends Command {
-  static override summary = 'Serve S3 from the drives of one machine, or of several together.';
-  static override description = `Each DIR is a drive, or a range of drives such as /mnt/drive{1...4}. New drives are formatted; drives that MinIO or mts
-wrote are served as they are, back to those of 2016. Several arguments with ranges are several pools. A pool is added by one more
-argument; a start without one that was there is refused, until --without-pool says that it is gone for good.
-
-Drives of MinIO from before mid 2018 get a new .minio.sys/format.json; the old one is kept on each drive as
-.minio.sys/mts/format.json.before. With --read-only nothing is written at all. A drive without erasure coding (FS, of releases
-until 2022) is served read only, as it is, where it is the only one: mts convert brings its objects to new drives.
-
-With URLs, such as http://host{1...3}/mnt/drive{1...2}, the servers on those hosts form a cluster: start each of them with the
-same arguments and the same keys. A URL without a port means the port that the server listens on. They find themselves by
-the address of their host; where one machine runs several, give each its own with --address.
-
-Environment: MINIO_ROOT_USER and MINIO_ROOT_PASSWORD (or the files MINIO_ROOT_USER_FILE and MINIO_ROOT_PASSWORD_FILE, or
-MINIO_ACCESS_KEY and MINIO_SECRET_KEY), MINIO_CONFIG_ENV_FILE (a file with any of these), MINIO_VOLUMES (drives), MINIO_OPTS (flags),
-MINIO_ADDRESS, MINIO_BROWSER (off: no web console), MINIO_REGION, MINIO_DOMAIN (its subdomains are buckets), MINIO_ERASURE_SET_DRIVE_COUNT, MINIO_STORAGE_CLASS_STANDARD and
-MINIO_STORAGE_CLASS_RRS (EC:n), MTS_REQUEST_WORKERS (how many processes serve requests, for machines with many processors; default 1).
-What becomes of MinIO's other settings is in docs/settings.md; none is passed over in silence.
-
-Exit status: 0 stopped by a signal, 1 could not start.`;
+  static override summary = 'Start an S3 server on one machine or as a node of a cluster.';
+  static override description =
+    'Each DIR is a drive or a range of drives, such as /mnt/drive{1...4}. Empty drives are formatted. Drives ' +
+    'written by mts or by any MinIO release since 2016 are used in place. Each argument that contains a range is ' +
+    'a pool; add an argument to add a pool. The server refuses to start if an existing pool is omitted, unless ' +
+    '--without-pool declares that pool permanently lost.\n\n' +
+    'MinIO drives from before mid-2018 get a new .minio.sys/format.json, and the original is kept on each drive ' +
+    'as .minio.sys/mts/format.json.before. With --read-only, nothing is written to the drives. A single drive ' +
+    'without erasure coding (FS mode, releases until 2022) is served read-only; use mts convert to migrate its ' +
+    'objects to new drives.\n\n' +
+    'With URLs, such as http://host{1...3}/mnt/drive{1...2}, the servers on those hosts form a cluster. Start ' +
+    "every node with the same arguments and root credentials. A URL without a port uses the server's listening " +
+    'port. Each node identifies its own drives by host address; if one machine runs several nodes, give each a ' +
+    'separate --address.\n\n' +
+    'Environment variables: MINIO_ROOT_USER and MINIO_ROOT_PASSWORD (or MINIO_ROOT_USER_FILE and ' +
+    'MINIO_ROOT_PASSWORD_FILE, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY), MINIO_CONFIG_ENV_FILE (a file that ' +
+    'sets any of these variables), MINIO_VOLUMES (drives), MINIO_OPTS (flags), MINIO_ADDRESS, MINIO_BROWSER (off ' +
+    'disables the web console), MINIO_REGION, MINIO_DOMAIN (domain for virtual-hosted-style requests), ' +
+    'MINIO_ERASURE_SET_DRIVE_COUNT, MINIO_STORAGE_CLASS_STANDARD and MINIO_STORAGE_CLASS_RRS (EC:n), ' +
+    'MTS_REQUEST_WORKERS (number of request worker processes, for machines with many cores; default 1).\n' +
+    'For other MinIO settings, see docs/settings.md. No setting is silently ignored.\n\n' +
+    'Exit status: 0 stopped by a signal, 1 failed to start.';
   static override examples = [
     '<%= config.bin %> server ./data',
     '<%= config.bin %> server /mnt/drive{1...4}',
@@ -60,7 +62,7 @@ Exit status: 0 stopped by a signal, 1 could not start.`;
   ];
   static override strict = false;
   static override args = {
-    dir: Args.string({ description: 'folder or drive URL, or range of them, to keep objects in', ignoreStdin: true }),
+    dir: Args.string({ description: 'drive directory or URL, or a range of them', ignoreStdin: true }),
   };
   static override flags = {
     address: Flags.string({
@@ -70,22 +72,22 @@ Exit status: 0 stopped by a signal, 1 could not start.`;
     'certs-dir': Flags.string({
       ...lastOf,
       char: 'S',
-      description: 'folder with public.crt and private.key [default: ~/.minio/certs]',
+      description: 'directory that contains public.crt and private.key [default: ~/.minio/certs]',
     }),
-    json: Flags.boolean({ description: 'log one JSON object per line, on stdout' }),
+    json: Flags.boolean({ description: 'log to stdout, one JSON object per line' }),
     'read-only': Flags.boolean({
-      description: 'change not a byte of the drives: serve what is there, of any release, and refuse every change',
+      description: 'serve drives of any release without modifying them, and reject all writes',
     }),
     'without-pool': Flags.string({
       ...lastOf,
       helpValue: 'DIRS',
       description:
-        'go on without a pool whose drives, and the objects on them, are lost for good: its DIRs as last given',
+        "start without a pool whose drives and objects are permanently lost; specify the pool's last DIR argument",
     }),
-    quiet: Flags.boolean({ char: 'q', description: 'no banner; log warnings and errors only' }),
+    quiet: Flags.boolean({ char: 'q', description: 'omit the startup banner and log only warnings and errors' }),
     'console-address': Flags.string({
       ...lastOf,
-      description: 'HOST:PORT of the web console [default: the same as the server, env MINIO_CONSOLE_ADDRESS]',
+      description: 'HOST:PORT of the web console [default: the server address, env MINIO_CONSOLE_ADDRESS]',
     }),
     'config-dir': Flags.string({ ...lastOf, char: 'C', hidden: true }),
     anonymous: Flags.boolean({ hidden: true }),
@@ -105,10 +107,7 @@ Exit status: 0 stopped by a signal, 1 could not start.`;
       spellBooleans([...words, ...this.argv], Server.flags),
     );
     if (flags.ftp !== undefined || flags.sftp !== undefined)
-      throw new UsageError(
-        'mts serves neither FTP nor SFTP',
-        'leave out --ftp and --sftp, and let those clients use S3',
-      );
+      throw new UsageError('FTP and SFTP are not supported', 'remove --ftp and --sftp, and switch those clients to S3');
     const ignored = (['anonymous', 'log-compress', 'no-compat'] as const).filter(
       (flag) => flags[flag] !== undefined && flags[flag] !== false,
     );

@@ -29,15 +29,17 @@ import {
 const STATS_PARALLEL = 16;
 
 export default class Stat extends MtsCommand<typeof Stat> {
-  static override summary = 'Show all that is known of objects, buckets and files.';
-  static override description = `A bucket shows its configuration and usage. A slash at the end shows what is in a folder. ${EXIT_HELP}`;
+  static override summary = 'Show the metadata of objects, buckets and files.';
+  static override description =
+    'For a bucket, shows its configuration and usage. With a trailing slash, shows the contents of the prefix or ' +
+    `directory. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    recursive: Flags.boolean({ char: 'r', description: 'all objects below a prefix' }),
-    versions: Flags.boolean({ description: 'all versions' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'this version' }),
-    rewind: Flags.string({ description: 'as it was at that time: 7d10h, 2026.01.31' }),
-    'no-list': Flags.boolean({ description: 'ask for the object only, never for a prefix of that name' }),
+    recursive: Flags.boolean({ char: 'r', description: 'show all objects under a prefix' }),
+    versions: Flags.boolean({ description: 'show all versions' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'show this object version' }),
+    rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
+    'no-list': Flags.boolean({ description: 'look up only the object, not a prefix with the same name' }),
     ...readKeyFlags,
   };
   static override examples = [

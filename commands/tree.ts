@@ -4,17 +4,17 @@ import { kindOf, list, parseRewind, type Listed, type Place } from '../src/clien
 import { EXIT_HELP, Failure, listingObject, MtsCommand, placeUrl, targetArguments } from '../src/view/index.js';
 
 export default class Tree extends MtsCommand<typeof Tree> {
-  static override summary = 'Draw folders as a tree.';
+  static override summary = 'Show buckets, prefixes and directories as a tree.';
   static override description = EXIT_HELP;
   static override args = targetArguments;
   static override flags = {
-    files: Flags.boolean({ char: 'f', description: 'draw objects and files too' }),
-    depth: Flags.integer({ char: 'd', description: 'draw that many levels below the first', min: 1 }),
-    rewind: Flags.string({ description: 'as it was at that time: 7d10h, 2026.01.31' }),
+    files: Flags.boolean({ char: 'f', description: 'include objects and files' }),
+    depth: Flags.integer({ char: 'd', description: 'number of levels to show below the first', min: 1 }),
+    rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
   };
   static override examples = [
-    { description: 'Draw the folders of a bucket.', command: '<%= config.bin %> tree local/photos' },
-    { description: 'Draw two levels of a server, with objects.', command: '<%= config.bin %> tree -f -d 1 local' },
+    { description: 'Show the prefixes of a bucket.', command: '<%= config.bin %> tree local/photos' },
+    { description: 'Show two levels of a server, including objects.', command: '<%= config.bin %> tree -f -d 1 local' },
   ];
 
   async run(): Promise<void> {
@@ -38,7 +38,7 @@ export default class Tree extends MtsCommand<typeof Tree> {
 
   async #asFolder(place: Place): Promise<Place> {
     if ((await kindOf(place, this.signal)) !== 'folder')
-      throw new Failure(`Unable to tree \`${place.text}\`.`, new Error('It is not a folder'));
+      throw new Failure(`Unable to tree \`${place.text}\`.`, new Error('The target is not a folder'));
     return place.kind === 'remote' && place.key !== '' && !place.key.endsWith('/')
       ? { ...place, key: `${place.key}/` }
       : place;

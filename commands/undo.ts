@@ -4,20 +4,23 @@ import { loadUndo } from '../src/client/index.js';
 import { argument, asBucket, EXIT_HELP, Failure, failWith, MtsCommand } from '../src/view/index.js';
 
 export default class Undo extends MtsCommand<typeof Undo> {
-  static override summary = 'Take back the last upload or deletion of objects.';
-  static override description = `The bucket must keep versions. What is taken back is gone for good. ${EXIT_HELP}`;
+  static override summary = 'Undo the last upload or deletion of objects in a versioned bucket.';
+  static override description = `The bucket must have versioning enabled. The undone versions are permanently deleted. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a prefix with -r') };
   static override flags = {
-    last: Flags.integer({ min: 1, default: 1, description: 'take back so many changes of each object' }),
-    recursive: Flags.boolean({ char: 'r', description: 'of all objects under a prefix, with --force' }),
-    force: Flags.boolean({ description: 'yes, of many' }),
-    'dry-run': Flags.boolean({ description: 'only say what would be taken back' }),
-    action: Flags.string({ description: 'only where the last change was a PUT, or a DELETE' }),
+    last: Flags.integer({ min: 1, default: 1, description: 'number of changes to undo per object' }),
+    recursive: Flags.boolean({
+      char: 'r',
+      description: 'undo changes to all objects under a prefix; requires --force',
+    }),
+    force: Flags.boolean({ description: 'confirm a recursive undo' }),
+    'dry-run': Flags.boolean({ description: 'report what would be undone without changing anything' }),
+    action: Flags.string({ description: 'undo only if the last change was this action: PUT or DELETE' }),
   };
   static override examples = [
-    { description: 'Get back what was deleted.', command: '<%= config.bin %> undo local/site/a.txt' },
+    { description: 'Restore a deleted object.', command: '<%= config.bin %> undo local/site/a.txt' },
     {
-      description: 'Get back all that was deleted below a prefix.',
+      description: 'Restore all deleted objects under a prefix.',
       command: '<%= config.bin %> undo -r --force --action DELETE local/site/logs/',
     },
   ];
@@ -27,11 +30,15 @@ export default class Undo extends MtsCommand<typeof Undo> {
     const { last: count, recursive, force, 'dry-run': isDryRun } = this.flags;
     const action = this.#action();
     const place = asBucket(this.place(target, recursive ? 'clear' : 'remove'));
-    if (recursive && !force) throw new UsageError('This changes many objects.', 'Give --force too.');
+    if (recursive && !force)
+      throw new UsageError('A recursive undo can change many objects.', 'Add --force to confirm.');
     if (!recursive && (place.key === '' || place.key.endsWith('/')))
-      throw new UsageError(`\`${target}\` is no object.`, 'For all below it give -r --force.');
-    if ((await place.s3.versioningOf(place.bucket).catch(failWith(`Unable to look at \`${target}\`.`))) !== 'Enabled')
-      throw new UsageError('Undo works only in buckets that keep versions.');
+      throw new UsageError(
+        `\`${target}\` is not an object.`,
+        'To undo changes to all objects under it, use -r --force.',
+      );
+    if ((await place.s3.versioningOf(place.bucket).catch(failWith(`Unable to access \`${target}\`.`))) !== 'Enabled')
+      throw new UsageError('Undo requires a bucket with versioning enabled.');
     const { undo } = await loadUndo();
     const folderLength = place.key.lastIndexOf('/') + 1;
     let isEmpty = true;
@@ -56,8 +63,9 @@ export default class Undo extends MtsCommand<typeof Undo> {
   #action(): 'PUT' | 'DELETE' | undefined {
     const text = this.flags.action?.toUpperCase();
     if (text === undefined || text === '') return undefined;
-    if (text !== 'PUT' && text !== 'DELETE') throw new UsageError('--action is PUT or DELETE.');
-    if (this.flags.last !== 1) throw new UsageError('--action looks at the last change: leave out --last.');
+    if (text !== 'PUT' && text !== 'DELETE') throw new UsageError('--action must be PUT or DELETE.');
+    if (this.flags.last !== 1)
+      throw new UsageError('--action applies only to the last change and cannot be combined with --last.');
     return text;
   }
 }

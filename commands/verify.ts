@@ -5,23 +5,28 @@ import { loadRescue, type VerifySummary, type Wrong } from '../src/offline/index
 import { EXIT, Failure, formatSize, loadHealView, plural, renderTable, RescueCommand } from '../src/view/index.js';
 
 export default class Verify extends RescueCommand<typeof Verify> {
-  static override summary = 'Check every byte of every drive, and say which drive is wrong.';
-  static override description = `Every shard of every version is compared with its bitrot hash, and every stripe with its parity. Changes nothing.
-With the folders of drives (no server may run on them) it reads them itself; BUCKET/PREFIX after them limits it.
-With ALIAS[/BUCKET[/PREFIX]] a running server does it: a deep heal that is only tried. MinIO checks hashes alone; mts compares parity, too.
-Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not given, 130 interrupted.`;
+  static override summary = 'Verify data integrity (bitrot and parity) and identify faulty drives.';
+  static override description =
+    'Checks every shard of every version against its bitrot checksum, and every stripe against its parity. The ' +
+    'command is read-only.\n' +
+    'With drive directories, reads the drives directly; no server may be using them. Add BUCKET/PREFIX after the ' +
+    'drives to limit the check.\n' +
+    'With ALIAS[/BUCKET[/PREFIX]], the running server performs a deep heal as a dry run. MinIO verifies only ' +
+    'checksums; mts also verifies parity.\n' +
+    'Exit status: 0 no problems found, 1 problems found or a drive of an erasure set was not specified, 130 ' +
+    'interrupted.';
   static override usage = 'verify [FLAGS] ALIAS[/BUCKET[/PREFIX]] | DRIVE... [BUCKET/PREFIX]';
   static override args = {
     target: Args.string({
-      description: 'ALIAS, or folders of drives; /data{1...4} stands for four',
+      description: 'ALIAS or drive directories; /data{1...4} expands to four drives',
       ignoreStdin: true,
     }),
   };
   static override examples = [
-    { description: 'All drives of a server that is stopped.', command: '<%= config.bin %> verify /mnt/drive{1...4}' },
-    { description: 'One bucket of a running server.', command: '<%= config.bin %> verify myminio/photos' },
+    { description: 'Verify all drives of a stopped server.', command: '<%= config.bin %> verify /mnt/drive{1...4}' },
+    { description: 'Verify one bucket on a running server.', command: '<%= config.bin %> verify myminio/photos' },
     {
-      description: 'Which drives are wrong?',
+      description: 'List the drives that have errors.',
       command:
         '<%= config.bin %> verify --json /mnt/drive{1...4} | jq -r \'select(.type == "summary") | .drives[] | select(.wrong > 0) | .path\'',
     },
@@ -43,14 +48,14 @@ Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not giv
       const summary = await verifyDrives(rescue, {
         ...source,
         signal: this.signal,
-        onFailure: (path, error) => this.itemFailed(`A folder on \`${path}\` cannot be listed any further.`, error),
+        onFailure: (path, error) => this.itemFailed(`Unable to finish listing a directory on \`${path}\`.`, error),
         onWrong: async (wrong) => {
           this.say({ status: 'error', type: 'version', ...wrong }, this.#line(wrong));
           await this.outputReady();
         },
       });
       for (const { path, remark } of rescue.strays)
-        this.itemFailed(`Nothing tells what \`${path}\` is.`, new Error(remark));
+        this.itemFailed(`Unable to identify drive \`${path}\`.`, new Error(remark));
       const isFine = summary.wrongVersions === 0 && summary.missing.length === 0;
       this.say(
         { status: isFine ? 'success' : 'error', type: 'summary', ...summary },
@@ -65,7 +70,7 @@ Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not giv
   #line({ bucket, key, versionId, drives, isUnclear, verdict }: Wrong): string {
     const name = `${bucket}/${key}${versionId === 'null' ? '' : ` version ${versionId}`}`;
     const states = drives.map(({ path, state }) => `${path} ${state}`);
-    const unclear = isUnclear ? ['shards contradict each other, and nothing tells which is wrong'] : [];
+    const unclear = isUnclear ? ['shards are inconsistent, and the corrupted shard cannot be identified'] : [];
     return `${verdict === 'lost' ? this.paint.bad('LOST') : this.paint.size('WRONG')} ${name}: ${[...states, ...unclear].join('; ')}`;
   }
 
@@ -81,19 +86,19 @@ Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not giv
       wrong === 0 ? this.paint.good('good') : this.paint.bad('wrong'),
     ]);
     const gone = missing.map(({ set, slots }) =>
-      this.paint.bad(`Not given: ${set}, drive ${slots.map((slot) => slot + 1).join(', ')}.`),
+      this.paint.bad(`Not specified: ${set}, drive ${slots.map((slot) => slot + 1).join(', ')}.`),
     );
     const note =
       unproven === 0
         ? []
-        : [`${plural(unproven, 'version')} had no spare shards: their hashes were checked, their parity could not be.`];
+        : [`${plural(unproven, 'version')} had no spare shards: checksums were verified, but parity could not be.`];
     const elsewhere =
-      tiered === 0 ? [] : [`The data of ${plural(tiered, 'version')} is in a tier: only the records were checked.`];
+      tiered === 0
+        ? []
+        : [`The data of ${plural(tiered, 'version')} is in a remote tier: only the metadata was verified.`];
     const verdict = isFine
-      ? this.paint.good(`Nothing is wrong with ${plural(versions, 'version')}, ${formatSize(bytes)}.`)
-      : this.paint.bad(
-          `Something is wrong with ${wrongVersions} of ${plural(versions, 'version')}, ${formatSize(bytes)}.`,
-        );
+      ? this.paint.good(`No problems found in ${plural(versions, 'version')}, ${formatSize(bytes)}.`)
+      : this.paint.bad(`Problems found in ${wrongVersions} of ${plural(versions, 'version')}, ${formatSize(bytes)}.`);
     return [
       await renderTable(['Drive', 'Is', 'Good', 'Corrupt', 'Missing', 'Outdated', 'Unfit', 'Verdict'], rows, {
         alignments: ['left', 'left', 'right', 'right', 'right', 'right', 'right', 'left'],
@@ -112,7 +117,7 @@ Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not giv
   async #server(text: string): Promise<void> {
     const place = this.place(text);
     if (place.kind === 'local')
-      throw new Failure(`Unable to verify \`${text}\`.`, new Error('it is neither a folder nor an alias'));
+      throw new Failure(`Unable to verify \`${text}\`.`, new Error('the target is neither a directory nor an alias'));
     const [{ Admin, runHeal }, view] = [await loadAdmin(), await loadHealView()];
     const admin = new Admin(place.s3);
     const path = [place.bucket, place.key].filter((part) => part !== '').join('/');
@@ -145,11 +150,11 @@ Exit status: 0 nothing is wrong, 1 something is, or a drive of a set was not giv
     forget();
     if (step.value.detail !== '')
       throw new Failure(`Unable to verify all of \`${text}\`.`, new Error(step.value.detail));
-    const drives = [...wrongOf].map(([endpoint, count]) => `${endpoint}: ${plural(count, 'version')} wrong`);
+    const drives = [...wrongOf].map(([endpoint, count]) => `${endpoint}: ${plural(count, 'version')} with problems`);
     const sentence =
       wrong === 0
-        ? this.paint.good(`Nothing is wrong with ${plural(items, 'item')}.`)
-        : this.paint.bad(`Something is wrong with ${wrong} of ${plural(items, 'item')}.`);
+        ? this.paint.good(`No problems found in ${plural(items, 'item')}.`)
+        : this.paint.bad(`Problems found in ${wrong} of ${plural(items, 'item')}.`);
     this.say(
       { status: wrong === 0 ? 'success' : 'error', type: 'summary', items, wrong, drives: Object.fromEntries(wrongOf) },
       [...drives, sentence].join('\n'),

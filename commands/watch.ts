@@ -13,20 +13,28 @@ interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source
 }
 
 export default class Watch extends MtsCommand<typeof Watch> {
-  static override summary = 'Show changes of objects as they happen.';
-  static override description = `Goes on until Ctrl-C. Listens again when the server has been away; what happened meanwhile is not shown. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS, ALIAS/BUCKET[/PREFIX], or a local folder') };
+  static override summary = 'Watch object events in real time.';
+  static override description =
+    'Runs until you press Ctrl-C. Reconnects automatically if the connection is lost; events that occur while ' +
+    `disconnected are not shown. ${EXIT_HELP}`;
+  static override args = { target: argument('ALIAS, ALIAS/BUCKET[/PREFIX] or a local directory') };
   static override flags = {
     events: Flags.string({
-      description: 'put, delete, get, replica, ilm, scanner, bucket-creation, bucket-removal; several with commas',
+      description:
+        'comma-separated event types: put, delete, get, replica, ilm, scanner, bucket-creation, bucket-removal',
       default: 'put,delete,get',
     }),
     ...eventFilterFlags,
-    recursive: Flags.boolean({ description: 'accepted for mc; folders are always watched whole' }),
+    recursive: Flags.boolean({
+      description: 'accepted for mc compatibility; directories are always watched recursively',
+    }),
   };
   static override examples = [
     { description: 'Watch a bucket.', command: '<%= config.bin %> watch local/photos' },
-    { description: 'New pictures only.', command: '<%= config.bin %> watch --events put --suffix .jpg local/photos' },
+    {
+      description: 'Watch only for new .jpg objects.',
+      command: '<%= config.bin %> watch --events put --suffix .jpg local/photos',
+    },
   ];
 
   async run(): Promise<void> {
@@ -35,20 +43,21 @@ export default class Watch extends MtsCommand<typeof Watch> {
     if (place.kind === 'local') return this.#watchFolder(place.text);
     const { events: words, prefix, suffix } = this.flags;
     if (place.key !== '' && prefix !== '')
-      throw new UsageError('A prefix is given twice: in the place and with --prefix.');
+      throw new UsageError('A prefix is specified both in the target and with --prefix.');
     const { EventStream, heardEvents } = await loadEvents();
     const wish = { bucket: place.bucket, prefix: prefix || place.key, suffix, events: heardEvents(words) };
     let hasBegun = false;
     for (;;) {
       try {
         const stream = await EventStream.open(place.s3, wish, { signal: this.signal });
-        if (stream === undefined) throw new UsageError('This server does not tell of changes: MinIO and mts do.');
+        if (stream === undefined)
+          throw new UsageError('This server does not support listening for events; only MinIO and mts do.');
         hasBegun = true;
         await stream.run((event) => this.#show({ ...event, path: pathOf(place, event) }));
       } catch (error) {
         if (!hasBegun) throw new Failure('Unable to watch on the specified bucket.', error);
       }
-      this.itemFailed('The server is away; changes are shown again when it is back.');
+      this.itemFailed('The server is unreachable; events resume after reconnecting.');
       await new Promise((again) => setTimeout(again, AGAIN_MS));
     }
   }
@@ -59,7 +68,7 @@ export default class Watch extends MtsCommand<typeof Watch> {
     const wanted = heardEvents(events);
     const root = resolve(path);
     const watching = await FolderWatch.open(root, (reason) =>
-      this.itemFailed('The system cannot watch all folders', reason),
+      this.itemFailed('Unable to watch all directories', reason),
     ).catch(failWith(`Unable to watch ${path}.`));
     for await (const { name } of watching.changes(this.signal)) {
       const full = join(root, name);

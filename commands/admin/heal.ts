@@ -10,36 +10,41 @@ type HealView = Awaited<ReturnType<typeof loadHealView>>;
 
 export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   static override aliases = ['heal'];
-  static override summary = 'Heal objects, or show the healing that goes on by itself.';
-  static override description = `With an alias alone: which drives are being healed, and how far. With a bucket or prefix, or -r: looks at every object there and brings back
-what drives lack; a heal of the same path that already runs is joined. Drives that are offline are left alone. Ctrl-C stops the heal.
-${EXIT_HELP}`;
+  static override summary = 'Heal objects, or show the status of background healing.';
+  static override description =
+    'With only an alias, shows which drives are healing and their progress. With a bucket, a prefix or -r, ' +
+    'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
+    'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
+    `${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS[/BUCKET[/PREFIX]]', ignoreStdin: true }) };
   static override flags = {
-    recursive: Flags.boolean({ char: 'r', description: 'everything below; for an alias alone, everything there is' }),
-    'dry-run': Flags.boolean({ char: 'n', description: 'only say what would be healed' }),
+    recursive: Flags.boolean({ char: 'r', description: 'heal recursively; with only an alias, heal all buckets' }),
+    'dry-run': Flags.boolean({ char: 'n', description: 'report what would be healed without changing anything' }),
     scan: Flags.string({
       options: ['normal', 'deep'],
       default: 'normal',
-      description: 'deep checks every byte against its bitrot hash',
+      description: 'scan mode; deep verifies all data against its bitrot checksums',
     }),
-    remove: Flags.boolean({ description: 'put what can never be read again into the quarantine at once' }),
+    remove: Flags.boolean({ description: 'move unrecoverable versions to the quarantine immediately' }),
     force: Flags.boolean({
       aliases: ['force-start'],
-      description: 'stop a heal of this path that runs, and start anew',
+      description: 'stop any running heal of this path and start a new one',
     }),
-    'force-stop': Flags.boolean({ description: 'stop the heal of this path' }),
-    pool: Flags.integer({ description: 'only this pool, from 1', min: 1 }),
-    set: Flags.integer({ description: 'only this set of the pool, from 1', min: 1 }),
-    verbose: Flags.boolean({ char: 'v', description: 'also what is whole' }),
+    'force-stop': Flags.boolean({ description: 'stop the running heal of this path' }),
+    pool: Flags.integer({ description: 'heal only this pool (numbered from 1)', min: 1 }),
+    set: Flags.integer({ description: 'heal only this erasure set of the pool (numbered from 1)', min: 1 }),
+    verbose: Flags.boolean({ char: 'v', description: 'also list healthy objects' }),
     'all-drives': Flags.boolean({ char: 'a', hidden: true }),
     rewrite: Flags.boolean({ hidden: true }),
     'storage-class': Flags.string({ hidden: true }),
   };
   static override examples = [
-    { description: 'Which drives are being healed?', command: '<%= config.bin %> heal local' },
-    { description: 'What would be healed in a bucket?', command: '<%= config.bin %> heal -r --dry-run local/photos' },
-    { description: 'Check and heal everything, byte by byte.', command: '<%= config.bin %> heal -r --scan deep local' },
+    { description: 'Show which drives are healing.', command: '<%= config.bin %> heal local' },
+    { description: 'Preview the heal of a bucket.', command: '<%= config.bin %> heal -r --dry-run local/photos' },
+    {
+      description: 'Verify and heal all data with a deep scan.',
+      command: '<%= config.bin %> heal -r --scan deep local',
+    },
   ];
 
   async run(): Promise<void> {
@@ -47,7 +52,7 @@ ${EXIT_HELP}`;
     const { flags } = this;
     const target = await this.target(text);
     if (flags.set !== undefined && flags.pool === undefined)
-      throw new UsageError('A set is counted within its pool.', 'Give --pool as well.');
+      throw new UsageError('--set requires --pool.', 'Erasure sets are numbered within their pool.');
     if (flags['force-stop']) return this.#stop(target);
     if (target.path === '' && !flags.recursive) return this.#background(target);
     await this.#heal(target);
@@ -103,7 +108,7 @@ ${EXIT_HELP}`;
         if (isS3Error(error, 'XMinioAdminVersionMismatch'))
           throw new Failure(
             'Unable to start healing.',
-            new Error('The server has a single drive: there are no others that it could be healed from.'),
+            new Error('The server has a single drive, so there is no redundant data to heal from.'),
           );
         throw new Failure('Unable to start healing.', error);
       },

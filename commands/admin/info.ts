@@ -2,13 +2,15 @@ import { Args, Flags } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/view/index.js';
 
 export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
-  static override summary = 'Show the servers of a cluster, their drives and what they hold.';
-  static override description = `For what the drives still bear, and an exit status that says it, see \`cluster status\`. ${EXIT_HELP}`;
+  static override summary = 'Show server information: nodes, drives and storage usage.';
+  static override description =
+    'To see how many drive failures the cluster can tolerate, with a matching exit status, use `cluster status`. ' +
+    `${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
-  static override flags = { offline: Flags.boolean({ description: 'only nodes and drives that are not online' }) };
+  static override flags = { offline: Flags.boolean({ description: 'show only nodes and drives that are not online' }) };
   static override examples = [
-    { description: 'Look at a cluster.', command: '<%= config.bin %> admin info local' },
-    { description: 'What is missing?', command: '<%= config.bin %> admin info --offline local' },
+    { description: 'Show information about a cluster.', command: '<%= config.bin %> admin info local' },
+    { description: 'Show offline nodes and drives.', command: '<%= config.bin %> admin info --offline local' },
   ];
 
   async run(): Promise<void> {

@@ -2,24 +2,24 @@ import { Args, Flags } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/view/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
-  static override summary = "Show a server's log, and follow it.";
-  static override description = `The last lines first, then new ones until Ctrl-C. ${EXIT_HELP}`;
+  static override summary = 'Show and follow the server log.';
+  static override description = `Prints recent log entries, then follows new entries until you press Ctrl-C. ${EXIT_HELP}`;
   static override args = {
     target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-    node: Args.string({ description: 'only of this node: HOST:PORT', ignoreStdin: true }),
+    node: Args.string({ description: 'show entries from this node only: HOST:PORT', ignoreStdin: true }),
   };
   static override flags = {
     last: Flags.integer({
       char: 'l',
       default: 10,
       min: 0,
-      description: 'that many lines of before, 0 for all that are kept',
+      description: 'number of recent entries to show; 0 for all retained entries',
     }),
     type: Flags.string({
       char: 't',
       default: 'all',
       options: ['all', 'minio', 'application'],
-      description: 'kind of lines',
+      description: 'type of log entries to show',
     }),
   };
   static override examples = [{ description: 'Follow the log.', command: '<%= config.bin %> admin logs local' }];
@@ -41,6 +41,6 @@ export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
     } catch (error) {
       throw new Failure('Unable to listen to console log.', error);
     }
-    throw new Failure('The server ended the log.');
+    throw new Failure('The server closed the log stream.');
   }
 }

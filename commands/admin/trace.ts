@@ -17,35 +17,37 @@ const SHORT: Readonly<Record<string, TraceType>> = {
 };
 
 export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
-  static override summary = 'Show the requests of a cluster as they come.';
-  static override description = `Goes on until Ctrl-C. Signatures and tokens are not shown. A server that nobody traces spends nothing on it. ${EXIT_HELP}`;
+  static override summary = 'Trace requests to a cluster in real time.';
+  static override description =
+    'Runs until you press Ctrl-C. Signatures and tokens are redacted. Tracing adds no server overhead while no ' +
+    `trace is running. ${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override flags = {
-    verbose: Flags.boolean({ char: 'v', description: 'requests and answers with their headers' }),
-    all: Flags.boolean({ char: 'a', description: 'all kinds of calls' }),
+    verbose: Flags.boolean({ char: 'v', description: 'show request and response headers' }),
+    all: Flags.boolean({ char: 'a', description: 'trace all call types' }),
     call: Flags.string({
       ...many,
       description:
-        'kinds: s3 (default), internal, storage, scanner, healing, os, bootstrap, ilm, ...; several with commas',
+        'comma-separated call types: s3 (default), internal, storage, scanner, healing, os, bootstrap, ilm, ...',
     }),
-    errors: Flags.boolean({ char: 'e', description: 'only what failed' }),
-    'status-code': Flags.integer({ ...many, description: 'only answers with this status' }),
-    method: Flags.string({ ...many, description: 'only requests of this method' }),
-    funcname: Flags.string({ ...many, description: 'only these calls, e.g. s3.PutObject' }),
-    path: Flags.string({ ...many, description: 'only paths that begin so, or match: bucket/*.jpg' }),
-    node: Flags.string({ ...many, description: 'only from this node' }),
-    'request-header': Flags.string({ ...many, description: 'only with this header: name:value' }),
-    'request-query': Flags.string({ ...many, description: 'only with this parameter: name=value' }),
+    errors: Flags.boolean({ char: 'e', description: 'show only failed calls' }),
+    'status-code': Flags.integer({ ...many, description: 'filter by response status code' }),
+    method: Flags.string({ ...many, description: 'filter by HTTP method' }),
+    funcname: Flags.string({ ...many, description: 'filter by API name, e.g. s3.PutObject' }),
+    path: Flags.string({ ...many, description: 'filter by path prefix or pattern, e.g. bucket/*.jpg' }),
+    node: Flags.string({ ...many, description: 'filter by node' }),
+    'request-header': Flags.string({ ...many, description: 'filter by request header: name:value' }),
+    'request-query': Flags.string({ ...many, description: 'filter by query parameter: name=value' }),
     'response-duration': Flags.string({
       aliases: ['response-threshold'],
-      description: 'only what took at least so long, e.g. 5ms',
+      description: 'show only calls that took at least this long, e.g. 5ms',
     }),
   };
   static override examples = [
-    { description: 'Watch S3 requests.', command: '<%= config.bin %> admin trace local' },
-    { description: 'Only failures, with headers.', command: '<%= config.bin %> admin trace -v -e local' },
+    { description: 'Trace S3 requests.', command: '<%= config.bin %> admin trace local' },
+    { description: 'Trace failed requests, with headers.', command: '<%= config.bin %> admin trace -v -e local' },
     {
-      description: 'Which calls of drives are slow?',
+      description: 'Find slow drive operations.',
       command: '<%= config.bin %> admin trace --call storage --response-duration 50ms local',
     },
   ];
@@ -79,7 +81,7 @@ export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
     } catch (error) {
       throw new Failure('Unable to listen to http trace.', error);
     }
-    throw new Failure('The server ended the trace.');
+    throw new Failure('The server closed the trace stream.');
   }
 }
 
@@ -90,13 +92,13 @@ function parseTypes(texts: readonly string[], known: readonly TraceType[]): Trac
       const name = text.trim();
       const type = SHORT[name] ?? known.find((candidate) => candidate === name);
       if (type === undefined)
-        throw new UsageError(`\`${name}\` is no kind of call.`, `Choose from ${known.join(', ')}.`);
+        throw new UsageError(`\`${name}\` is not a valid call type.`, `Valid values: ${known.join(', ')}.`);
       return type;
     });
 }
 
 function parseThreshold(text: string): number {
   const ms = parseDurationMs(text);
-  if (ms === undefined) throw new UsageError(`\`${text}\` is no duration.`, 'Write it like 5ms or 1s.');
+  if (ms === undefined) throw new UsageError(`\`${text}\` is not a valid duration.`, 'Use a value such as 5ms or 1s.');
   return ms;
 }

@@ -2,10 +2,10 @@ import { Args } from '@oclif/core';
 import { EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasExport extends MtsCommand<typeof AliasExport> {
-  static override summary = 'Write an alias as a JSON object.';
-  static override description = `It holds the secret key; \`alias import\` reads it. ${EXIT_HELP}`;
+  static override summary = 'Export an alias as JSON.';
+  static override description = `The output includes the secret key. Use \`alias import\` to load it. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:e'];
-  static override args = { alias: Args.string({ description: 'the name', ignoreStdin: true }) };
+  static override args = { alias: Args.string({ description: 'alias name', ignoreStdin: true }) };
   static override examples = [
     { description: 'Save an alias.', command: '<%= config.bin %> alias export mine > mine.json' },
   ];

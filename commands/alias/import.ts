@@ -6,16 +6,18 @@ import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src
 import { aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
-  static override summary = 'Store an alias from a JSON object.';
-  static override description = `The object has url, accessKey, secretKey, and may have sessionToken, api and path, as \`alias export\` writes it. Nothing is sent to the server. ${EXIT_HELP}`;
+  static override summary = 'Import an alias from JSON.';
+  static override description =
+    'The JSON object requires url, accessKey and secretKey, and can include sessionToken, api and path, as ' +
+    `written by \`alias export\`. The server is not contacted. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:i'];
   static override args = {
-    alias: Args.string({ description: 'the name', ignoreStdin: true }),
-    file: Args.string({ description: 'file to read; standard input when left out', ignoreStdin: true }),
+    alias: Args.string({ description: 'alias name', ignoreStdin: true }),
+    file: Args.string({ description: 'file to read; defaults to standard input', ignoreStdin: true }),
   };
   static override examples = [
     {
-      description: 'Take over an alias from another machine.',
+      description: 'Copy an alias from another machine.',
       command: 'ssh other mts alias export mine | <%= config.bin %> alias import mine',
     },
   ];
@@ -45,9 +47,9 @@ function parseObject(document: string): Record<string, unknown> {
   try {
     parsed = JSON.parse(document);
   } catch (error) {
-    throw new UsageError(`It is not JSON: ${(error as Error).message}.`);
+    throw new UsageError(`The input is not valid JSON: ${(error as Error).message}.`);
   }
   if (typeof parsed !== 'object' || parsed === null)
-    throw new UsageError('It must be one JSON object with url, accessKey and secretKey.');
+    throw new UsageError('The input must be a single JSON object with url, accessKey and secretKey.');
   return parsed as Record<string, unknown>;
 }

@@ -2,11 +2,11 @@ import { Args } from '@oclif/core';
 import { aliasBlock, aliasObject, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasList extends MtsCommand<typeof AliasList> {
-  static override summary = 'List the servers that have names.';
-  static override description = `Aliases of MC_HOST_* variables are listed too. ${EXIT_HELP}`;
+  static override summary = 'List aliases.';
+  static override description = `The list includes aliases defined by MC_HOST_* environment variables. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:ls'];
-  static override args = { alias: Args.string({ description: 'only this one', ignoreStdin: true }) };
-  static override examples = [{ description: 'List all.', command: '<%= config.bin %> alias list' }];
+  static override args = { alias: Args.string({ description: 'show only this alias', ignoreStdin: true }) };
+  static override examples = [{ description: 'List all aliases.', command: '<%= config.bin %> alias list' }];
 
   async run(): Promise<void> {
     const [wanted] = await this.given(0, 1);

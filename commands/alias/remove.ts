@@ -2,11 +2,11 @@ import { Args } from '@oclif/core';
 import { EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasRemove extends MtsCommand<typeof AliasRemove> {
-  static override summary = "Forget a server's name.";
+  static override summary = 'Remove an alias.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['alias:rm'];
-  static override args = { alias: Args.string({ description: 'the name', ignoreStdin: true }) };
-  static override examples = [{ description: 'Forget one.', command: '<%= config.bin %> alias remove mine' }];
+  static override args = { alias: Args.string({ description: 'alias name', ignoreStdin: true }) };
+  static override examples = [{ description: 'Remove an alias.', command: '<%= config.bin %> alias remove mine' }];
 
   async run(): Promise<void> {
     const [given = ''] = await this.given(1, 1);

@@ -12,40 +12,43 @@ import {
 } from '../../src/view/index.js';
 
 export default class AliasSet extends MtsCommand<typeof AliasSet> {
-  static override summary = 'Give a server a name.';
-  static override description = `The keys are tried before anything is stored. Keys that are left out are asked for, or read from standard input, one a line. ${EXIT_HELP}`;
+  static override summary = 'Create or update an alias for a server and its credentials.';
+  static override description =
+    'The credentials are verified before the alias is saved. If you omit them, they are prompted for or read ' +
+    `from standard input, one per line. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:s'];
   static override args = {
-    alias: Args.string({ description: 'a letter, then letters, digits, - or _', ignoreStdin: true }),
+    alias: Args.string({ description: 'alias name: a letter followed by letters, digits, - or _', ignoreStdin: true }),
     url: Args.string({ description: 'http(s)://host[:port]', ignoreStdin: true }),
     accessKey: Args.string({ ignoreStdin: true }),
     secretKey: Args.string({ ignoreStdin: true }),
   };
   static override flags = {
     api: Flags.string({
-      description: 'signature version; tried out when left out',
+      description: 'signature version; detected automatically if omitted',
       options: ['S3v4', 'S3v2', 's3v4', 's3v2'],
     }),
     path: Flags.string({
-      description: 'bucket in the path (on), in the host name (off, dns), or as the server is known to want it (auto)',
+      description: 'bucket addressing: path-style (on), virtual-hosted-style (off, dns) or chosen by server (auto)',
       options: ['auto', 'on', 'off', 'dns'],
       default: 'auto',
     }),
   };
   static override examples = [
     {
-      description: 'Name a server.',
+      description: 'Create an alias.',
       command: '<%= config.bin %> alias set mine https://s3.example.com ACCESSKEY SECRETKEY',
     },
     {
-      description: 'The same without keys in the history of the shell.',
+      description: 'Create an alias without leaving the credentials in the shell history.',
       command: '<%= config.bin %> alias set mine https://s3.example.com',
     },
   ];
 
   async run(): Promise<void> {
     const [name = '', url = '', ...keys] = await this.given(2, 4);
-    if (keys.length === 1) throw new UsageError('The secret key is missing.', 'Give both keys or none.');
+    if (keys.length === 1)
+      throw new UsageError('The secret key is missing.', 'Specify both the access key and the secret key, or neither.');
     const alias = name.replace(/\/$/, '');
     checkAliasName(alias);
     const endpoint = parseEndpoint(url);

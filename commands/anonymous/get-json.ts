@@ -2,13 +2,16 @@ import { accessOf, getBucketPolicy } from '../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousGetJson extends MtsCommand<typeof AnonymousGetJson> {
-  static override summary = 'Show the policy of a bucket.';
+  static override summary = 'Show a bucket policy as JSON.';
   static override description = EXIT_HELP;
   static override args = {
     target: bucketArgument,
   };
   static override examples = [
-    { description: 'Save it.', command: '<%= config.bin %> anonymous get-json local/site > site.json' },
+    {
+      description: 'Save the bucket policy to a file.',
+      command: '<%= config.bin %> anonymous get-json local/site > site.json',
+    },
   ];
 
   async run(): Promise<void> {

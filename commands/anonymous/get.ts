@@ -2,12 +2,16 @@ import { accessOf, getBucketPolicy } from '../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousGet extends MtsCommand<typeof AnonymousGet> {
-  static override summary = 'Show what everybody may do with a bucket or a prefix.';
-  static override description = `private, download, upload, public, or custom where the policy says something else: see \`anonymous get-json\`. ${EXIT_HELP}`;
+  static override summary = 'Show the anonymous access permission of a bucket or prefix.';
+  static override description =
+    'The permission is private, download, upload, public or custom. For a custom policy, see `anonymous ' +
+    `get-json\`. ${EXIT_HELP}`;
   static override args = {
     target: bucketArgument,
   };
-  static override examples = [{ description: 'Is it public?', command: '<%= config.bin %> anonymous get local/site' }];
+  static override examples = [
+    { description: 'Check whether a bucket is public.', command: '<%= config.bin %> anonymous get local/site' },
+  ];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

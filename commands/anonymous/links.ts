@@ -3,15 +3,15 @@ import { accessRules, getBucketPolicy, list } from '../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
-  static override summary = 'List the addresses of objects that everybody may read.';
+  static override summary = 'List the URLs of objects that allow anonymous downloads.';
   static override description = EXIT_HELP;
   static override args = {
     target: bucketArgument,
   };
-  static override flags = { recursive: Flags.boolean({ char: 'r', description: 'also in folders' }) };
+  static override flags = { recursive: Flags.boolean({ char: 'r', description: 'list recursively' }) };
   static override examples = [
     {
-      description: 'What can everybody download?',
+      description: 'List all publicly readable objects.',
       command: '<%= config.bin %> anonymous links --recursive local/site',
     },
   ];

@@ -2,12 +2,17 @@ import { accessRules, getBucketPolicy } from '../../src/client/index.js';
 import { ACCESS_RULES, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
-  static override summary = 'List the prefixes of a bucket with what everybody may do there.';
+  static override summary = 'List the anonymous access rules of a bucket by prefix.';
   static override description = EXIT_HELP;
   static override args = {
     target: bucketArgument,
   };
-  static override examples = [{ description: 'What is open?', command: '<%= config.bin %> anonymous list local/site' }];
+  static override examples = [
+    {
+      description: 'List the prefixes that allow anonymous access.',
+      command: '<%= config.bin %> anonymous list local/site',
+    },
+  ];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

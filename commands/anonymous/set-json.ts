@@ -2,14 +2,17 @@ import { loadIdentities, putBucketPolicy } from '../../src/client/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson> {
-  static override summary = 'Replace the policy of a bucket.';
+  static override summary = 'Set a bucket policy from a JSON file, replacing the existing policy.';
   static override description = EXIT_HELP;
   static override args = {
-    file: argument('its JSON document'),
+    file: argument('path to the JSON policy document'),
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Set it from a file.', command: '<%= config.bin %> anonymous set-json site.json local/site' },
+    {
+      description: 'Set the bucket policy from a file.',
+      command: '<%= config.bin %> anonymous set-json site.json local/site',
+    },
   ];
 
   async run(): Promise<void> {

@@ -12,25 +12,30 @@ import {
 import { argument, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {
-  static override summary = 'Say what everybody may do with a bucket or a prefix, without keys.';
-  static override description = `download: list and read; upload: write and delete; public: both; private: nothing. Other rules of the bucket stay. ${EXIT_HELP}`;
+  static override summary = 'Set anonymous (public) access for a bucket or prefix.';
+  static override description =
+    'download allows listing and reading, upload allows writing and deleting, public allows both, and private ' +
+    `allows neither. Other statements in the bucket policy are unchanged. ${EXIT_HELP}`;
   static override args = {
     access: argument('private, download, upload or public'),
     target: bucketArgument,
   };
   static override examples = [
     {
-      description: 'Let everybody read what is below a prefix.',
+      description: 'Allow anonymous downloads under a prefix.',
       command: '<%= config.bin %> anonymous set download local/site/public/',
     },
-    { description: 'Take it back.', command: '<%= config.bin %> anonymous set private local/site/public/' },
+    {
+      description: 'Remove anonymous access from the prefix.',
+      command: '<%= config.bin %> anonymous set private local/site/public/',
+    },
   ];
 
   async run(): Promise<void> {
     const [wanted = '', target = ''] = await this.given(2, 2);
     const access = SETTABLE_ACCESS.find((one) => one === (wanted === 'none' ? 'private' : wanted));
     if (access === undefined)
-      throw new UsageError(`\`${wanted}\` is no permission.`, `Write one of ${SETTABLE_ACCESS.join(', ')}.`);
+      throw new UsageError(`\`${wanted}\` is not a valid permission.`, `Valid values: ${SETTABLE_ACCESS.join(', ')}.`);
     const { s3, bucket, key } = asBucket(this.place(target, 'target'));
     const permission = await this.#set(s3, bucket, key, access).catch(
       failWith(`Unable to set anonymous \`${access}\` for \`${target}\`.`),

@@ -4,17 +4,21 @@ import { Args, Flags } from '@oclif/core';
 import { completionFile, completionScripts, EXIT_HELP, MtsCommand, shellOf, SHELLS } from '../../src/view/index.js';
 
 export default class Autocomplete extends MtsCommand<typeof Autocomplete> {
-  static override summary = 'Have the shell complete commands, files, aliases, buckets and keys.';
-  static override description = `Writes the script that the shell reads, and says how to have it read. ${EXIT_HELP}`;
+  static override summary = 'Set up shell completion for commands, files, aliases, buckets and object keys.';
+  static override description = `Writes the completion script and prints instructions for loading it. ${EXIT_HELP}`;
   static override args = {
-    shell: Args.string({ description: 'bash, zsh or powershell [default: yours]', options: SHELLS, ignoreStdin: true }),
+    shell: Args.string({
+      description: 'bash, zsh or powershell [default: your shell]',
+      options: SHELLS,
+      ignoreStdin: true,
+    }),
   };
   static override flags = {
-    'refresh-cache': Flags.boolean({ char: 'r', description: 'only write the script anew' }),
+    'refresh-cache': Flags.boolean({ char: 'r', description: 'regenerate the completion script only' }),
   };
   static override examples = [
     {
-      description: 'In bash, from the next login on.',
+      description: 'Enable completion in new bash sessions.',
       command: '<%= config.bin %> autocomplete bash && <%= config.bin %> autocomplete script bash >> ~/.bashrc',
     },
   ];

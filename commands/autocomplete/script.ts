@@ -2,7 +2,7 @@ import { Args, Config } from '@oclif/core';
 import { completionFile, EXIT_HELP, MtsCommand, shellOf, SHELLS } from '../../src/view/index.js';
 
 export default class AutocompleteScript extends MtsCommand<typeof AutocompleteScript> {
-  static override summary = "Print the line for the shell's profile.";
+  static override summary = 'Print the shell profile line that loads shell completion.';
   static override description = EXIT_HELP;
   static override hidden = true;
   static override args = {

@@ -7,7 +7,7 @@ import { expected, MtsCommand, type CommandTable, type Expected } from '../../sr
 const LOOKUP_MS = 2000;
 
 export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWords> {
-  static override summary = 'What may stand at the end of a line: shells ask this at TAB.';
+  static override summary = 'Print completions for a command line. The shell calls this when you press Tab.';
   static override hidden = true;
   static override usage = 'autocomplete words SHELL -- LINE';
 

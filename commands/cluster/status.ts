@@ -4,31 +4,32 @@ import { loadAdmin, type ClusterState } from '../../src/client/index.js';
 import { AdminCommand, CLUSTER_EXIT, CLUSTER_EXIT_HELP, Failure, loadClusterView } from '../../src/view/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
-  static override summary = 'Show how a cluster is: nodes, sets, drives, and what more it survives.';
-  static override description = `Works with mts and MinIO servers. With --local no server is needed: the folders of drives of this machine are looked at.
-
-Drives are online, offline, unformatted, foreign (of another deployment), doubled, misplaced, healing, full, read-only, denied,
-slow, faulty, corrupt or unknown. Clock offsets are against the node that was asked.
-
-${CLUSTER_EXIT_HELP}`;
+  static override summary = 'Show cluster status: health of nodes, erasure sets and drives, and failure tolerance.';
+  static override description =
+    'Works with mts and MinIO servers. With --local, inspects drive directories on this machine without a ' +
+    'server.\n\n' +
+    "A drive's state is online, offline, unformatted, foreign (belongs to another deployment), doubled " +
+    "(duplicates another drive's identity), misplaced, healing, full, read-only, denied, slow, faulty, corrupt " +
+    'or unknown. Clock offsets are relative to the node that served the request.\n\n' +
+    `${CLUSTER_EXIT_HELP}`;
   static override args = {
-    target: Args.string({ description: 'ALIAS, or with --local folders of drives', ignoreStdin: true }),
+    target: Args.string({ description: 'ALIAS, or drive directories with --local', ignoreStdin: true }),
   };
   static override flags = {
-    local: Flags.boolean({ description: 'look at the folders given, without a server' }),
-    watch: Flags.boolean({ char: 'w', description: 'again and again, until Ctrl-C' }),
-    interval: Flags.integer({ description: 'seconds between looks', default: 2, min: 1 }),
+    local: Flags.boolean({ description: 'inspect the given drive directories without a server' }),
+    watch: Flags.boolean({ char: 'w', description: 'refresh continuously until you press Ctrl-C' }),
+    interval: Flags.integer({ description: 'seconds between refreshes', default: 2, min: 1 }),
   };
   static override examples = [
-    { description: 'How is the cluster?', command: '<%= config.bin %> cluster status local' },
-    { description: 'Watch a drive being healed.', command: '<%= config.bin %> cluster status --watch local' },
+    { description: 'Show the status of a cluster.', command: '<%= config.bin %> cluster status local' },
+    { description: 'Monitor a healing drive.', command: '<%= config.bin %> cluster status --watch local' },
     {
-      description: 'Look at drives before a server is started on them.',
+      description: 'Check drives before starting a server on them.',
       command: '<%= config.bin %> cluster status --local /mnt/drive{1...4}',
     },
     {
-      description: 'In a script: is anything wrong?',
-      command: '<%= config.bin %> cluster status --json local > /dev/null || echo "look at it"',
+      description: 'Check cluster health in a script.',
+      command: '<%= config.bin %> cluster status --json local > /dev/null || echo "cluster is not healthy"',
     },
   ];
 
@@ -50,7 +51,7 @@ ${CLUSTER_EXIT_HELP}`;
     return async () => {
       const [info, storage, background] = await Promise.all([
         admin.info(this.signal).catch((error: unknown) => {
-          throw new Failure('Unable to get the state of the cluster.', error);
+          throw new Failure('Unable to get the cluster status.', error);
         }),
         // A server with a single drive has no background healing, and old ones no storage info: the rest says enough.
         admin.storageInfo(this.signal).catch(() => undefined),

@@ -2,17 +2,19 @@ import { loadConfiguration } from '../../src/client/index.js';
 import { argument, MtsCommand } from '../../src/view/index.js';
 
 export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
-  static override summary = 'Show the config.json of an old MinIO as settings of today.';
-  static override description = `It reads those of 2015 to 2019, of versions 1 to 33. The result can be given to \`mts admin config import\`, here and on a MinIO. What only the environment of a server says today, the root user's keys among it, and what there is no more stands in lines that begin with #. Secrets are shown.
-
-\`mts server --config-dir\` reads the same file by itself.
-
-Exit status: 0 converted, 1 failed, or some fields are wrong (they are named on stderr, and left out).`;
-  static override args = { file: argument('config.json, or the folder that it is in') };
+  static override summary = 'Convert a legacy MinIO config.json to the current configuration format.';
+  static override description =
+    'Reads config.json versions 1 to 33 (2015 to 2019). Pass the output to `mts admin config import` on an mts ' +
+    'or MinIO server. Settings that are now available only as environment variables, such as the root ' +
+    'credentials, and settings that no longer exist are printed as comments (lines that begin with #). The ' +
+    'output includes secrets.\n\n' +
+    '`mts server --config-dir` reads the same file directly.\n\n' +
+    'Exit status: 0 converted, 1 failed or some fields are invalid (these are listed on stderr and omitted).';
+  static override args = { file: argument('path to config.json or to its directory') };
   static override examples = [
-    { description: 'Look at it.', command: '<%= config.bin %> config convert ~/.minio' },
+    { description: 'Show the converted configuration.', command: '<%= config.bin %> config convert ~/.minio' },
     {
-      description: 'Give it to a server.',
+      description: 'Import the converted configuration into a server.',
       command: '<%= config.bin %> config convert ~/.minio/config.json | <%= config.bin %> admin config import local',
     },
   ];

@@ -2,13 +2,16 @@ import { loadCors } from '../../src/client/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsGet extends MtsCommand<typeof CorsGet> {
-  static override summary = 'Show which pages of other origins may use a bucket.';
+  static override summary = "Show a bucket's CORS configuration.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Save the rules.', command: '<%= config.bin %> cors get local/site > cors.xml' },
+    {
+      description: 'Save the CORS configuration to a file.',
+      command: '<%= config.bin %> cors get local/site > cors.xml',
+    },
   ];
 
   async run(): Promise<void> {

@@ -2,13 +2,13 @@ import { loadCors } from '../../src/client/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsRemove extends MtsCommand<typeof CorsRemove> {
-  static override summary = 'Remove the rules for pages of other origins.';
-  static override description = `The bucket then goes by what the server allows: every origin, unless it was set up otherwise. ${EXIT_HELP}`;
+  static override summary = "Remove a bucket's CORS configuration.";
+  static override description = `The server-wide CORS setting then applies to the bucket. By default, it allows all origins. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Remove the rules.', command: '<%= config.bin %> cors remove local/site' },
+    { description: 'Remove the CORS configuration.', command: '<%= config.bin %> cors remove local/site' },
   ];
 
   async run(): Promise<void> {

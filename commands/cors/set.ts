@@ -2,14 +2,17 @@ import { loadCors } from '../../src/client/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsSet extends MtsCommand<typeof CorsSet> {
-  static override summary = 'Say which pages of other origins may use a bucket.';
-  static override description = `They replace the rules that are there. MinIO has no such rules. ${EXIT_HELP}`;
+  static override summary = "Set a bucket's CORS configuration.";
+  static override description = `Replaces the existing CORS rules. MinIO does not support per-bucket CORS. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    file: argument('the rules in XML, as Amazon S3 has them; - reads them from standard input'),
+    file: argument('CORS configuration in Amazon S3 XML format; use - for standard input'),
   };
   static override examples = [
-    { description: 'Set the rules of a file.', command: '<%= config.bin %> cors set local/site cors.xml' },
+    {
+      description: 'Set the CORS configuration from a file.',
+      command: '<%= config.bin %> cors set local/site cors.xml',
+    },
   ];
 
   async run(): Promise<void> {

@@ -1,13 +1,13 @@
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class EncryptClear extends MtsCommand<typeof EncryptClear> {
-  static override summary = 'Let a bucket store new objects as they come.';
-  static override description = `Objects that are there stay encrypted. ${EXIT_HELP}`;
+  static override summary = 'Disable default encryption for a bucket.';
+  static override description = `Existing objects remain encrypted. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Take the promise back.', command: '<%= config.bin %> encrypt clear local/photos' },
+    { description: 'Disable default encryption.', command: '<%= config.bin %> encrypt clear local/photos' },
   ];
 
   async run(): Promise<void> {

@@ -1,13 +1,16 @@
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class EncryptInfo extends MtsCommand<typeof EncryptInfo> {
-  static override summary = 'Show how a bucket encrypts new objects.';
+  static override summary = "Show a bucket's default encryption.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Are new objects encrypted?', command: '<%= config.bin %> encrypt info local/photos' },
+    {
+      description: 'Check whether new objects are encrypted by default.',
+      command: '<%= config.bin %> encrypt info local/photos',
+    },
   ];
 
   async run(): Promise<void> {

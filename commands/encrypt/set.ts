@@ -4,17 +4,20 @@ import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../
 const ALGORITHMS = { 'sse-s3': 'AES256', 'sse-kms': 'aws:kms' } as const;
 
 export default class EncryptSet extends MtsCommand<typeof EncryptSet> {
-  static override summary = 'Have a bucket encrypt new objects.';
-  static override description = `Clients may still ask for another encryption. Objects that are there stay as they are. ${EXIT_HELP}`;
+  static override summary = 'Enable default encryption (SSE-S3 or SSE-KMS) for a bucket.';
+  static override description = `Clients can still request a different encryption type. Existing objects are unchanged. ${EXIT_HELP}`;
   static override usage = 'encrypt set sse-s3|sse-kms [KEYID] ALIAS/BUCKET';
   static override args = {
-    type: argument('sse-s3, or sse-kms with the name of a key'),
+    type: argument('sse-s3, or sse-kms followed by a key ID'),
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'With the key of the server.', command: '<%= config.bin %> encrypt set sse-s3 local/photos' },
     {
-      description: 'With a key that is named to clients.',
+      description: "Use SSE-S3 with the server's default key.",
+      command: '<%= config.bin %> encrypt set sse-s3 local/photos',
+    },
+    {
+      description: 'Use SSE-KMS with a named key.',
       command: '<%= config.bin %> encrypt set sse-kms my-key local/photos',
     },
   ];
@@ -26,12 +29,14 @@ export default class EncryptSet extends MtsCommand<typeof EncryptSet> {
     if (type !== 'sse-s3' && type !== 'sse-kms')
       throw new UsageError(
         `Invalid encryption algorithm. Unknown argument \`${type}\` passed.`,
-        'Write sse-s3 or sse-kms.',
+        'Valid values: sse-s3, sse-kms.',
       );
     if ((type === 'sse-kms') !== (keyId !== undefined))
       throw new UsageError(
-        type === 'sse-kms' ? 'sse-kms needs the name of a key.' : 'sse-s3 takes no key: the server has one.',
-        'Write `encrypt set sse-kms KEYID TARGET` or `encrypt set sse-s3 TARGET`.',
+        type === 'sse-kms'
+          ? 'sse-kms requires a key ID.'
+          : "sse-s3 does not accept a key ID; it uses the server's default key.",
+        'Use `encrypt set sse-kms KEYID TARGET` or `encrypt set sse-s3 TARGET`.',
       );
     const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     await s3

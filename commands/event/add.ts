@@ -3,19 +3,20 @@ import { loadEvents } from '../../src/client/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
 
 export default class EventAdd extends MtsCommand<typeof EventAdd> {
-  static override summary = 'Have a target told of changes of objects.';
-  static override description = `Targets are set up with \`mts admin config set\`; \`mts admin info\` names them. ${EXIT_HELP}`;
+  static override summary = 'Add a bucket notification rule.';
+  static override description =
+    'Configure notification targets with `mts admin config set`. `mts admin info` lists their ARNs. ' + `${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    arn: argument('the target, e.g. arn:minio:sqs::primary:webhook for notify_webhook:primary'),
+    arn: argument('target ARN, e.g. arn:minio:sqs::primary:webhook for notify_webhook:primary'),
   };
   static override flags = {
     ...targetRuleFlags,
-    'ignore-existing': Flags.boolean({ char: 'p', description: 'no error where there is such a rule already' }),
+    'ignore-existing': Flags.boolean({ char: 'p', description: 'succeed if the rule already exists' }),
   };
   static override examples = [
     {
-      description: 'Tell a web address of new pictures.',
+      description: 'Notify a webhook when a .jpg object is uploaded.',
       command: '<%= config.bin %> event add local/photos arn:minio:sqs::primary:webhook --event put --suffix .jpg',
     },
   ];

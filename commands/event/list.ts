@@ -2,15 +2,15 @@ import { loadEvents } from '../../src/client/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class EventList extends MtsCommand<typeof EventList> {
-  static override summary = 'Show who is told of changes of objects.';
+  static override summary = 'List bucket notification rules.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['event:ls'];
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    arn: argument('only rules for this target'),
+    arn: argument('list only rules for this target ARN'),
   };
   static override examples = [
-    { description: 'Who hears of changes?', command: '<%= config.bin %> event list local/photos' },
+    { description: 'List the notification rules of a bucket.', command: '<%= config.bin %> event list local/photos' },
   ];
 
   async run(): Promise<void> {

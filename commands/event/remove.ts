@@ -4,29 +4,32 @@ import { loadEvents } from '../../src/client/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
 
 export default class EventRemove extends MtsCommand<typeof EventRemove> {
-  static override summary = 'Have a target told no more of changes of objects.';
-  static override description = `Removes the rule with just these events, prefix and suffix. ${EXIT_HELP}`;
+  static override summary = 'Remove a bucket notification rule.';
+  static override description = `Removes the rule whose events, prefix and suffix match exactly. ${EXIT_HELP}`;
   static override hiddenAliases = ['event:rm'];
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    arn: argument('the target, as `event list` shows it'),
+    arn: argument('target ARN, as shown by `event list`'),
   };
   static override flags = {
     ...targetRuleFlags,
-    force: Flags.boolean({ description: 'all rules of the bucket, where no target is named' }),
+    force: Flags.boolean({ description: 'remove all rules of the bucket if no ARN is given' }),
   };
   static override examples = [
     {
       description: 'Remove a rule.',
       command: '<%= config.bin %> event remove local/photos arn:minio:sqs::primary:webhook --event put --suffix .jpg',
     },
-    { description: 'Tell nobody.', command: '<%= config.bin %> event remove local/photos --force' },
+    {
+      description: 'Remove all notification rules of a bucket.',
+      command: '<%= config.bin %> event remove local/photos --force',
+    },
   ];
 
   async run(): Promise<void> {
     const [target = '', arn] = await this.given(1, 2);
     const { event, prefix, suffix, force } = this.flags;
-    if (arn === '') throw new UsageError('An argument is empty: it names no target.', 'Is a variable empty?');
+    if (arn === '') throw new UsageError('The ARN argument is empty.', 'Check for an unset shell variable.');
     if (arn === undefined && !force)
       throw new UsageError('--force flag needs to be passed to remove all bucket notifications.');
     const { s3, bucket } = asWholeBucket(this.place(target, 'target'));

@@ -3,14 +3,19 @@ import { inspectFormats } from '../../src/offline/index.js';
 import { EXIT, FormatCommand, formatFlags, formatReportObject, formatReportText } from '../../src/view/index.js';
 
 export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
-  static override summary = 'Show which drives of which deployment some places are.';
-  static override description = `Reads format.json of each drive and compares: which deployment, pool, set and position it has, whether the drives agree, and which are absent, doubled, foreign or damaged. Changes nothing; for folders no server is needed.
-A drive is a folder of this machine, user@host:/folder or ssh://user@host:22/folder of another, or a running server (ALIAS, http://host:9000), which tells of all its drives.
-Keys of a server that is no alias come from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD; an SSH password from MTS_SSH_PASSWORD.
-Exit status: 0 all drives agree and none is absent, 1 otherwise.`;
+  static override summary = 'Inspect the format.json of drives: deployment, pool, erasure set and position.';
+  static override description =
+    'Reads and compares the format.json of each drive. Reports the deployment, pool, erasure set and position of ' +
+    'each drive, whether the drives agree, and which drives are missing, duplicated, foreign or damaged. The ' +
+    'command is read-only and needs no server for directories.\n' +
+    'Specify a local directory, a remote directory (user@host:/path or ssh://user@host:22/path), or a running ' +
+    'server (ALIAS or http://host:9000), which reports all of its drives.\n' +
+    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
+    'password is read from MTS_SSH_PASSWORD.\n' +
+    'Exit status: 0 all drives agree and none is missing, 1 otherwise.';
   static override args = {
     drive: Args.string({
-      description: 'folder, user@host:/folder, ALIAS or URL; /data{1...4} stands for four',
+      description: 'directory, user@host:/path, ALIAS or URL; /data{1...4} expands to four drives',
       ignoreStdin: true,
     }),
   };
@@ -20,13 +25,16 @@ Exit status: 0 all drives agree and none is absent, 1 otherwise.`;
       description: 'Check the four drives of a server.',
       command: '<%= config.bin %> format inspect /mnt/drive{1...4}',
     },
-    { description: 'See where one drive belongs.', command: '<%= config.bin %> format inspect --json /mnt/found' },
+    {
+      description: 'Find the position of one drive in its deployment.',
+      command: '<%= config.bin %> format inspect --json /mnt/found',
+    },
     {
       description: 'Compare a drive with those of a running server.',
       command: '<%= config.bin %> format inspect /mnt/found myminio',
     },
     {
-      description: 'Compare drives of three machines over SSH.',
+      description: 'Compare drives on three machines over SSH.',
       command: '<%= config.bin %> format inspect root@192.168.2.{151...153}:/minio-export1',
     },
   ];

@@ -10,59 +10,64 @@ import {
 import { FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/view/index.js';
 
 export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
-  static override summary = 'Give a drive that lost its format.json its identity back.';
-  static override description = `Derives who the drive was from its peers, shows the plan, asks, and writes .minio.sys/format.json as it was. What it replaces is kept beside it as format.json.mts-TIME. It never guesses: where more than one identity is possible it asks which, and without a terminal lists them and writes nothing.
-
-Peers (--from) are a HOST, asked on port 9000 and else over SSH; ALIAS; http://host:9000; user@host:/folder; or a folder of this machine. Over SSH a host's drives are those of MINIO_VOLUMES in /etc/default/minio or of its unit file, or of --layout.
-Keys of a server that is no alias come from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD; an SSH password from MTS_SSH_PASSWORD. The host's key must be in known_hosts.
-
-At night:
-  1. Stop the server of this machine, mount the new drives, make the folders: mkdir -p /minio-export1 /minio-export2
-  2. See what would be done:   mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151 --dry-run
-  3. Do it:                    mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151
-  4. Start the server, and heal: mts admin heal --recursive ALIAS
-
-Exit status: 0 done, or nothing to do, 1 refused or failed (nothing is written where it was refused), 130 interrupted.`;
+  static override summary = "Rebuild a drive's missing format.json from its peers.";
+  static override description =
+    "Derives the drive's identity from its peers, shows the plan, prompts for confirmation and restores " +
+    '.minio.sys/format.json. An existing file is backed up as format.json.mts-TIME in the same directory. If ' +
+    'more than one identity is possible, the command prompts you to choose; without a terminal, it lists the ' +
+    'candidates and writes nothing.\n\n' +
+    'A peer (--from) is a HOST (tried on port 9000, then over SSH), an ALIAS, http://host:9000, user@host:/path ' +
+    "or a local directory. Over SSH, a host's drives are taken from MINIO_VOLUMES in /etc/default/minio, from " +
+    'its systemd unit file or from --layout.\n' +
+    'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
+    'password is read from MTS_SSH_PASSWORD. The SSH host key must be in known_hosts.\n\n' +
+    'Procedure:\n' +
+    '  1. Stop the local server, mount the new drives and create the directories: mkdir -p /minio-export1 ' +
+    '/minio-export2\n' +
+    '  2. Preview the plan:  mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151 --dry-run\n' +
+    '  3. Write format.json: mts format rebuild /minio-export1 /minio-export2 --from 192.168.2.151\n' +
+    '  4. Start the server and heal: mts admin heal --recursive ALIAS\n\n' +
+    'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';
   static override args = {
-    drive: Args.string({ description: 'folder of the lost drive, on this machine', ignoreStdin: true }),
+    drive: Args.string({ description: 'local directory of the drive to rebuild', ignoreStdin: true }),
   };
   static override flags = {
     from: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'who knows the deployment; may be given again',
+      description: "peer to read the deployment's format from",
     }),
     layout: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: "the server's arguments [default: MINIO_VOLUMES, /etc/default/minio, the unit file]",
+      description: 'drive arguments of the server [default: MINIO_VOLUMES, /etc/default/minio, the systemd unit file]',
     }),
-    host: Flags.string({ description: "this machine's name in the layout, where that is not clear" }),
+    host: Flags.string({ description: "this machine's host name in the layout, if it cannot be detected" }),
     slot: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'POOL/SET/DRIVE from 1, one for each drive',
+      description: 'POOL/SET/DRIVE position (numbered from 1), once per drive',
     }),
-    yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
-    'dry-run': Flags.boolean({ description: 'show the plan only' }),
+    yes: Flags.boolean({ char: 'y', description: 'skip the confirmation prompt' }),
+    'dry-run': Flags.boolean({ description: 'show the plan without writing anything' }),
     ...formatFlags,
   };
   static override examples = [
     {
-      description: 'A machine was destroyed; another one knows.',
+      description: 'Rebuild the drives of a replaced machine from another node.',
       command: '<%= config.bin %> format rebuild /minio-export1 /minio-export2 --from 192.168.2.151',
     },
     {
-      description: 'From the other drives of this machine.',
+      description: 'Rebuild from the other drives of this machine.',
       command: '<%= config.bin %> format rebuild /mnt/drive3 --from /mnt/drive{1...4}',
     },
     {
-      description: 'Several were lost: which is which.',
+      description: 'Use the layout to identify several lost drives.',
       command:
         "<%= config.bin %> format rebuild /export1 /export2 --from root@host1 --layout 'http://host{1...3}/export{1...2}'",
     },
     {
-      description: 'Say it yourself: pool 1, set 1, drive 4.',
+      description: 'Specify the position explicitly: pool 1, set 1, drive 4.',
       command: '<%= config.bin %> format rebuild /mnt/drive4 --from myminio --slot 1/1/4',
     },
   ];
@@ -99,7 +104,7 @@ Exit status: 0 done, or nothing to do, 1 refused or failed (nothing is written w
     this.flushOutput();
     const { select } = await import('@inquirer/prompts');
     return select({
-      message: `Which drive was ${path}?`,
+      message: `Select the position of ${path}:`,
       choices: candidates.map((candidate) => ({ name: candidateText(candidate), value: candidate })),
     });
   }
@@ -109,9 +114,14 @@ function nextSteps(
   plan: RebuildPlan,
   backups: readonly { readonly path: string; readonly backup: string | undefined }[],
 ): string {
-  const kept = backups.flatMap(({ backup }) => (backup === undefined ? [] : [`What was replaced is kept: ${backup}`]));
+  const kept = backups.flatMap(({ backup }) =>
+    backup === undefined ? [] : [`Backup of the replaced file: ${backup}`],
+  );
   const healing = plan.drives.some(({ hasTracker }) => hasTracker)
-    ? 'Start the server again: the drive counts as one to heal. Watch it with `mts cluster status --watch ALIAS`.'
-    : 'This format has no mark for drives to heal: start its server again, then heal with `mts admin heal --recursive ALIAS` (or `mc admin heal -r`). Until then the drive passes for a whole one.';
+    ? 'Restart the server. The drive is marked for healing; monitor progress with `mts cluster status --watch ' +
+      'ALIAS`.'
+    : 'This format version cannot mark a drive for healing. Restart the server, then run `mts admin heal ' +
+      '--recursive ALIAS` (or `mc admin heal -r`). Until then, the drive is reported as healthy although its ' +
+      'data is missing.';
   return [`Written: ${backups.map(({ path }) => path).join(', ')}.`, ...kept, healing].join('\n');
 }

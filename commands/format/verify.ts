@@ -3,16 +3,21 @@ import { seePlaces, verifyLayout } from '../../src/offline/index.js';
 import { EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
-  static override summary = 'Say whether a server would start with some drives, and why not.';
-  static override description = `Takes the arguments of \`mts server\`, looks at the drives, and answers in the server's own words. Changes nothing.
-Drives of other nodes count as offline, unless --from says who has seen them. MINIO_ERASURE_SET_DRIVE_COUNT and MINIO_CI_CD count as for the server.
-Exit status: 0 it would start, 1 it would not.`;
-  static override args = { drive: Args.string({ description: 'arguments as for `mts server`', ignoreStdin: true }) };
+  static override summary = 'Verify that a server would start with the format of the given drives.';
+  static override description =
+    'Accepts the same arguments as `mts server`, inspects the drives and prints the messages that the server ' +
+    'would print. The command is read-only.\n' +
+    'Drives on other nodes are treated as offline unless --from specifies a peer that can read them. ' +
+    'MINIO_ERASURE_SET_DRIVE_COUNT and MINIO_CI_CD apply as they do for the server.\n' +
+    'Exit status: 0 the server would start, 1 it would not.';
+  static override args = {
+    drive: Args.string({ description: 'drive arguments, as for `mts server`', ignoreStdin: true }),
+  };
   static override flags = {
     layout: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'the same, in the place of arguments',
+      description: 'drive arguments as a single string, instead of positional arguments',
     }),
     address: Flags.string({
       description: 'HOST:PORT or :PORT that the server listens on [default: :9000, env MINIO_ADDRESS]',
@@ -20,14 +25,17 @@ Exit status: 0 it would start, 1 it would not.`;
     from: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'who has seen drives of other nodes: ALIAS, host, user@host:/folder',
+      description: 'peer that can read the drives of other nodes: ALIAS, host or user@host:/path',
     }),
     ...formatFlags,
   };
   static override examples = [
-    { description: 'Would it start?', command: '<%= config.bin %> format verify /mnt/drive{1...4}' },
     {
-      description: 'One of three machines, the others asked over SSH.',
+      description: 'Check whether a server would start.',
+      command: '<%= config.bin %> format verify /mnt/drive{1...4}',
+    },
+    {
+      description: 'Check one of three nodes, reading the others over SSH.',
       command:
         "<%= config.bin %> format verify --from root@192.168.2.151 --from root@192.168.2.187 'http://192.168.2.{151...153}/minio-export{1...2}'",
     },

@@ -2,13 +2,19 @@ import { loadObjectLock } from '../../src/client/index.js';
 import { EXIT_HELP, holdObject, holdRow, LockCommand, objectArgument, versionFlags } from '../../src/view/index.js';
 
 export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
-  static override summary = 'Show which objects are under legal hold.';
+  static override summary = 'Show the legal hold status of objects.';
   static override description = EXIT_HELP;
   static override args = { target: objectArgument };
   static override flags = versionFlags;
   static override examples = [
-    { description: 'Is it held?', command: '<%= config.bin %> legalhold info local/books/2026.pdf' },
-    { description: 'All below a prefix.', command: '<%= config.bin %> legalhold info -r local/books/2026/' },
+    {
+      description: 'Check whether an object is under legal hold.',
+      command: '<%= config.bin %> legalhold info local/books/2026.pdf',
+    },
+    {
+      description: 'Check all objects under a prefix.',
+      command: '<%= config.bin %> legalhold info -r local/books/2026/',
+    },
   ];
 
   async run(): Promise<void> {

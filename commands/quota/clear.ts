@@ -1,13 +1,13 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/view/index.js';
 
 export default class QuotaClear extends AdminCommand<typeof QuotaClear> {
-  static override summary = 'Let a bucket hold as much as comes.';
+  static override summary = "Remove a bucket's quota.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override examples = [
-    { description: 'Take the quota away.', command: '<%= config.bin %> quota clear local/photos' },
+    { description: 'Remove the quota.', command: '<%= config.bin %> quota clear local/photos' },
   ];
 
   async run(): Promise<void> {

@@ -1,14 +1,12 @@
 import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
 
 export default class QuotaInfo extends AdminCommand<typeof QuotaInfo> {
-  static override summary = 'Show how much a bucket may hold.';
+  static override summary = "Show a bucket's quota.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
-  static override examples = [
-    { description: 'How much may it hold?', command: '<%= config.bin %> quota info local/photos' },
-  ];
+  static override examples = [{ description: 'Show the quota.', command: '<%= config.bin %> quota info local/photos' }];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

@@ -4,22 +4,25 @@ import { parseSize } from '../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
 
 export default class QuotaSet extends AdminCommand<typeof QuotaSet> {
-  static override summary = 'Set how much a bucket may hold.';
-  static override description = `Objects that would be more are refused. The server goes by its last count of the bucket. ${EXIT_HELP}`;
+  static override summary = "Set a bucket's quota.";
+  static override description =
+    'Uploads that would exceed the quota are rejected. The server enforces the quota against its most recent ' +
+    `measurement of the bucket's usage. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS/BUCKET'),
   };
   static override flags = {
-    size: Flags.string({ description: 'how much, e.g. 64MiB or 1GB' }),
+    size: Flags.string({ description: 'quota size, e.g. 64MiB or 1GB' }),
   };
   static override examples = [
-    { description: 'Allow a gigabyte.', command: '<%= config.bin %> quota set local/photos --size 1GB' },
+    { description: 'Set a quota of 1 GB.', command: '<%= config.bin %> quota set local/photos --size 1GB' },
   ];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { size } = this.flags;
-    if (size === undefined) throw new UsageError('The size is missing.', 'Give it with --size, e.g. --size 64MiB.');
+    if (size === undefined)
+      throw new UsageError('The quota size is missing.', 'Specify it with --size, e.g. --size 64MiB.');
     const quota = parseSize(size, '--size');
     const { admin, path: bucket } = await this.target(target, 'target');
     await admin.setQuota(bucket, quota).catch(failWith('Unable to set the bucket quota.'));

@@ -5,25 +5,30 @@ import { loadRescue } from '../../src/offline/index.js';
 import { EXIT_HELP, Failure, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCat extends RescueCommand<typeof RescueCat> {
-  static override summary = "Write an object's bytes, from the drives of a dead server.";
-  static override description = `The newest version that can be read goes to standard output. Every byte is checked against its bitrot hash, and at the end all of them against
-the ETag: where they do not match, the command fails. Objects that MinIO keeps encrypted need MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as the server had them, or --enc-c. Nothing is written to a drive. ${EXIT_HELP}`;
+  static override summary = 'Recover an object from offline drives and write it to standard output.';
+  static override description =
+    'Writes the newest readable version. All data is verified against its bitrot checksums and, at the end, ' +
+    'against the ETag; the command fails on a mismatch. Encrypted objects require MINIO_KMS_SECRET_KEY or ' +
+    `MINIO_KMS_KES_* as set on the server, or --enc-c. The drives are not modified. ${EXIT_HELP}`;
   static override args = {
-    drive: Args.string({ description: 'folders of the drives, then BUCKET/KEY', ignoreStdin: true }),
+    drive: Args.string({ description: 'drive directories, followed by BUCKET/KEY', ignoreStdin: true }),
   };
   static override flags = {
     ...RescueCommand.keyFlags,
-    'version-id': Flags.string({ aliases: ['vid'], description: 'this version; null for the one without an id' }),
+    'version-id': Flags.string({
+      aliases: ['vid'],
+      description: 'version ID to read; null for the unversioned version',
+    }),
   };
   static override examples = [
-    { description: 'Look into a file.', command: '<%= config.bin %> rescue cat /mnt/found{1...4} config/app.yaml' },
+    { description: 'Print an object.', command: '<%= config.bin %> rescue cat /mnt/found{1...4} config/app.yaml' },
   ];
 
   async run(): Promise<void> {
     const words = await this.given(2);
     const { bucket, prefix: key } = this.source(words.at(-1) ?? '');
     if (bucket === undefined || key === '')
-      throw new UsageError(`"${words.at(-1) ?? ''}" is no object`, 'name it as BUCKET/KEY, after the drives');
+      throw new UsageError(`"${words.at(-1) ?? ''}" is not an object path`, 'specify BUCKET/KEY after the drives');
     const { clientRead, contentKeysFrom, findObject, openRescue, readChecked, whereOnTier } = await loadRescue();
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const rescue = await openRescue(words.slice(0, -1));
@@ -38,7 +43,8 @@ the ETag: where they do not match, the command fails. Objects that MinIO keeps e
       );
       if (!isFine)
         throw new Error(
-          `the bytes of ${bucket}/${key} are not those that were written: they do not match its ETag, or do not decrypt or unpack; \`mts rescue cp\` tries other drives`,
+          `the data of ${bucket}/${key} is corrupted: it does not match its ETag, or cannot be decrypted or ` +
+            'decompressed; `mts rescue cp` retries with other drives',
         );
     } catch (error) {
       throw new Failure(`Unable to read \`${bucket}/${key}\`.`, error);

@@ -4,39 +4,47 @@ import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/in
 import { EXIT, Failure, formatJsonTime, formatSize, plural, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
-  static override summary = 'Copy objects off the drives of a dead server.';
-  static override description = `Saves BUCKET/PREFIX (or everything, with /) into a folder or onto a server: of each key the newest version that can still be read. Every byte is checked
-against its bitrot hash, every object against its ETag. Nothing is written to a drive that it reads.
-
-Into a folder, a key becomes a file of its name with the object's time; run again, it goes on with what is not there yet. --json tells the metadata of each.
-Onto a server (ALIAS, or ALIAS/BUCKET[/PREFIX]) metadata, tags and ETags are kept; buckets are made.
-Objects that MinIO keeps encrypted need MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as the server had them, or --enc-c; they are saved as their clients wrote them.
-
-At night:
-  1. What is left?      mts rescue scan /mnt/found{1...4}
-  2. Get it out:        mts rescue cp /mnt/found{1...4} / /mnt/safe
-  3. What was lost, in pieces:  mts rescue cp --partial /mnt/found{1...4} photos/album.tar /mnt/safe
-
-Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 interrupted.`;
+  static override summary = 'Recover objects from offline drives to a directory or a server.';
+  static override description =
+    'Copies the newest readable version of each key under BUCKET/PREFIX (or / for all buckets) to a directory or ' +
+    'a server. All data is verified against its bitrot checksums, and each object against its ETag. The source ' +
+    'drives are not modified.\n\n' +
+    "In a directory, each key becomes a file with the object's modification time. Running the command again " +
+    "skips files that already exist. --json reports each object's metadata.\n" +
+    'On a server (ALIAS or ALIAS/BUCKET[/PREFIX]), metadata, tags and ETags are preserved, and missing buckets ' +
+    'are created.\n' +
+    'Encrypted objects require MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set on the server, or --enc-c. They ' +
+    'are saved decrypted.\n\n' +
+    'Procedure:\n' +
+    '  1. Assess the damage:             mts rescue scan /mnt/found{1...4}\n' +
+    '  2. Recover readable objects:      mts rescue cp /mnt/found{1...4} / /mnt/safe\n' +
+    '  3. Recover parts of lost objects: mts rescue cp --partial /mnt/found{1...4} photos/album.tar /mnt/safe\n\n' +
+    'Exit status: 0 all objects recovered, 1 some objects are lost or could not be stored, 130 interrupted.';
   static override usage = 'rescue cp [FLAGS] DRIVE... BUCKET/PREFIX FOLDER|ALIAS[/BUCKET]';
   static override args = {
     drive: Args.string({
-      description: 'folders of the drives, then BUCKET/PREFIX or /, then where to',
+      description: 'drive directories, followed by BUCKET/PREFIX or /, followed by the destination',
       ignoreStdin: true,
     }),
   };
   static override flags = {
     ...RescueCommand.keyFlags,
-    versions: Flags.boolean({ description: 'every version that can be read; in a folder as KEY~TIME~ID' }),
+    versions: Flags.boolean({
+      description: 'recover every readable version; in a directory, files are named KEY~TIME~ID',
+    }),
     partial: Flags.boolean({
       description:
-        'of what is lost, save the ranges that can be read, as KEY.partial; holes are zeros, listed in KEY.partial.holes',
+        'save the readable ranges of lost objects as KEY.partial; holes are zero-filled and listed in ' +
+        'KEY.partial.holes',
     }),
   };
   static override examples = [
-    { description: 'Everything into a folder.', command: '<%= config.bin %> rescue cp /mnt/found{1...4} / /mnt/safe' },
     {
-      description: 'A bucket onto a new server, with all versions.',
+      description: 'Recover all buckets to a directory.',
+      command: '<%= config.bin %> rescue cp /mnt/found{1...4} / /mnt/safe',
+    },
+    {
+      description: 'Recover all versions in a bucket to a new server.',
       command: '<%= config.bin %> rescue cp --versions /mnt/a /mnt/b /mnt/c photos newminio/photos',
     },
   ];
@@ -48,7 +56,10 @@ Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 in
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const sink = await this.#sink(target, source.bucket === undefined, drives);
     if (this.flags.partial && sink.writePartial === undefined)
-      throw new UsageError('a server takes whole objects only', 'give a folder with --partial');
+      throw new UsageError(
+        'partial objects cannot be uploaded to a server',
+        'use a directory as the destination with --partial',
+      );
     const rescue = await openRescue(drives);
     const [counts, bytes] = [new Map<CopyResult['outcome'], number>(), { saved: 0 }];
     const startedMs = performance.now();
@@ -56,7 +67,8 @@ Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 in
       for (const bucket of source.bucket === undefined ? await bucketsOf(rescue) : [source.bucket]) {
         const onFailure = (path: string, error: unknown): void =>
           this.itemFailed(
-            `A folder on \`${path}\` cannot be listed any further; its objects are asked for by the names that other drives show.`,
+            `Unable to finish listing a directory on \`${path}\`; its objects are looked up by the names found ` +
+              'on other drives.',
             error,
           );
         const options = {
@@ -90,8 +102,8 @@ Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 in
     }
     if (withBucket && place.bucket !== '')
       throw new UsageError(
-        'several buckets do not go into one',
-        `give ${place.alias} alone, or name one bucket as the source`,
+        'multiple buckets cannot be copied into one bucket',
+        `specify only ${place.alias} as the destination, or a single bucket as the source`,
       );
     return serverSink(place);
   }
@@ -151,9 +163,9 @@ Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 in
     if (lost + failed + older + partial > 0) process.exitCode = EXIT.failed;
     const parts = [
       `${copied + older} saved`,
-      present > 0 ? `${present} were there already` : '',
-      older > 0 ? `${older} of them in an older version` : '',
-      partial > 0 ? `${partial} in part` : '',
+      present > 0 ? `${present} already present` : '',
+      older > 0 ? `${older} of them from an older version` : '',
+      partial > 0 ? `${partial} partially saved` : '',
       lost > 0 ? this.paint.bad(`${lost} lost`) : '',
       failed > 0 ? this.paint.bad(`${failed} could not be stored`) : '',
     ].filter((text) => text !== '');
@@ -178,6 +190,6 @@ Exit status: 0 all was saved, 1 something is lost or could not be stored, 130 in
       `${parts.join(', ')}; ${formatSize(savedBytes)}${rate}.`,
     );
     if (copied + present + older + partial + lost + failed === 0)
-      throw new Failure('Nothing was saved.', new Error('no drive holds an object of that name'));
+      throw new Failure('Nothing was saved.', new Error('no object with that name was found on any drive'));
   }
 }

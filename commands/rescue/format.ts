@@ -3,26 +3,31 @@ import { loadRescue, type FormatPlan } from '../../src/offline/index.js';
 import { renderTable, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
-  static override summary = 'Write format.json back onto drives that lost it, from what their objects say.';
-  static override description = `Finds the set and the place of each drive from the objects on it, shows the plan, asks, and writes .minio.sys/format.json so that a server starts.
-Where a drive kept the table of its pool that is used; else the deployment gets a new table and, unless --deployment-id tells the old one, a new id.
-What is replaced is kept beside it as format.json.mts-TIME. Give all drives that are left, and stop every server on them first.
-This is the only command of rescue that writes to the drives: take copies of them first if you can (\`mts rescue cp\` saves objects without writing).
-Exit status: 0 done, or nothing to do, 1 refused or failed (nothing is written where it was refused), 130 interrupted.`;
+  static override summary = 'Recover missing format.json files from the object metadata on offline drives.';
+  static override description =
+    "Determines each drive's erasure set and position from its objects, shows the plan, prompts for confirmation " +
+    'and writes .minio.sys/format.json so that a server can start.\n' +
+    "If any drive still has its pool's drive table, that table is reused. Otherwise the deployment gets a new " +
+    'table and, unless you specify --deployment-id, a new ID.\n' +
+    'An existing file is backed up as format.json.mts-TIME in the same directory. Specify all surviving drives, ' +
+    'and stop all servers that use them first.\n' +
+    'This is the only rescue command that writes to the drives. Back them up first if possible; `mts rescue cp` ' +
+    'recovers objects without writing to them.\n' +
+    'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';
   static override args = {
-    drive: Args.string({ description: 'folder of a drive; /data{1...4} stands for four', ignoreStdin: true }),
+    drive: Args.string({ description: 'drive directory; /data{1...4} expands to four drives', ignoreStdin: true }),
   };
   static override flags = {
     'deployment-id': Flags.string({
       description:
-        'the id that the deployment had, where no drive remembers it: servers send it as x-minio-deployment-id',
+        'original deployment ID, if no drive records it; servers return it in the x-minio-deployment-id header',
     }),
-    yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
-    'dry-run': Flags.boolean({ description: 'show the plan only' }),
+    yes: Flags.boolean({ char: 'y', description: 'skip the confirmation prompt' }),
+    'dry-run': Flags.boolean({ description: 'show the plan without writing anything' }),
   };
   static override examples = [
-    { description: 'What would be written?', command: '<%= config.bin %> rescue format --dry-run /mnt/found{1...4}' },
-    { description: 'Write it.', command: '<%= config.bin %> rescue format /mnt/found{1...4}' },
+    { description: 'Preview the plan.', command: '<%= config.bin %> rescue format --dry-run /mnt/found{1...4}' },
+    { description: 'Write the format.json files.', command: '<%= config.bin %> rescue format /mnt/found{1...4}' },
   ];
 
   async run(): Promise<void> {
@@ -48,16 +53,16 @@ Exit status: 0 done, or nothing to do, 1 refused or failed (nothing is written w
       `pool ${drive.pool + 1}, set ${drive.set + 1}, drive ${drive.slot + 1}`,
       drive.because,
       drive.isDone
-        ? this.paint.good('nothing: it has this identity')
+        ? this.paint.good('none: identity is correct')
         : drive.replaces === undefined
           ? 'write format.json'
           : 'replace format.json, keep a backup',
     ]);
     const id =
       deploymentId === ''
-        ? 'The deployment has no id, as before 2018-08.'
-        : `Deployment ${deploymentId}${isNewDeployment ? ' (new table of drives)' : ''}.`;
-    return [await renderTable(['Drive', 'Becomes', 'Known because', 'To do'], rows), id, ...notes].join('\n');
+        ? 'The deployment has no ID (format from before August 2018).'
+        : `Deployment ${deploymentId}${isNewDeployment ? ' (new drive table)' : ''}.`;
+    return [await renderTable(['Drive', 'Becomes', 'Evidence', 'Action'], rows), id, ...notes].join('\n');
   }
 }
 
@@ -82,7 +87,9 @@ function planObject(
 }
 
 function nextSteps({ pools }: FormatPlan, backups: Backups): string {
-  const kept = backups.flatMap(({ backup }) => (backup === undefined ? [] : [`What was replaced is kept: ${backup}`]));
+  const kept = backups.flatMap(({ backup }) =>
+    backup === undefined ? [] : [`Backup of the replaced file: ${backup}`],
+  );
   const [only] = pools;
   const sizes = new Set(pools.flatMap(({ sets }) => sets.map((drives) => drives.length)));
   // A server may make other sets of so many drives.
@@ -92,15 +99,18 @@ function nextSteps({ pools }: FormatPlan, backups: Backups): string {
       : 'mts server';
   const start =
     only !== undefined && pools.length === 1
-      ? `Start the server with the drives in this order${only.sets.flat().includes(undefined) ? ' (put an empty folder where MISSING stands)' : ''}:\n  ${server} ${only.sets
+      ? `Start the server with the drives in this order${only.sets.flat().includes(undefined) ? ' (replace MISSING with an empty directory)' : ''}:\n  ${server} ${only.sets
           .flat()
           .map((path) => path ?? 'MISSING')
           .join(' ')}`
-      : `Each pool needs drives whose names are a range: mount them so, in the order shown, and start for instance\n  ${server} ${pools.map(({ sets }, i) => `/mnt/pool${i + 1}/drive{1...${sets.flat().length}}`).join(' ')}`;
+      : 'The drive paths of each pool must form a range. Mount the drives in the order shown and start the ' +
+        'server, for example:\n' +
+        `  ${server} ` +
+        `${pools.map(({ sets }, i) => `/mnt/pool${i + 1}/drive{1...${sets.flat().length}}`).join(' ')}`;
   return [
     `Written: ${backups.map(({ path }) => path).join(', ')}.`,
     ...kept,
     start,
-    'Then heal everything: mts admin heal --recursive --scan deep ALIAS',
+    'Then heal all data: mts admin heal --recursive --scan deep ALIAS',
   ].join('\n');
 }

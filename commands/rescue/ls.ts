@@ -10,17 +10,21 @@ import {
 } from '../../src/view/index.js';
 
 export default class RescueLs extends RescueCommand<typeof RescueLs> {
-  static override summary = 'List what the drives of a dead server hold.';
-  static override description = `Buckets, or with BUCKET[/PREFIX] (or / for everything) the objects whose names begin with it, each with its state: whole, degraded, lost.
-Nothing is written to a drive. ${EXIT_HELP}`;
+  static override summary = 'List recoverable buckets and objects on offline drives.';
+  static override description =
+    'Lists buckets. With BUCKET[/PREFIX] (or / for all buckets), lists the matching objects and the state of ' +
+    'each: whole (healthy), degraded or lost.\n' +
+    `The drives are not modified. ${EXIT_HELP}`;
   static override args = {
-    drive: Args.string({ description: 'folders of the drives, then BUCKET[/PREFIX]', ignoreStdin: true }),
+    drive: Args.string({ description: 'drive directories, followed by BUCKET[/PREFIX]', ignoreStdin: true }),
   };
-  static override flags = { versions: Flags.boolean({ description: 'every version, delete marker and leftover' }) };
+  static override flags = {
+    versions: Flags.boolean({ description: 'list all versions, delete markers and leftovers of incomplete writes' }),
+  };
   static override examples = [
-    { description: 'Which buckets are there?', command: '<%= config.bin %> rescue ls /mnt/found{1...4}' },
+    { description: 'List the buckets.', command: '<%= config.bin %> rescue ls /mnt/found{1...4}' },
     {
-      description: 'What is in one of them?',
+      description: 'List the objects under a prefix.',
       command: '<%= config.bin %> rescue ls /mnt/a /mnt/b /mnt/c photos/2026/',
     },
   ];
@@ -40,7 +44,7 @@ Nothing is written to a drive. ${EXIT_HELP}`;
       let isEmpty = true;
       for (const bucket of source.bucket === undefined ? buckets : [source.bucket]) {
         const onFailure = (path: string, error: unknown): void =>
-          this.itemFailed(`A folder on \`${path}\` cannot be listed any further.`, error);
+          this.itemFailed(`Unable to finish listing a directory on \`${path}\`.`, error);
         for await (const key of rescuedKeys(rescue, bucket, {
           prefix: source.prefix,
           scan: 'normal',
@@ -57,7 +61,10 @@ Nothing is written to a drive. ${EXIT_HELP}`;
         }
       }
       if (isEmpty && source.bucket !== undefined && !buckets.includes(source.bucket))
-        throw new Failure(`Unable to list \`${source.bucket}\`.`, new Error('no drive holds a bucket of that name'));
+        throw new Failure(
+          `Unable to list \`${source.bucket}\`.`,
+          new Error('no bucket with that name was found on any drive'),
+        );
     } finally {
       await rescue.close();
     }
@@ -80,7 +87,7 @@ Nothing is written to a drive. ${EXIT_HELP}`;
     if (all.length === 0)
       return this.say(
         { status: 'success', type: 'object', bucket: key.bucket, key: key.key, verdict: 'lost' },
-        `${this.paint.bad('lost')} ${key.key}: no drive has metadata that can be read`,
+        `${this.paint.bad('lost')} ${key.key}: no drive has readable metadata`,
       );
     if (!this.flags.versions && latest?.version.kind === 'delete-marker') return;
     const shown = this.flags.versions

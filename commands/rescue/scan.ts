@@ -7,30 +7,35 @@ import { EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/v
 const PAGE_PROBLEMS_MAX = 1000;
 
 export default class RescueScan extends RescueCommand<typeof RescueScan> {
-  static override summary = 'Tell what the drives of a dead server still hold.';
-  static override description = `Reads every object on the drives: which drive of which set each folder is (its objects say so, whatever became of format.json), and which
-versions are whole, degraded (readable, not on all drives), lost, or leftovers of writes that nobody misses. Give all folders that are left, in any order.
-Nothing is written to a drive; no server is needed, and none may run on them.
-Without --deep part files are checked for their size only. Exit status: 0 all can be read, 1 something is lost or a folder is unknown, 130 interrupted.`;
+  static override summary = 'Scan offline drives and report which objects are recoverable.';
+  static override description =
+    "Reads every object on the drives and determines each drive's erasure set and position from the object " +
+    'metadata, even without format.json. Reports each version as whole (healthy), degraded (readable but missing ' +
+    'from some drives), lost, or a harmless leftover of an incomplete write. Specify all surviving drives, in ' +
+    'any order.\n' +
+    'The drives are not modified. No server is needed, and no server may be using the drives.\n' +
+    'Without --deep, part files are checked by size only.\n' +
+    'Exit status: 0 all versions are readable, 1 some versions are lost or a directory was not identified, 130 ' +
+    'interrupted.';
   static override args = {
-    drive: Args.string({ description: 'folder of a drive; /data{1...4} stands for four', ignoreStdin: true }),
+    drive: Args.string({ description: 'drive directory; /data{1...4} expands to four drives', ignoreStdin: true }),
   };
   static override flags = {
-    deep: Flags.boolean({ description: 'check every byte against its bitrot hash' }),
-    all: Flags.boolean({ char: 'a', description: 'list degraded versions and leftovers too, not only what is lost' }),
+    deep: Flags.boolean({ description: 'verify all data against its bitrot checksums' }),
+    all: Flags.boolean({ char: 'a', description: 'list degraded versions and leftovers as well as lost versions' }),
     html: Flags.string({
-      description: 'write the report, with a picture of drives and objects, into this file',
+      description: 'write an HTML report with a diagram of drives and objects to this file',
       helpValue: 'FILE',
     }),
   };
   static override examples = [
-    { description: 'What is left?', command: '<%= config.bin %> rescue scan /mnt/found{1...4}' },
+    { description: 'Report what is recoverable.', command: '<%= config.bin %> rescue scan /mnt/found{1...4}' },
     {
-      description: 'Every byte, with a page to show around.',
+      description: 'Verify all data and write an HTML report.',
       command: '<%= config.bin %> rescue scan --deep --html report.html /mnt/a /mnt/b /mnt/c',
     },
     {
-      description: 'The names of all lost objects.',
+      description: 'List the names of all lost objects.',
       command:
         '<%= config.bin %> rescue scan --json /mnt/found{1...4} | jq -r \'select(.verdict == "lost") | .bucket + "/" + .key\'',
     },
@@ -55,7 +60,8 @@ Without --deep part files are checked for their size only. Exit status: 0 all ca
         },
         onFailure: (path, error) =>
           this.itemFailed(
-            `A folder on \`${path}\` cannot be listed any further; its objects are asked for by the names that other drives show.`,
+            `Unable to finish listing a directory on \`${path}\`; its objects are looked up by the names found ` +
+              'on other drives.',
             error,
           ),
       });

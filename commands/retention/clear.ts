@@ -15,16 +15,26 @@ import {
 } from '../../src/view/index.js';
 
 export default class RetentionClear extends LockCommand<typeof RetentionClear> {
-  static override summary = 'Let objects be deleted again.';
-  static override description = `Takes governance retention off, where the keys of the alias may bypass it. Compliance retention stays until its time has come. ${EXIT_HELP}`;
+  static override summary = "Clear object retention or a bucket's default retention.";
+  static override description =
+    'Clearing governance-mode retention requires permission to bypass it. Compliance-mode retention cannot be ' +
+    `cleared before it expires. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
   static override flags = {
     ...versionFlags,
-    default: Flags.boolean({ description: 'new objects of a bucket get none; others keep theirs' }),
+    default: Flags.boolean({
+      description: "clear the bucket's default retention; existing objects keep their retention",
+    }),
   };
   static override examples = [
-    { description: 'Release an object.', command: '<%= config.bin %> retention clear local/books/2026.pdf' },
-    { description: 'Keep new objects no longer.', command: '<%= config.bin %> retention clear --default local/books' },
+    {
+      description: 'Clear the retention of an object.',
+      command: '<%= config.bin %> retention clear local/books/2026.pdf',
+    },
+    {
+      description: 'Clear the default retention of a bucket.',
+      command: '<%= config.bin %> retention clear --default local/books',
+    },
   ];
 
   async run(): Promise<void> {
@@ -49,7 +59,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     const fail = failWith('Unable to apply bucket lock configuration.');
     // Amazon would give it object lock, which cannot be taken back.
     if ((await getObjectLock(s3, bucket).catch(fail)) === undefined)
-      throw new UsageError(`The bucket \`${text}\` has no object lock.`);
+      throw new UsageError(`Object lock is not enabled on bucket \`${text}\`.`);
     await putObjectLock(s3, bucket, undefined).catch(fail);
     this.say(bucketRetentionObject('clear', undefined), 'Object lock configuration cleared successfully.');
   }

@@ -18,17 +18,20 @@ import {
 } from '../../src/view/index.js';
 
 export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
-  static override summary = 'Show until when objects are kept.';
-  static override description = `Of a bucket: what new objects get. ${EXIT_HELP}`;
+  static override summary = "Show object retention or a bucket's default retention.";
+  static override description = `For a bucket, shows the default retention that applies to new objects. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
   static override flags = {
     ...versionFlags,
-    default: Flags.boolean({ description: 'what new objects of a bucket get' }),
+    default: Flags.boolean({ description: "show the bucket's default retention" }),
   };
   static override examples = [
-    { description: 'How long is it kept?', command: '<%= config.bin %> retention info local/books/2026.pdf' },
     {
-      description: 'All versions of all objects.',
+      description: 'Show the retention of an object.',
+      command: '<%= config.bin %> retention info local/books/2026.pdf',
+    },
+    {
+      description: 'Show the retention of all versions of all objects.',
       command: '<%= config.bin %> retention info -r --versions local/books',
     },
   ];

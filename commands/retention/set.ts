@@ -16,26 +16,29 @@ import {
 } from '../../src/view/index.js';
 
 export default class RetentionSet extends LockCommand<typeof RetentionSet> {
-  static override summary = 'Keep objects from being deleted for a time.';
-  static override description = `Under governance some may delete them before, under compliance nobody may, and the time can only be made longer.
-The bucket must have object lock. Servers of mts and Amazon give it with its first default retention, where versioning is on: that cannot be taken back. ${EXIT_HELP}`;
+  static override summary = "Set object retention (object lock) or a bucket's default retention.";
+  static override description =
+    'In governance mode, privileged users can bypass the retention. In compliance mode, no user can delete the ' +
+    'version, and the retention period can only be extended.\n' +
+    'The bucket must have object lock enabled. On mts and Amazon S3, setting the first default retention on a ' +
+    `versioned bucket enables object lock, which cannot be disabled. ${EXIT_HELP}`;
   static override args = {
     mode: argument('governance or compliance'),
-    validity: argument('30d for days, 1y for years'),
+    validity: argument('retention period in days or years, e.g. 30d or 1y'),
     target: argument('ALIAS/BUCKET/OBJECT'),
   };
   static override flags = {
     ...versionFlags,
     bypass: bypassFlag,
-    default: Flags.boolean({ description: 'for all new objects of a bucket' }),
+    default: Flags.boolean({ description: "set the bucket's default retention for new objects" }),
   };
   static override examples = [
     {
-      description: 'Keep an object for a month.',
+      description: 'Retain an object for 30 days in compliance mode.',
       command: '<%= config.bin %> retention set compliance 30d local/books/2026.pdf',
     },
     {
-      description: 'Keep what comes into a bucket for a year.',
+      description: 'Retain new objects for one year in governance mode.',
       command: '<%= config.bin %> retention set --default governance 1y local/books',
     },
   ];

@@ -3,13 +3,13 @@ import { kindOf, list, loadShare, ShareLinks, type Listed, type RemotePlace } fr
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
 
 export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
-  static override summary = 'Make links with which anyone can download.';
-  static override description = `A link works for at most seven days; \`share list\` shows it until then. ${EXIT_HELP}`;
+  static override summary = 'Generate presigned URLs for downloading objects.';
+  static override description = `A presigned URL is valid for at most 7 days and appears in \`share list\` until it expires. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    recursive: Flags.boolean({ char: 'r', description: 'for all objects below a prefix' }),
-    expire: Flags.string({ char: 'E', description: 'how long it works, at most 7d', default: '168h' }),
-    'version-id': Flags.string({ aliases: ['vid'], description: 'for this version' }),
+    recursive: Flags.boolean({ char: 'r', description: 'share all objects under a prefix' }),
+    expire: Flags.string({ char: 'E', description: 'validity period, at most 7d', default: '168h' }),
+    'version-id': Flags.string({ aliases: ['vid'], description: 'share this object version' }),
   };
   static override examples = [
     {
@@ -26,7 +26,7 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     for (const target of targets) {
       const place = this.place(target);
       if (place.kind === 'local')
-        throw new Failure(`Unable to share \`${target}\`.`, new Error('Files of this machine cannot be shared'));
+        throw new Failure(`Unable to share \`${target}\`.`, new Error('Local files cannot be shared'));
       if (place.bucket !== '') await place.s3.locationOf(place.bucket).catch(() => undefined);
       for await (const { bucket, key } of this.#objects(place)) {
         const link = shareDownload(place.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
@@ -51,7 +51,7 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
       return;
     }
     if (!recursive && !place.text.endsWith('/'))
-      throw new Failure(`\`${place.text}\` is a folder. Use --recursive to share what is in it.`);
+      throw new Failure(`\`${place.text}\` is a folder. Use --recursive to share its contents.`);
     for await (const entry of list(place, { isRecursive: recursive, signal: this.signal })) {
       if (entry.type === 'file') yield entry;
     }

@@ -4,17 +4,17 @@ import { loadShare, ShareLinks } from '../../src/client/index.js';
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
 
 export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
-  static override summary = 'Make curl commands with which anyone can upload.';
-  static override description = `A command works for at most seven days; \`share list\` shows it until then. ${EXIT_HELP}`;
+  static override summary = 'Generate presigned curl commands for uploading without credentials.';
+  static override description = `A presigned command is valid for at most 7 days and appears in \`share list\` until it expires. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    recursive: Flags.boolean({ char: 'r', description: 'allow any name below a prefix' }),
-    expire: Flags.string({ char: 'E', description: 'how long it works, at most 7d', default: '168h' }),
+    recursive: Flags.boolean({ char: 'r', description: 'allow uploads to any key under the prefix' }),
+    expire: Flags.string({ char: 'E', description: 'validity period, at most 7d', default: '168h' }),
     'content-type': Flags.string({ char: 'T', description: 'allow only this content type' }),
   };
   static override examples = [
     {
-      description: 'Let others put files into a folder.',
+      description: 'Allow uploads under a prefix.',
       command: '<%= config.bin %> share upload -r local/inbox/from-ann/',
     },
   ];
@@ -28,7 +28,7 @@ export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
     for (const target of targets) {
       const place = this.place(target);
       if (place.kind === 'local' || place.bucket === '')
-        throw new Failure(`Unable to share \`${target}\`.`, new Error('Name a bucket on a server'));
+        throw new Failure(`Unable to share \`${target}\`.`, new Error('Specify a bucket as ALIAS/BUCKET'));
       if (!isPrefix && (place.key === '' || place.key.endsWith('/')))
         throw new UsageError('Use --recursive flag to generate curl command for prefixes.');
       await place.s3.locationOf(place.bucket).catch((error: unknown) => {

@@ -2,16 +2,16 @@ import { loadTags } from '../../src/client/index.js';
 import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
 
 export default class TagList extends TagCommand<typeof TagList> {
-  static override summary = 'Show the tags of a bucket or of objects.';
+  static override summary = 'List the tags of a bucket or objects.';
   static override description = EXIT_HELP;
   static override args = {
     target: taggableArgument,
   };
   static override flags = tagFlags;
   static override examples = [
-    { description: 'Which tags does a bucket have?', command: '<%= config.bin %> tag list local/photos' },
+    { description: 'List the tags of a bucket.', command: '<%= config.bin %> tag list local/photos' },
     {
-      description: 'And all versions of an object?',
+      description: 'List the tags of all versions of an object.',
       command: '<%= config.bin %> tag list --versions local/photos/cat.jpg',
     },
   ];

@@ -2,7 +2,7 @@ import { loadTags } from '../../src/client/index.js';
 import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
 
 export default class TagRemove extends TagCommand<typeof TagRemove> {
-  static override summary = 'Remove all tags of a bucket or of objects.';
+  static override summary = 'Remove all tags from a bucket or objects.';
   static override description = EXIT_HELP;
   static override args = {
     target: taggableArgument,

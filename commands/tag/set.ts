@@ -3,23 +3,23 @@ import { loadTags } from '../../src/client/index.js';
 import { argument, EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
 
 export default class TagSet extends TagCommand<typeof TagSet> {
-  static override summary = 'Give tags to a bucket or to objects.';
-  static override description = `They replace the tags that are there. ${EXIT_HELP}`;
+  static override summary = 'Set tags on a bucket or objects.';
+  static override description = `Replaces all existing tags. ${EXIT_HELP}`;
   static override args = {
     target: taggableArgument,
-    tags: argument('key=value, with & between several'),
+    tags: argument('key=value pairs separated by &'),
   };
   static override flags = {
     ...tagFlags,
-    'exclude-folders': Flags.boolean({ description: 'with --recursive: only objects that are in no folder' }),
+    'exclude-folders': Flags.boolean({ description: 'with --recursive, skip objects in subfolders' }),
   };
   static override examples = [
     {
-      description: 'Give an object two tags.',
+      description: 'Set two tags on an object.',
       command: '<%= config.bin %> tag set local/photos/cat.jpg "kind=cat&year=2026"',
     },
     {
-      description: 'Tag all that is below a prefix.',
+      description: 'Tag all objects under a prefix.',
       command: '<%= config.bin %> tag set --recursive local/photos/2025 "archive=yes"',
     },
   ];

@@ -2,17 +2,19 @@ import { Flags } from '@oclif/core';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
 
 export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
-  static override summary = 'Keep what is overwritten or deleted in a bucket.';
-  static override description = `Each object keeps all its versions from now on. ${EXIT_HELP}`;
+  static override summary = 'Enable bucket versioning.';
+  static override description = `From now on, overwritten and deleted objects are kept as noncurrent versions. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET') };
   static override flags = {
-    'excluded-prefixes': Flags.string({ description: 'keys that keep one version: "app/*/_temporary/,logs/"' }),
-    'exclude-folders': Flags.boolean({ description: 'keys that end with a slash keep one version' }),
+    'excluded-prefixes': Flags.string({
+      description: 'prefixes to exclude from versioning, e.g. "app/*/_temporary/,logs/"',
+    }),
+    'exclude-folders': Flags.boolean({ description: 'exclude keys that end with a slash from versioning' }),
   };
   static override examples = [
-    { description: 'Keep all versions.', command: '<%= config.bin %> version enable local/photos' },
+    { description: 'Enable versioning.', command: '<%= config.bin %> version enable local/photos' },
     {
-      description: 'But those of temporary files.',
+      description: 'Enable versioning except for temporary files.',
       command: '<%= config.bin %> version enable --excluded-prefixes "*/_temporary/" local/lake',
     },
   ];

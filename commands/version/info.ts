@@ -9,11 +9,11 @@ import {
 } from '../../src/view/index.js';
 
 export default class VersionInfo extends MtsCommand<typeof VersionInfo> {
-  static override summary = 'Show whether a bucket keeps versions.';
+  static override summary = "Show a bucket's versioning status.";
   static override description = EXIT_HELP;
   static override args = { target: argument('ALIAS/BUCKET') };
   static override examples = [
-    { description: 'Are versions kept?', command: '<%= config.bin %> version info local/photos' },
+    { description: 'Check whether versioning is enabled.', command: '<%= config.bin %> version info local/photos' },
   ];
 
   async run(): Promise<void> {

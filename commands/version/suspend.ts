@@ -1,11 +1,11 @@
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
 
 export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
-  static override summary = 'Keep no more versions in a bucket.';
-  static override description = `Those that are there stay. A bucket with object lock always keeps them. ${EXIT_HELP}`;
+  static override summary = 'Suspend bucket versioning.';
+  static override description = `Existing versions are kept. Versioning cannot be suspended on a bucket with object lock. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET') };
   static override examples = [
-    { description: 'Keep no more versions.', command: '<%= config.bin %> version suspend local/photos' },
+    { description: 'Suspend versioning.', command: '<%= config.bin %> version suspend local/photos' },
   ];
 
   async run(): Promise<void> {

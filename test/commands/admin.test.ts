@@ -133,7 +133,7 @@ describe('admin trace', () => {
   it('refuses a kind of call that there is not', async () => {
     expect(await run('admin', 'trace', '--call', 'nosuch', 'loc')).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('`nosuch` is no kind of call') as string,
+      stderr: expect.stringContaining('`nosuch` is not a valid call type') as string,
     });
   });
 });
@@ -186,7 +186,7 @@ describe('admin quarantine', () => {
     });
     expect(await run('admin', 'quarantine', 'empty', 'loc')).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('Give --yes') as string,
+      stderr: expect.stringContaining('Use --yes') as string,
     });
     expect(await run('admin', 'quarantine', 'empty', '--yes', 'loc')).toMatchObject({
       code: 0,
@@ -205,7 +205,7 @@ describe('dashboard', () => {
       code: 1,
       stdout: '',
       stderr:
-        'mts: <ERROR> The dashboard needs a terminal that it can draw on. Use `mts cluster status loc --watch` here.\n',
+        'mts: <ERROR> The dashboard requires an interactive terminal. Use `mts cluster status loc --watch` instead.\n',
     });
   });
 });

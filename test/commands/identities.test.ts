@@ -74,7 +74,7 @@ it('says who has a policy that cannot be removed, and what is wrong in one that 
     run('admin', 'policy', 'create', 'loc', 'broken', file('broken.json', '{\n  "Statement": [{]\n}')),
   ]);
   expect(policy).toMatchObject({ code: 1 });
-  expect(policy.stderr).toContain('It is attached to group staff.');
+  expect(policy.stderr).toContain('The policy is attached to group staff.');
   expect(group).toMatchObject({ code: 1 });
   expect(group.stderr).toContain('`staff` still has members: bob.');
   expect(broken).toMatchObject({ code: 1 });

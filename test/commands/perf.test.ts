@@ -65,6 +65,6 @@ describe('perf', () => {
     expect((await h.run('perf', 'loc', '--bucket', 'bkt')).stderr).toMatch(/already holds objects under perf\//);
     expect((await h.bytes('perf/0000/000')).toString()).toBe('precious');
     expect((await h.run('perf', 'nosuchalias')).stderr).toMatch(/No such alias `nosuchalias` found/);
-    expect((await h.run('perf', 'loc', '--op', 'dance')).stderr).toMatch(/is no operation/);
+    expect((await h.run('perf', 'loc', '--op', 'dance')).stderr).toMatch(/is not a valid operation/);
   });
 });

@@ -17,7 +17,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 it('rescue ls of a bucket that no drive has fails', async () => {
   const { code, stderr } = await runMts(['rescue', 'ls', drive, 'no-such'], {});
   expect(code).toBe(1);
-  expect(stderr).toContain('no drive holds a bucket of that name');
+  expect(stderr).toContain('no bucket with that name was found on any drive');
 });
 
 describe('a target on a drive that is read is refused, and the drive stays as it was', () => {

@@ -38,7 +38,7 @@ function partOn(drive: number, key: string): string {
 describe('mts verify ALIAS', () => {
   it('names the drive with a flipped bit, a missing file, and a shard whose hash is good but which is of another', async () => {
     const whole = await runMts(['verify', 'live'], environment);
-    expect([whole.code, whole.stdout]).toEqual([0, expect.stringMatching(/Nothing is wrong with \d\d+ items/)]);
+    expect([whole.code, whole.stdout]).toEqual([0, expect.stringMatching(/No problems found in \d\d+ items/)]);
 
     const flipped = readFileSync(partOn(1, 'edge-1m'));
     flipped[7]! ^= 1;

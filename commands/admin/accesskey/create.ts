@@ -10,20 +10,22 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyCreate extends AdminCommand<typeof AdminAccesskeyCreate> {
-  static override summary = 'Make an access key for an application.';
-  static override description = `It may do what its user may, or less with a policy of its own. The secret is shown only here. ${EXIT_HELP}`;
+  static override summary = 'Create an access key (service account).';
+  static override description =
+    'The access key inherits the permissions of its parent user. An inline policy can restrict them. The secret ' +
+    `key is shown only once. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('whose key it is; your own when left out'),
+    user: argument('parent user of the access key; defaults to the current user'),
   };
   static override flags = newAccessKeyFlags;
   static override examples = [
     {
-      description: 'Make a key for a program of a user.',
+      description: "Create an access key for a user's application.",
       command: '<%= config.bin %> admin accesskey create local alice --name backup',
     },
     {
-      description: 'One that ends, and may do only what a policy says.',
+      description: 'Create an access key that expires and is restricted by an inline policy.',
       command: '<%= config.bin %> admin accesskey create local alice --policy backup.json --expiry-duration 90d',
     },
   ];

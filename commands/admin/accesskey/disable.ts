@@ -1,7 +1,7 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyDisable extends AdminCommand<typeof AdminAccesskeyDisable> {
-  static override summary = 'Refuse an access key, without removing it.';
+  static override summary = 'Disable an access key (service account).';
   static override description = EXIT_HELP;
   static override aliases = ['idp:ldap:accesskey:disable', 'idp:openid:accesskey:disable'];
   static override args = {
@@ -9,7 +9,10 @@ export default class AdminAccesskeyDisable extends AdminCommand<typeof AdminAcce
     key: argument('the access key'),
   };
   static override examples = [
-    { description: 'Disable a key.', command: '<%= config.bin %> admin accesskey disable local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Disable an access key.',
+      command: '<%= config.bin %> admin accesskey disable local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {

@@ -8,8 +8,8 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccesskeyEdit> {
-  static override summary = 'Change an access key.';
-  static override description = `What is not given stays as it is. ${EXIT_HELP}`;
+  static override summary = 'Edit an access key (service account).';
+  static override description = `Properties that you do not specify are unchanged. ${EXIT_HELP}`;
   static override aliases = ['idp:ldap:accesskey:edit', 'idp:openid:accesskey:edit'];
   static override args = {
     target: argument('ALIAS'),
@@ -18,11 +18,11 @@ export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccessk
   static override flags = accessKeyFlags;
   static override examples = [
     {
-      description: 'Give it a new secret, which is asked for.',
+      description: 'Rotate the secret key, with a prompt for the new value.',
       command: '<%= config.bin %> admin accesskey edit local J123C4ZXEQN8RK6ND35I --secret-key-file -',
     },
     {
-      description: 'Let it end in a week.',
+      description: 'Set the access key to expire in 7 days.',
       command: '<%= config.bin %> admin accesskey edit local J123C4ZXEQN8RK6ND35I --expiry-duration 7d',
     },
   ];

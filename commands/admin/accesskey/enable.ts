@@ -1,7 +1,7 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyEnable extends AdminCommand<typeof AdminAccesskeyEnable> {
-  static override summary = 'Let a disabled access key in again.';
+  static override summary = 'Enable an access key (service account).';
   static override description = EXIT_HELP;
   static override aliases = ['idp:ldap:accesskey:enable', 'idp:openid:accesskey:enable'];
   static override args = {
@@ -9,7 +9,10 @@ export default class AdminAccesskeyEnable extends AdminCommand<typeof AdminAcces
     key: argument('the access key'),
   };
   static override examples = [
-    { description: 'Enable a key.', command: '<%= config.bin %> admin accesskey enable local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Enable an access key.',
+      command: '<%= config.bin %> admin accesskey enable local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {

@@ -8,7 +8,7 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccesskeyInfo> {
-  static override summary = 'Show access keys: whose they are, what they may do, until when.';
+  static override summary = 'Show the parent user, policy and expiry of access keys.';
   static override description = EXIT_HELP;
   static override aliases = ['idp:ldap:accesskey:info', 'idp:openid:accesskey:info'];
   static override args = {
@@ -17,7 +17,7 @@ export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccessk
   };
   static override examples = [
     {
-      description: 'Whose key is that in the log?',
+      description: 'Find the parent user of an access key.',
       command: '<%= config.bin %> admin accesskey info local J123C4ZXEQN8RK6ND35I',
     },
   ];

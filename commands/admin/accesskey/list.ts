@@ -11,17 +11,17 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccesskeyList> {
-  static override summary = 'List access keys by user.';
-  static override description = `Of all users, or of yourself where you may not see the others. ${EXIT_HELP}`;
+  static override summary = 'List access keys (service accounts) by user.';
+  static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:accesskey:ls'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('only these users'),
+    user: argument('list access keys of these users only'),
   };
   static override flags = keyListFlags;
   static override examples = [
-    { description: 'Which keys are there?', command: '<%= config.bin %> admin accesskey list local' },
-    { description: 'Which has this user?', command: '<%= config.bin %> admin accesskey list local alice' },
+    { description: 'List all access keys.', command: '<%= config.bin %> admin accesskey list local' },
+    { description: 'List the access keys of one user.', command: '<%= config.bin %> admin accesskey list local alice' },
   ];
 
   async run(): Promise<void> {

@@ -1,7 +1,7 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminAccesskeyRemove extends AdminCommand<typeof AdminAccesskeyRemove> {
-  static override summary = 'Remove an access key.';
+  static override summary = 'Remove an access key (service account).';
   static override description = EXIT_HELP;
   static override aliases = ['idp:ldap:accesskey:remove', 'idp:openid:accesskey:remove'];
   static override hiddenAliases = ['admin:accesskey:rm', 'idp:ldap:accesskey:rm', 'idp:openid:accesskey:rm'];
@@ -10,7 +10,10 @@ export default class AdminAccesskeyRemove extends AdminCommand<typeof AdminAcces
     key: argument('the access key'),
   };
   static override examples = [
-    { description: 'Remove a key.', command: '<%= config.bin %> admin accesskey remove local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Remove an access key.',
+      command: '<%= config.bin %> admin accesskey remove local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {

@@ -1,11 +1,16 @@
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigExport extends SettingsCommand<typeof AdminConfigExport> {
-  static override summary = 'Write all settings of a server to the standard output, secrets too.';
-  static override description = `\`mts admin config import\` takes them. Lines that begin with # are for people: what is off, and what the server's environment says. ${EXIT_HELP}`;
+  static override summary = 'Export the server configuration, including secrets, to standard output.';
+  static override description =
+    'Use `mts admin config import` to load the output. Lines that begin with # are comments that show disabled ' +
+    `subsystems and settings from the server's environment. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
   static override examples = [
-    { description: 'Save them.', command: '<%= config.bin %> admin config export local > settings.txt' },
+    {
+      description: 'Save the configuration to a file.',
+      command: '<%= config.bin %> admin config export local > settings.txt',
+    },
   ];
 
   async run(): Promise<void> {

@@ -2,17 +2,19 @@ import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/vie
 import { loadConfiguration } from '../../../src/client/index.js';
 
 export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGet> {
-  static override summary = 'Show what a server is set to.';
-  static override description = `Secrets are left out. A line that begins with # names a variable of the server's environment, which counts more. ${EXIT_HELP}`;
+  static override summary = 'Show the server configuration.';
+  static override description =
+    'Secrets are omitted. A line that begins with # shows an environment variable of the server, which overrides ' +
+    `the stored setting. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM or SUBSYSTEM:NAME; those that there are when left out'),
+    subsystem: argument('SUBSYSTEM or SUBSYSTEM:NAME; omit to list the available subsystems'),
   };
   static override examples = [
-    { description: 'What can be set?', command: '<%= config.bin %> admin config get local' },
-    { description: 'Look at one subsystem.', command: '<%= config.bin %> admin config get local api' },
+    { description: 'List the configuration subsystems.', command: '<%= config.bin %> admin config get local' },
+    { description: 'Show the settings of one subsystem.', command: '<%= config.bin %> admin config get local api' },
     {
-      description: 'Look at one of several targets.',
+      description: 'Show the settings of one named target.',
       command: '<%= config.bin %> admin config get local notify_webhook:hooks',
     },
   ];

@@ -2,29 +2,29 @@ import { Flags } from '@oclif/core';
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
-  static override summary = 'Show how the settings of a server were changed.';
-  static override description = `The oldest change comes first. Each is shown as it was typed, secrets too. ${EXIT_HELP}`;
+  static override summary = 'Show the history of server configuration changes.';
+  static override description = `Changes are listed oldest first, exactly as they were entered, including secrets. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
   static override flags = {
-    count: Flags.integer({ char: 'n', description: 'show this many of the last changes', default: 10 }),
-    clear: Flags.boolean({ char: 'c', description: 'forget them all' }),
+    count: Flags.integer({ char: 'n', description: 'number of recent changes to show', default: 10 }),
+    clear: Flags.boolean({ char: 'c', description: 'delete the entire history' }),
   };
   static override examples = [
-    { description: 'What was changed?', command: '<%= config.bin %> admin config history local' },
-    { description: 'Forget it.', command: '<%= config.bin %> admin config history local --clear' },
+    { description: 'Show recent configuration changes.', command: '<%= config.bin %> admin config history local' },
+    { description: 'Clear the history.', command: '<%= config.bin %> admin config history local --clear' },
   ];
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given(1, 1);
     const configuration = await this.configuration(alias);
     if (this.flags.clear) {
-      await configuration.clearHistory().catch(failWith('Unable to clear the history of settings.'));
+      await configuration.clearHistory().catch(failWith('Unable to clear the configuration history.'));
       this.say({ status: 'success', entries: null }, undefined);
       return;
     }
     const changes = await configuration
       .history(this.flags.count)
-      .catch(failWith('Unable to list the history of settings.'));
+      .catch(failWith('Unable to list the configuration history.'));
     const entries = changes.map(({ restoreId, createTime, data }) => ({
       restoreId,
       createTime: new Date(createTime).toUTCString(),

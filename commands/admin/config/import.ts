@@ -2,11 +2,16 @@ import { text } from 'node:stream/consumers';
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigImport extends SettingsCommand<typeof AdminConfigImport> {
-  static override summary = 'Set a server to what the standard input says.';
-  static override description = `It takes what \`mts admin config export\` writes. What is not in it has its default again. ${EXIT_HELP}`;
+  static override summary = 'Import the server configuration from standard input.';
+  static override description =
+    'The input is the output of `mts admin config export`. Settings that are not in the input are reset to their ' +
+    `defaults. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
   static override examples = [
-    { description: 'Take over saved settings.', command: '<%= config.bin %> admin config import local < settings.txt' },
+    {
+      description: 'Import a saved configuration.',
+      command: '<%= config.bin %> admin config import local < settings.txt',
+    },
   ];
 
   async run(): Promise<void> {
@@ -14,7 +19,7 @@ export default class AdminConfigImport extends SettingsCommand<typeof AdminConfi
     const configuration = await this.configuration(alias);
     const applied = await configuration
       .import(await text(process.stdin))
-      .catch(failWith('Unable to set the settings.'));
+      .catch(failWith('Unable to import the configuration.'));
     this.sayApplied(
       applied,
       {},

@@ -3,15 +3,15 @@ import { UsageError } from '../../../src/base/index.js';
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigReset extends SettingsCommand<typeof AdminConfigReset> {
-  static override summary = 'Give settings of a server their defaults again.';
-  static override description = `One of several targets is gone then. ${EXIT_HELP}`;
+  static override summary = 'Reset server configuration settings to their defaults.';
+  static override description = `Resetting a named target removes it. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for one of several'),
-    keys: argument('KEY, as many as are meant; all when left out'),
+    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target'),
+    keys: argument('one or more keys to reset; omit to reset all keys'),
   };
   static override flags = {
-    env: Flags.boolean({ description: 'say what can be set by the names that it has in the environment' }),
+    env: Flags.boolean({ description: 'list the available settings by their environment variable names' }),
   };
   static override examples = [
     { description: 'Reset a subsystem.', command: '<%= config.bin %> admin config reset local api' },
@@ -24,7 +24,7 @@ export default class AdminConfigReset extends SettingsCommand<typeof AdminConfig
     if (words.length === 0) return this.describe(alias, [], this.flags.env);
     const value = words.find((word) => word.includes('='));
     if (value !== undefined)
-      throw new UsageError(`${value} has a value.`, 'Name settings only, or use `mts admin config set`.');
+      throw new UsageError(`${value} includes a value.`, 'Specify setting names only, or use `mts admin config set`.');
     const key = words.join(' ');
     const configuration = await this.configuration(alias);
     const applied = await configuration.reset(key).catch(failWith(`Unable to reset '${key}' on the server.`));

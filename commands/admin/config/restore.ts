@@ -1,8 +1,8 @@
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigRestore extends SettingsCommand<typeof AdminConfigRestore> {
-  static override summary = 'Make a past change of settings again.';
-  static override description = `What it set counts again; other settings stay as they are. ${EXIT_HELP}`;
+  static override summary = 'Restore a configuration change from the history.';
+  static override description = `The settings in that change are applied again. Other settings are unchanged. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     id: argument('RestoreId of the change, from `mts admin config history`'),

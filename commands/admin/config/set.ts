@@ -2,25 +2,25 @@ import { Flags } from '@oclif/core';
 import { argument, EXIT_HELP, failWith, linesOf, SettingsCommand, settingsFileFlags } from '../../../src/view/index.js';
 
 export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSet> {
-  static override summary = 'Change settings of a server.';
-  static override description = `Without a KEY=VALUE it says what can be set. Settings that are not named stay as they are. ${EXIT_HELP}`;
+  static override summary = 'Set server configuration values.';
+  static override description = `Without KEY=VALUE, lists the available settings. Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for one of several'),
-    settings: argument('KEY=VALUE, as many as are needed'),
+    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target'),
+    settings: argument('one or more KEY=VALUE pairs'),
   };
   static override flags = {
     ...settingsFileFlags,
-    env: Flags.boolean({ description: 'say what can be set by the names that it has in the environment' }),
+    env: Flags.boolean({ description: 'list the available settings by their environment variable names' }),
   };
   static override examples = [
-    { description: 'What can be set?', command: '<%= config.bin %> admin config set local api' },
+    { description: 'List the settings of a subsystem.', command: '<%= config.bin %> admin config set local api' },
     {
       description: 'Change a setting.',
       command: '<%= config.bin %> admin config set local api stale_uploads_expiry=12h',
     },
     {
-      description: 'Tell a web address of changes, with auth_token=... in a file.',
+      description: 'Add a webhook notification target, reading auth_token=... from a file.',
       command:
         '<%= config.bin %> admin config set local notify_webhook:hooks endpoint=https://hooks.example.com/ --file token.txt',
     },

@@ -1,17 +1,20 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
-  static override summary = 'Put users into a group, which is made where there is none.';
+  static override summary = 'Add users to a group, creating the group if needed.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    group: argument('the name of the group'),
+    group: argument('group name'),
     user: argument('one or more users'),
   };
   static override examples = [
-    { description: 'Make a group of two.', command: '<%= config.bin %> admin group add local staff alice bob' },
     {
-      description: 'Give it a policy.',
+      description: 'Create a group with two members.',
+      command: '<%= config.bin %> admin group add local staff alice bob',
+    },
+    {
+      description: 'Attach a policy to the group.',
       command: '<%= config.bin %> admin policy attach local readwrite --group staff',
     },
   ];
@@ -19,7 +22,7 @@ export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
   async run(): Promise<void> {
     const [target = '', group = '', ...members] = await this.given(3);
     const { groups } = await this.identities(target);
-    await groups.add(group, members).catch(failWith('Unable to add to the group.'));
+    await groups.add(group, members).catch(failWith('Unable to add members to the group.'));
     this.say(
       { status: 'success', groupName: group, members },
       `Added members \`${members.join(',')}\` to group \`${group}\` successfully.`,

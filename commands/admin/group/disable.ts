@@ -1,11 +1,11 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminGroupDisable extends AdminCommand<typeof AdminGroupDisable> {
-  static override summary = 'Let the policies of a group no longer count for its members.';
+  static override summary = 'Disable a group, so that its policies no longer apply to its members.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    group: argument('the name of the group'),
+    group: argument('group name'),
   };
   static override examples = [
     { description: 'Disable a group.', command: '<%= config.bin %> admin group disable local staff' },

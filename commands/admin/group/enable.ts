@@ -1,11 +1,11 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminGroupEnable extends AdminCommand<typeof AdminGroupEnable> {
-  static override summary = 'Let the policies of a disabled group count again.';
+  static override summary = 'Enable a group, so that its policies apply to its members.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    group: argument('the name of the group'),
+    group: argument('group name'),
   };
   static override examples = [
     { description: 'Enable a group.', command: '<%= config.bin %> admin group enable local staff' },

@@ -1,14 +1,14 @@
 import { AdminCommand, argument, EXIT_HELP, failWith, groupBlock, groupObject } from '../../../src/view/index.js';
 
 export default class AdminGroupInfo extends AdminCommand<typeof AdminGroupInfo> {
-  static override summary = 'Show a group, with its members and policies.';
+  static override summary = "Show a group's members and policies.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    group: argument('the name of the group'),
+    group: argument('group name'),
   };
   static override examples = [
-    { description: 'Who is in it?', command: '<%= config.bin %> admin group info local staff' },
+    { description: 'Show the members of a group.', command: '<%= config.bin %> admin group info local staff' },
   ];
 
   async run(): Promise<void> {

@@ -1,15 +1,13 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminGroupList extends AdminCommand<typeof AdminGroupList> {
-  static override summary = 'List the groups of a server.';
+  static override summary = 'List groups.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:group:ls'];
   static override args = {
     target: argument('ALIAS'),
   };
-  static override examples = [
-    { description: 'Which groups are there?', command: '<%= config.bin %> admin group list local' },
-  ];
+  static override examples = [{ description: 'List all groups.', command: '<%= config.bin %> admin group list local' }];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

@@ -3,16 +3,16 @@ import { isS3Error, type Groups } from '../../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemove> {
-  static override summary = 'Take users out of a group, or remove an empty one.';
+  static override summary = 'Remove users from a group, or remove an empty group.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:group:rm'];
   static override args = {
     target: argument('ALIAS'),
-    group: argument('the name of the group'),
-    user: argument('those who leave; without any the group itself is removed'),
+    group: argument('group name'),
+    user: argument('users to remove; omit to remove the group itself'),
   };
   static override examples = [
-    { description: 'One leaves.', command: '<%= config.bin %> admin group remove local staff bob' },
+    { description: 'Remove one member.', command: '<%= config.bin %> admin group remove local staff bob' },
     { description: 'Remove an empty group.', command: '<%= config.bin %> admin group remove local staff' },
   ];
 
@@ -35,7 +35,7 @@ export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemo
     const members = (await groups.info(group)).members ?? [];
     return new UsageError(
       `\`${group}\` still has members: ${members.join(', ')}.`,
-      `Take them out first: \`mts admin group remove ALIAS ${group} ${members.join(' ')}\`.`,
+      `Remove the members first: \`mts admin group remove ALIAS ${group} ${members.join(' ')}\`.`,
     );
   }
 }

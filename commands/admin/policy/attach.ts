@@ -10,8 +10,8 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAttach> {
-  static override summary = 'Give a policy to a user or a group.';
-  static override description = `It is added to those that are there. ${EXIT_HELP}`;
+  static override summary = 'Attach policies to a user or group.';
+  static override description = `Policies that are already attached remain attached. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     policy: argument('one or more policies'),
@@ -19,11 +19,11 @@ export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAt
   static override flags = holderFlags;
   static override examples = [
     {
-      description: 'Let a user read and write everything.',
+      description: 'Grant a user read and write access to all buckets.',
       command: '<%= config.bin %> admin policy attach local readwrite --user alice',
     },
     {
-      description: 'Give a group a policy of your own.',
+      description: 'Attach a custom policy to a group.',
       command: '<%= config.bin %> admin policy attach local backup --group staff',
     },
   ];

@@ -2,17 +2,17 @@ import { loadIdentities } from '../../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCreate> {
-  static override summary = 'Make a policy, or replace the one of that name.';
-  static override description = `Whoever has a policy of that name has the new one at once. ${EXIT_HELP}`;
+  static override summary = 'Create or replace an IAM policy.';
+  static override description = `Replacing a policy takes effect immediately for all users and groups that it is attached to. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('the name of the policy'),
-    file: argument('its JSON document'),
+    policy: argument('policy name'),
+    file: argument('path to the JSON policy document'),
   };
   static override examples = [
-    { description: 'Make a policy.', command: '<%= config.bin %> admin policy create local backup backup.json' },
+    { description: 'Create a policy.', command: '<%= config.bin %> admin policy create local backup backup.json' },
     {
-      description: 'Begin with one that is there.',
+      description: 'Save an existing policy to use as a template.',
       command: '<%= config.bin %> admin policy info local readonly --policy-file backup.json',
     },
   ];

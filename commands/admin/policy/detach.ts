@@ -10,7 +10,7 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDetach> {
-  static override summary = 'Take a policy from a user or a group.';
+  static override summary = 'Detach policies from a user or group.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
@@ -18,7 +18,10 @@ export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDe
   };
   static override flags = holderFlags;
   static override examples = [
-    { description: 'Take it back.', command: '<%= config.bin %> admin policy detach local readwrite --user alice' },
+    {
+      description: 'Detach a policy from a user.',
+      command: '<%= config.bin %> admin policy detach local readwrite --user alice',
+    },
   ];
 
   async run(): Promise<void> {

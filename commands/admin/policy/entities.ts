@@ -1,19 +1,19 @@
 import { AdminCommand, argument, entitiesText, entityFlags, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicyEntities> {
-  static override summary = 'Show who has which policies.';
-  static override description = `Without flags: who has each policy. ${EXIT_HELP}`;
+  static override summary = 'List policy attachments for users and groups.';
+  static override description = `Without flags, lists the users and groups attached to each policy. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
   };
   static override flags = entityFlags;
   static override examples = [
     {
-      description: 'Who has this policy?',
+      description: 'List the users and groups that have a policy.',
       command: '<%= config.bin %> admin policy entities local --policy readwrite',
     },
     {
-      description: 'What may this user do, also by groups?',
+      description: "List a user's policies, including those inherited from groups.",
       command: '<%= config.bin %> admin policy entities local --user alice',
     },
   ];
@@ -21,7 +21,7 @@ export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicy
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { policies } = await this.identities(target);
-    const result = await policies.entities(this.flags).catch(failWith('Unable to fetch who has which policy.'));
+    const result = await policies.entities(this.flags).catch(failWith('Unable to fetch policy attachments.'));
     this.say({ status: 'success', result }, entitiesText(result));
   }
 }

@@ -3,17 +3,17 @@ import { Flags } from '@oclif/core';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminPolicyInfo extends AdminCommand<typeof AdminPolicyInfo> {
-  static override summary = 'Show a policy.';
+  static override summary = 'Show an IAM policy.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('the name of the policy'),
+    policy: argument('policy name'),
   };
   static override flags = {
-    'policy-file': Flags.string({ char: 'f', description: 'write its document to this file too' }),
+    'policy-file': Flags.string({ char: 'f', description: 'also write the policy document to this file' }),
   };
   static override examples = [
-    { description: 'What does it allow?', command: '<%= config.bin %> admin policy info local readwrite' },
+    { description: 'Show a policy document.', command: '<%= config.bin %> admin policy info local readwrite' },
   ];
 
   async run(): Promise<void> {

@@ -1,14 +1,14 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminPolicyList extends AdminCommand<typeof AdminPolicyList> {
-  static override summary = 'List the policies of a server.';
+  static override summary = 'List IAM policies.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:policy:ls'];
   static override args = {
     target: argument('ALIAS'),
   };
   static override examples = [
-    { description: 'Which policies are there?', command: '<%= config.bin %> admin policy list local' },
+    { description: 'List all policies.', command: '<%= config.bin %> admin policy list local' },
   ];
 
   async run(): Promise<void> {

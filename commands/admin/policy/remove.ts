@@ -3,12 +3,12 @@ import { isS3Error, type Policies } from '../../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminPolicyRemove extends AdminCommand<typeof AdminPolicyRemove> {
-  static override summary = 'Remove a policy that nobody has.';
+  static override summary = 'Remove an IAM policy that is not attached to any user or group.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:policy:rm'];
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('the name of the policy'),
+    policy: argument('policy name'),
   };
   static override examples = [
     { description: 'Remove a policy.', command: '<%= config.bin %> admin policy remove local backup' },
@@ -34,8 +34,8 @@ export default class AdminPolicyRemove extends AdminCommand<typeof AdminPolicyRe
       ...(groups ?? []).map((group) => `group ${group}`),
     ]);
     return new UsageError(
-      `It is attached to ${holders.join(', ')}.`,
-      `Take it from them first: \`mts admin policy detach ALIAS ${policy}\` with --user or --group.`,
+      `The policy is attached to ${holders.join(', ')}.`,
+      `Detach it first: \`mts admin policy detach ALIAS ${policy}\` with --user or --group.`,
     );
   }
 }

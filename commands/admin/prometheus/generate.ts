@@ -9,16 +9,24 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPrometheusGenerate> {
-  static override summary = 'Print a scrape configuration for Prometheus.';
-  static override description = `The token in it is made here from the alias' keys and gives access to the metrics only. ${EXIT_HELP}`;
+  static override summary = 'Generate a Prometheus scrape configuration.';
+  static override description =
+    'The bearer token is generated locally from the alias credentials and grants access to metrics only. ' +
+    `${EXIT_HELP}`;
   static override args = metricArguments;
   static override flags = {
-    public: Flags.boolean({ description: 'without a token, for servers with MINIO_PROMETHEUS_AUTH_TYPE=public' }),
-    'api-version': Flags.string({ options: ['v2'], default: 'v2', description: 'version of the metrics' }),
+    public: Flags.boolean({ description: 'omit the token, for servers with MINIO_PROMETHEUS_AUTH_TYPE=public' }),
+    'api-version': Flags.string({ options: ['v2'], default: 'v2', description: 'metrics API version' }),
   };
   static override examples = [
-    { description: 'A job for the whole cluster.', command: '<%= config.bin %> admin prometheus generate local' },
-    { description: 'One for each node.', command: '<%= config.bin %> admin prometheus generate local node' },
+    {
+      description: 'Generate a scrape job for cluster metrics.',
+      command: '<%= config.bin %> admin prometheus generate local',
+    },
+    {
+      description: 'Generate a scrape job for per-node metrics.',
+      command: '<%= config.bin %> admin prometheus generate local node',
+    },
   ];
 
   async run(): Promise<void> {

@@ -9,12 +9,12 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPrometheusMetrics> {
-  static override summary = "Print a server's metrics.";
-  static override description = `In Prometheus' text format, or with --json as one array. ${EXIT_HELP}`;
+  static override summary = "Print the server's Prometheus metrics.";
+  static override description = `The output uses the Prometheus text format, or a single JSON array with --json. ${EXIT_HELP}`;
   static override args = metricArguments;
   static override examples = [
     {
-      description: 'How many requests were there?',
+      description: 'Show the total number of S3 requests.',
       command: '<%= config.bin %> admin prometheus metrics local | grep minio_s3_requests_total',
     },
   ];

@@ -4,16 +4,19 @@ import { parseDurationMs } from '../../../src/client/index.js';
 import { AdminCommand, EXIT_HELP, Failure, plural } from '../../../src/view/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {
-  static override summary = 'Delete for good what heals have put aside.';
-  static override description = `Asks first, unless --yes is given. ${EXIT_HELP}`;
+  static override summary = 'Permanently delete the object versions in the quarantine.';
+  static override description = `Prompts for confirmation unless you specify --yes. ${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override flags = {
-    'older-than': Flags.string({ default: '0s', description: 'only what was put aside longer ago, e.g. 7d' }),
-    yes: Flags.boolean({ char: 'y', description: 'do not ask' }),
+    'older-than': Flags.string({
+      default: '0s',
+      description: 'delete only versions quarantined longer ago than this, e.g. 7d',
+    }),
+    yes: Flags.boolean({ char: 'y', description: 'skip the confirmation prompt' }),
   };
   static override examples = [
     {
-      description: 'Delete what has been there for a week.',
+      description: 'Delete versions quarantined more than 7 days ago.',
       command: '<%= config.bin %> admin quarantine empty --older-than 7d --yes local',
     },
   ];
@@ -23,12 +26,15 @@ export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuara
     const { admin, alias, path } = await this.target(text);
     if (path !== '')
       throw new UsageError(
-        `The quarantine is emptied as a whole, not only of \`${path}\`.`,
-        `Give \`${alias}\` alone, if that is meant.`,
+        `The quarantine cannot be emptied for a single path (\`${path}\`).`,
+        `To empty the entire quarantine, specify only \`${alias}\`.`,
       );
     const olderThanMs = parseDurationMs(this.flags['older-than']);
     if (olderThanMs === undefined)
-      throw new UsageError(`\`${this.flags['older-than']}\` is no duration.`, 'Write it like 7d or 12h.');
+      throw new UsageError(
+        `\`${this.flags['older-than']}\` is not a valid duration.`,
+        'Use a value such as 7d or 12h.',
+      );
     if (!this.flags.yes)
       await this.#ask(
         (await admin.listQuarantine()).filter(({ quarantined }) => Date.now() - Date.parse(quarantined) >= olderThanMs)
@@ -43,11 +49,11 @@ export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuara
   async #ask(count: number): Promise<void> {
     if (!process.stdin.isTTY)
       throw new UsageError(
-        `${plural(count, 'version')} would be deleted for good.`,
-        'Give --yes to do it without being asked.',
+        `${plural(count, 'version')} would be permanently deleted.`,
+        'Use --yes to confirm without a prompt.',
       );
     const { confirm } = await import('@inquirer/prompts');
-    if (!(await confirm({ message: `Delete ${plural(count, 'version')} for good?`, default: false })))
+    if (!(await confirm({ message: `Permanently delete ${plural(count, 'version')}?`, default: false })))
       throw new Failure('Nothing was deleted.');
   }
 }

@@ -2,12 +2,14 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/view/index.js';
 
 export default class AdminQuarantineList extends AdminCommand<typeof AdminQuarantineList> {
-  static override summary = 'Show what heals have put aside.';
-  static override description = `Object versions of which too few drives had what is needed are moved to the quarantine, never deleted. ${EXIT_HELP}`;
+  static override summary = 'List the object versions in the quarantine.';
+  static override description =
+    'When too few drives hold the data of an object version, healing moves the version to the quarantine instead ' +
+    `of deleting it. ${EXIT_HELP}`;
   static override aliases = ['admin:quarantine:ls'];
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override examples = [
-    { description: 'What was put aside?', command: '<%= config.bin %> admin quarantine list local' },
+    { description: 'List quarantined versions.', command: '<%= config.bin %> admin quarantine list local' },
   ];
 
   async run(): Promise<void> {

@@ -2,14 +2,14 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT_HELP } from '../../../src/view/index.js';
 
 export default class AdminQuarantineRestore extends AdminCommand<typeof AdminQuarantineRestore> {
-  static override summary = 'Put versions back where the quarantine took them from.';
-  static override description = `Worth it once drives are back that have the rest. ${EXIT_HELP}`;
+  static override summary = 'Restore object versions from the quarantine.';
+  static override description = `Use this command after the drives that hold the missing data are back online. ${EXIT_HELP}`;
   static override args = {
     target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-    id: Args.string({ description: 'as `admin quarantine list` shows it; several may be given', ignoreStdin: true }),
+    id: Args.string({ description: 'one or more IDs from `admin quarantine list`', ignoreStdin: true }),
   };
   static override examples = [
-    { description: 'Put a version back.', command: '<%= config.bin %> admin quarantine restore local 3f2c8b1e' },
+    { description: 'Restore a version.', command: '<%= config.bin %> admin quarantine restore local 3f2c8b1e' },
   ];
 
   async run(): Promise<void> {

@@ -11,17 +11,21 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> {
-  static override summary = "Take over what lies on the drives under the root user's former keys.";
-  static override description = `For a server that was started with new root keys and without MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD: settings, users and policies that the former keys sealed open again, and the root user has the access keys that were made under the former name. Harmless when repeated. ${EXIT_HELP}`;
+  static override summary = 'Recover data encrypted with previous root credentials after a credential rotation.';
+  static override description =
+    'Use this command if the server was started with new root credentials but without MINIO_ROOT_USER_OLD and ' +
+    'MINIO_ROOT_PASSWORD_OLD. Settings, users and policies that were encrypted with the previous credentials ' +
+    'become readable again, and access keys created under the previous root user name are transferred to the ' +
+    `current root user. The command is idempotent. ${EXIT_HELP}`;
   static override args = {
-    target: argument('ALIAS, with the root user’s keys of now'),
-    user: argument('the root user’s access key of before'),
-    secret: argument('asked for, or read from standard input, when left out'),
+    target: argument('ALIAS with the current root credentials'),
+    user: argument('previous root access key'),
+    secret: argument('secret key; if omitted, it is prompted for or read from standard input'),
   };
   static override flags = { 'secret-key-file': secretFlags['secret-key-file'] };
   static override examples = [
     {
-      description: 'After the root user was renamed; the former secret is asked for.',
+      description: 'Recover after renaming the root user, with a prompt for the previous secret key.',
       command: '<%= config.bin %> admin root adopt local old-admin',
     },
   ];
@@ -38,10 +42,11 @@ export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> 
     const accessKey = user ?? asked.shift() ?? '';
     const adopted = await users
       .adoptRoot(accessKey, secret ?? asked.shift() ?? '')
-      .catch(failWith('Unable to take over what the former keys sealed.'));
+      .catch(failWith('Unable to recover the data encrypted with the previous root credentials.'));
     this.say(
       { status: 'success', ...adopted },
-      `Sealed ${adopted.documents} documents anew; ${adopted.accessKeys} access keys are now the root user's.`,
+      `Re-encrypted ${adopted.documents} documents and transferred ${adopted.accessKeys} access keys to the ` +
+        'root user.',
     );
   }
 }

@@ -2,12 +2,14 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminServiceFreeze extends AdminCommand<typeof AdminServiceFreeze> {
-  static override summary = 'Let all S3 requests of a cluster wait.';
-  static override description = `They wait until \`admin service unfreeze\`, or until their clients give up. Admin calls go on. ${EXIT_HELP}`;
+  static override summary = 'Freeze S3 requests on a cluster.';
+  static override description =
+    'S3 requests block until you run `admin service unfreeze` or the client times out. Admin API requests are ' +
+    `not affected. ${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override examples = [
     {
-      description: 'Hold requests back while something is repaired.',
+      description: 'Pause S3 requests during maintenance.',
       command: '<%= config.bin %> admin service freeze local',
     },
   ];

@@ -8,11 +8,11 @@ const POLL_MS = 200;
 const RETURN_LIMIT_MS = 120_000;
 
 export default class AdminServiceRestart extends AdminCommand<typeof AdminServiceRestart> {
-  static override summary = 'Restart all servers of a cluster.';
-  static override description = `Requests in flight are finished first. Waits until the server answers again. ${EXIT_HELP}`;
+  static override summary = 'Restart all servers in a cluster.';
+  static override description = `In-flight requests complete first. The command waits until the server responds again. ${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override flags = {
-    'dry-run': Flags.boolean({ description: 'only ask whether the servers could be told' }),
+    'dry-run': Flags.boolean({ description: 'check that the servers are reachable without restarting them' }),
     wait: Flags.boolean({ char: 'w', hidden: true }),
   };
   static override examples = [
@@ -42,10 +42,8 @@ export default class AdminServiceRestart extends AdminCommand<typeof AdminServic
       if (uptime !== undefined && (uptime < uptimeBefore || uptime <= (performance.now() - startedMs) / 1000)) return;
     }
     throw new Failure(
-      'The server has not come back.',
-      new Error(
-        `It did not answer for ${RETURN_LIMIT_MS / 1000} seconds after it was told to restart; look at its log.`,
-      ),
+      'The server did not come back online.',
+      new Error(`No response for ${RETURN_LIMIT_MS / 1000} seconds after the restart request; check the server log.`),
     );
   }
 }

@@ -2,8 +2,10 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminServiceStop extends AdminCommand<typeof AdminServiceStop> {
-  static override summary = 'Stop all servers of a cluster.';
-  static override description = `Requests in flight are finished first. They can be started again only where they run. ${EXIT_HELP}`;
+  static override summary = 'Stop all servers in a cluster.';
+  static override description =
+    'In-flight requests complete first. Stopped servers cannot be started remotely; start them on their hosts. ' +
+    `${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override examples = [{ description: 'Stop a server.', command: '<%= config.bin %> admin service stop local' }];
 

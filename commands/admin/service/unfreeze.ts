@@ -2,11 +2,11 @@ import { Args } from '@oclif/core';
 import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminServiceUnfreeze extends AdminCommand<typeof AdminServiceUnfreeze> {
-  static override summary = 'Let S3 requests go on after a freeze.';
+  static override summary = 'Unfreeze S3 requests on a cluster.';
   static override description = `${EXIT_HELP}`;
   static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
   static override examples = [
-    { description: 'Let requests go on.', command: '<%= config.bin %> admin service unfreeze local' },
+    { description: 'Resume S3 requests.', command: '<%= config.bin %> admin service unfreeze local' },
   ];
 
   async run(): Promise<void> {

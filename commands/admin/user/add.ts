@@ -11,18 +11,23 @@ import {
 } from '../../../src/view/index.js';
 
 export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
-  static override summary = 'Add a user, or give one a new secret.';
-  static override description = `A new user may do nothing until a policy is attached to the user or to one of the user's groups: see \`admin policy attach\`. Users who are there keep their policies and groups. ${EXIT_HELP}`;
+  static override summary = "Add a user, or change a user's secret key.";
+  static override description =
+    "A new user has no permissions until a policy is attached to the user or to one of the user's groups; see " +
+    `\`admin policy attach\`. An existing user keeps their policies and groups. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name, which is the access key'),
-    secret: argument('asked for, or read from standard input, when left out'),
+    user: argument('user name (access key)'),
+    secret: argument('secret key; if omitted, it is prompted for or read from standard input'),
   };
   static override flags = { 'secret-key-file': secretFlags['secret-key-file'] };
   static override examples = [
-    { description: 'Add a user; the secret is asked for.', command: '<%= config.bin %> admin user add local alice' },
     {
-      description: 'Let her read and write everything.',
+      description: 'Add a user, with a prompt for the secret key.',
+      command: '<%= config.bin %> admin user add local alice',
+    },
+    {
+      description: 'Grant the user read and write access to all buckets.',
       command: '<%= config.bin %> admin policy attach local readwrite --user alice',
     },
   ];

@@ -1,11 +1,11 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminUserDisable extends AdminCommand<typeof AdminUserDisable> {
-  static override summary = 'Refuse a user, without removing anything.';
-  static override description = `The access keys of the user are refused too. ${EXIT_HELP}`;
+  static override summary = 'Disable a user.';
+  static override description = `The user's access keys are also rejected. Nothing is removed. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
     { description: 'Disable a user.', command: '<%= config.bin %> admin user disable local alice' },

@@ -1,11 +1,11 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminUserEnable extends AdminCommand<typeof AdminUserEnable> {
-  static override summary = 'Let a disabled user in again.';
+  static override summary = 'Enable a user.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
     { description: 'Enable a user.', command: '<%= config.bin %> admin user enable local alice' },

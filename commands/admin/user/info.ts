@@ -1,14 +1,14 @@
 import { AdminCommand, argument, EXIT_HELP, failWith, userBlock, userObject } from '../../../src/view/index.js';
 
 export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
-  static override summary = 'Show a user, with policies and groups.';
+  static override summary = "Show a user's status, policies and groups.";
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
-    { description: 'Look at a user.', command: '<%= config.bin %> admin user info local alice' },
+    { description: 'Show a user.', command: '<%= config.bin %> admin user info local alice' },
   ];
 
   async run(): Promise<void> {

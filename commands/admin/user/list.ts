@@ -1,13 +1,15 @@
 import { AdminCommand, argument, byName, EXIT_HELP, failWith, userLine, userObject } from '../../../src/view/index.js';
 
 export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
-  static override summary = 'List the users of a server.';
-  static override description = `With status and policies, but for those that come by groups. Those of LDAP and OpenID are not listed. ${EXIT_HELP}`;
+  static override summary = 'List users.';
+  static override description =
+    "Shows each user's status and directly attached policies. Policies inherited from groups are not shown. LDAP " +
+    `and OpenID users are not listed. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:user:ls'];
   static override args = {
     target: argument('ALIAS'),
   };
-  static override examples = [{ description: 'Who is there?', command: '<%= config.bin %> admin user list local' }];
+  static override examples = [{ description: 'List all users.', command: '<%= config.bin %> admin user list local' }];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

@@ -1,14 +1,14 @@
 import { AdminCommand, argument, EXIT_HELP, Failure, failWith } from '../../../src/view/index.js';
 
 export default class AdminUserPolicy extends AdminCommand<typeof AdminUserPolicy> {
-  static override summary = 'Show what the policies of a user allow, as one document.';
-  static override description = `Policies that come by groups are not in it. ${EXIT_HELP}`;
+  static override summary = "Show a user's policies merged into one policy document.";
+  static override description = `Policies inherited from groups are not included. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
-    { description: 'What may this user do?', command: '<%= config.bin %> admin user policy local alice | jq' },
+    { description: "Show a user's permissions.", command: '<%= config.bin %> admin user policy local alice | jq' },
   ];
 
   async run(): Promise<void> {
@@ -17,7 +17,7 @@ export default class AdminUserPolicy extends AdminCommand<typeof AdminUserPolicy
     const { policyName = '' } = await users.info(user).catch(failWith('Unable to get user info.'));
     const names = policyName.split(',').filter((name) => name !== '');
     if (names.length === 0)
-      throw new Failure(`No policy is attached to \`${user}\`.`, new Error('Those of groups are not counted'));
+      throw new Failure(`No policy is attached to \`${user}\`.`, new Error('Group policies are not included'));
     const merged = await policies.merged(names).catch(failWith('Unable to fetch the policies.'));
     this.document(merged);
   }

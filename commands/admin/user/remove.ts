@@ -1,15 +1,20 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminUserRemove extends AdminCommand<typeof AdminUserRemove> {
-  static override summary = 'Remove a user, with all access keys that belong to the user.';
-  static override description = `Applications that use one of those keys are refused from then on: \`admin accesskey list\` names the keys. \`admin user disable\` can be taken back. ${EXIT_HELP}`;
+  static override summary = "Remove a user and all of the user's access keys.";
+  static override description =
+    'Applications that use those access keys lose access; list the keys first with `admin accesskey list`. For a ' +
+    `reversible alternative, use \`admin user disable\`. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:user:rm'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
-    { description: 'Which keys would go too?', command: '<%= config.bin %> admin accesskey list local alice' },
+    {
+      description: 'List the access keys that would also be removed.',
+      command: '<%= config.bin %> admin accesskey list local alice',
+    },
     { description: 'Remove a user.', command: '<%= config.bin %> admin user remove local alice' },
   ];
 
@@ -23,7 +28,7 @@ export default class AdminUserRemove extends AdminCommand<typeof AdminUserRemove
       { status: 'success', accessKey: user },
       [
         `Removed user \`${user}\` successfully.`,
-        ...(names.length === 0 ? [] : [`Access keys of that user are gone too: ${names.join(', ')}.`]),
+        ...(names.length === 0 ? [] : [`Also removed the user's access keys: ${names.join(', ')}.`]),
       ].join('\n'),
     );
   }

@@ -1,13 +1,13 @@
 import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
 
 export default class IdpLdapAdd extends ProviderCommand<typeof IdpLdapAdd> {
-  static override summary = 'Let users of an LDAP server sign in.';
+  static override summary = 'Add an LDAP identity provider configuration.';
   static override description = EXIT_HELP;
   static override args = providerSettings.ldap;
   static override flags = providerFlags;
   static override examples = [
     {
-      description: 'Add it, with lookup_bind_password=... in a file.',
+      description: 'Add an LDAP server, reading lookup_bind_password=... from a file.',
       command:
         '<%= config.bin %> idp ldap add local server_addr=ldap.example.com:636 lookup_bind_dn=cn=reader,dc=example,dc=com --file secret.txt',
     },

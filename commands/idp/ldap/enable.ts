@@ -1,10 +1,12 @@
 import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
 
 export default class IdpLdapEnable extends ProviderCommand<typeof IdpLdapEnable> {
-  static override summary = 'Let the users of a disabled LDAP configuration in again.';
+  static override summary = 'Enable LDAP authentication.';
   static override description = EXIT_HELP;
   static override args = providerArguments.ldap;
-  static override examples = [{ description: 'Enable it.', command: '<%= config.bin %> idp ldap enable local' }];
+  static override examples = [
+    { description: 'Enable LDAP authentication.', command: '<%= config.bin %> idp ldap enable local' },
+  ];
 
   async run(): Promise<void> {
     await this.enable('ldap', true);

@@ -1,10 +1,12 @@
 import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
 
 export default class IdpLdapInfo extends ProviderCommand<typeof IdpLdapInfo> {
-  static override summary = 'Show the settings of an LDAP server.';
+  static override summary = 'Show the LDAP configuration.';
   static override description = EXIT_HELP;
   static override args = providerArguments.ldap;
-  static override examples = [{ description: 'Look at them.', command: '<%= config.bin %> idp ldap info local' }];
+  static override examples = [
+    { description: 'Show the LDAP settings.', command: '<%= config.bin %> idp ldap info local' },
+  ];
 
   async run(): Promise<void> {
     await this.showProvider('ldap');

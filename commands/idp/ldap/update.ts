@@ -1,8 +1,8 @@
 import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
 
 export default class IdpLdapUpdate extends ProviderCommand<typeof IdpLdapUpdate> {
-  static override summary = 'Change the settings of an LDAP server.';
-  static override description = `Those that are not given stay as they are. ${EXIT_HELP}`;
+  static override summary = 'Update the LDAP configuration.';
+  static override description = `Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = providerSettings.ldap;
   static override flags = providerFlags;
   static override examples = [

@@ -1,13 +1,13 @@
 import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
 
 export default class IdpOpenidAdd extends ProviderCommand<typeof IdpOpenidAdd> {
-  static override summary = 'Let users of an OpenID provider sign in.';
+  static override summary = 'Add an OpenID identity provider configuration.';
   static override description = EXIT_HELP;
   static override args = providerSettings.openid;
   static override flags = providerFlags;
   static override examples = [
     {
-      description: 'Add it, with client_secret=... in a file.',
+      description: 'Add a provider, reading client_secret=... from a file.',
       command:
         '<%= config.bin %> idp openid add local dex config_url=https://id.example.com/.well-known/openid-configuration client_id=minio --file secret.txt',
     },

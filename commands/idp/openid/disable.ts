@@ -1,11 +1,11 @@
 import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
 
 export default class IdpOpenidDisable extends ProviderCommand<typeof IdpOpenidDisable> {
-  static override summary = 'Refuse the users of an OpenID provider, and keep its settings.';
+  static override summary = 'Disable an OpenID provider and keep its configuration.';
   static override description = EXIT_HELP;
   static override args = providerArguments.openid;
   static override examples = [
-    { description: 'Disable it.', command: '<%= config.bin %> idp openid disable local dex' },
+    { description: 'Disable a provider.', command: '<%= config.bin %> idp openid disable local dex' },
   ];
 
   async run(): Promise<void> {

@@ -1,10 +1,12 @@
 import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
 
 export default class IdpOpenidInfo extends ProviderCommand<typeof IdpOpenidInfo> {
-  static override summary = 'Show the settings of an OpenID provider.';
+  static override summary = 'Show the configuration of an OpenID provider.';
   static override description = EXIT_HELP;
   static override args = providerArguments.openid;
-  static override examples = [{ description: 'Look at them.', command: '<%= config.bin %> idp openid info local dex' }];
+  static override examples = [
+    { description: 'Show the settings of a provider.', command: '<%= config.bin %> idp openid info local dex' },
+  ];
 
   async run(): Promise<void> {
     await this.showProvider('openid');

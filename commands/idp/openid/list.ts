@@ -1,11 +1,13 @@
 import { argument, EXIT_HELP, ProviderCommand } from '../../../src/view/index.js';
 
 export default class IdpOpenidList extends ProviderCommand<typeof IdpOpenidList> {
-  static override summary = 'List the OpenID providers of a server.';
+  static override summary = 'List OpenID provider configurations.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['idp:openid:ls'];
   static override args = { target: argument('ALIAS') };
-  static override examples = [{ description: 'Which are there?', command: '<%= config.bin %> idp openid list local' }];
+  static override examples = [
+    { description: 'List all providers.', command: '<%= config.bin %> idp openid list local' },
+  ];
 
   async run(): Promise<void> {
     await this.listProviders('openid');

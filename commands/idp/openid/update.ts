@@ -1,8 +1,8 @@
 import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
 
 export default class IdpOpenidUpdate extends ProviderCommand<typeof IdpOpenidUpdate> {
-  static override summary = 'Change the settings of an OpenID provider.';
-  static override description = `Those that are not given stay as they are. ${EXIT_HELP}`;
+  static override summary = 'Update the configuration of an OpenID provider.';
+  static override description = `Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = providerSettings.openid;
   static override flags = providerFlags;
   static override examples = [

@@ -11,18 +11,20 @@ import {
 } from '../../../src/view/index.js';
 
 export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
-  static override summary = 'Have objects of a bucket expire.';
-  static override description = `The rule holds for what fits all that is said of objects; without that, for the whole bucket. ${EXIT_HELP}`;
+  static override summary = 'Add a lifecycle rule to a bucket.';
+  static override description =
+    'The rule applies to objects that match all of its filters. Without filters, it applies to the entire ' +
+    `bucket. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:add'];
   static override args = { target: bucketArgument };
   static override flags = ruleFlags;
   static override examples = [
     {
-      description: 'Keep logs for ninety days.',
+      description: 'Expire logs after 90 days.',
       command: '<%= config.bin %> ilm rule add local/site --prefix logs/ --expire-days 90',
     },
     {
-      description: 'Of replaced versions keep the newest three, and the others for a month.',
+      description: 'Expire noncurrent versions after 30 days, but keep the newest three.',
       command: '<%= config.bin %> ilm rule add local/site --noncurrent-expire-days 30 --noncurrent-expire-newer 3',
     },
   ];

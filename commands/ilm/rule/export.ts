@@ -3,12 +3,15 @@ import { loadLifecycle } from '../../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {
-  static override summary = 'Print the lifecycle rules of a bucket as JSON.';
+  static override summary = "Export a bucket's lifecycle rules as JSON.";
   static override description = EXIT_HELP;
   static override hiddenAliases = ['ilm:export'];
   static override args = { target: bucketArgument };
   static override examples = [
-    { description: 'Save them.', command: '<%= config.bin %> ilm rule export local/site > rules.json' },
+    {
+      description: 'Save the lifecycle rules to a file.',
+      command: '<%= config.bin %> ilm rule export local/site > rules.json',
+    },
   ];
 
   async run(): Promise<void> {

@@ -4,13 +4,13 @@ import { loadLifecycle } from '../../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
-  static override summary = 'Replace the lifecycle rules of a bucket by those on standard input.';
-  static override description = `They are JSON, as \`ilm rule export\` prints it. ${EXIT_HELP}`;
+  static override summary = "Import lifecycle rules from standard input, replacing the bucket's existing rules.";
+  static override description = `The input is JSON, as written by \`ilm rule export\`. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:import'];
   static override args = { target: bucketArgument };
   static override examples = [
     {
-      description: 'Give a bucket the rules of another.',
+      description: 'Copy lifecycle rules from one bucket to another.',
       command: '<%= config.bin %> ilm rule export local/site | <%= config.bin %> ilm rule import local/copy',
     },
   ];
@@ -22,8 +22,8 @@ export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
     const lifecycle = lifecycleFromJson(await text(process.stdin));
     if (lifecycle.rules.length === 0)
       throw new UsageError(
-        'There is no rule on standard input.',
-        'Remove all with `mts ilm rule remove --all --force`.',
+        'The input contains no lifecycle rules.',
+        'To remove all rules, use `mts ilm rule remove --all --force`.',
       );
     await putLifecycle(s3, bucket, lifecycle).catch(failWith('Unable to set new lifecycle rules.'));
     this.say({ status: 'success', target }, `Lifecycle configuration imported successfully to \`${target}\`.`);

@@ -13,25 +13,28 @@ import {
 } from '../../../src/view/index.js';
 
 export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
-  static override summary = 'Show the lifecycle rules of a bucket, or what expires next by them.';
-  static override description = `--due reads the whole listing, and the tags of objects where a rule asks for some. ${EXIT_HELP}`;
+  static override summary = "List a bucket's lifecycle rules, or the versions that expire next.";
+  static override description = `--due lists every object, and also reads object tags if a rule filters by tag. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:rule:ls', 'ilm:list', 'ilm:ls'];
   static override args = { target: bucketArgument };
   static override flags = {
-    due: Flags.boolean({ description: 'the hundred versions that go next: when, and by which rule' }),
-    expiry: Flags.boolean({ description: 'only rules by which something expires' }),
-    transition: Flags.boolean({ description: 'only rules by which something is moved to a tier' }),
+    due: Flags.boolean({ description: 'list the next 100 versions to expire, with the date and rule' }),
+    expiry: Flags.boolean({ description: 'list only expiration rules' }),
+    transition: Flags.boolean({ description: 'list only transition rules' }),
   };
   static override examples = [
-    { description: 'Which rules are there?', command: '<%= config.bin %> ilm rule list local/site' },
-    { description: 'What would go next?', command: '<%= config.bin %> ilm rule list --due local/site/logs/' },
+    { description: 'List the lifecycle rules of a bucket.', command: '<%= config.bin %> ilm rule list local/site' },
+    {
+      description: 'List the versions that expire next.',
+      command: '<%= config.bin %> ilm rule list --due local/site/logs/',
+    },
   ];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const place = asBucket(this.place(target));
     const { due, expiry, transition } = this.flags;
-    if (expiry && transition) throw new UsageError('--expiry and --transition exclude each other.');
+    if (expiry && transition) throw new UsageError('--expiry and --transition are mutually exclusive.');
     const { getLifecycle, lifecycleJson } = await loadLifecycle();
     const { updatedAt, ...lifecycle } = await getLifecycle(place.s3, place.bucket).catch(
       failWith('Unable to get lifecycle.'),
@@ -50,7 +53,9 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
 
   async #showDue(place: RemotePlace, { rules }: Lifecycle): Promise<void> {
     const { whatIsDue } = await loadLifecycle();
-    const due = await whatIsDue(place, rules, this.signal).catch(failWith('Unable to tell what expires.'));
+    const due = await whatIsDue(place, rules, this.signal).catch(
+      failWith('Unable to determine which versions expire next.'),
+    );
     if (this.flags.json) for (const one of due.first) this.document(dueObject(one));
     else this.print(await dueText(due));
   }

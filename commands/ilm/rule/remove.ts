@@ -4,35 +4,35 @@ import { loadLifecycle } from '../../../src/client/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
-  static override summary = 'Remove lifecycle rules of a bucket.';
-  static override description = `Objects that have not expired yet stay. ${EXIT_HELP}`;
+  static override summary = 'Remove lifecycle rules from a bucket.';
+  static override description = `Objects that have not yet expired are kept. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:rule:rm', 'ilm:remove', 'ilm:rm'];
   static override args = { target: bucketArgument };
   static override flags = {
-    id: Flags.string({ description: 'the rule, as `ilm rule list` shows it' }),
-    all: Flags.boolean({ description: 'all rules, with --force' }),
-    force: Flags.boolean({ description: 'needed for --all' }),
+    id: Flags.string({ description: 'rule ID, as shown by `ilm rule list`' }),
+    all: Flags.boolean({ description: 'remove all rules; requires --force' }),
+    force: Flags.boolean({ description: 'confirm --all' }),
   };
   static override examples = [
     {
       description: 'Remove one rule.',
       command: '<%= config.bin %> ilm rule remove local/site --id dcm6fspksdudg57nqrgg',
     },
-    { description: 'Let nothing expire.', command: '<%= config.bin %> ilm rule remove local/site --all --force' },
+    { description: 'Remove all rules.', command: '<%= config.bin %> ilm rule remove local/site --all --force' },
   ];
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { s3, bucket } = asBucket(this.place(target, 'target'));
     const { id = '', all, force } = this.flags;
-    if (all !== force) throw new UsageError('--all and --force belong together.');
-    if (all === (id !== '')) throw new UsageError('Name one rule with --id, or all with --all --force.');
+    if (all !== force) throw new UsageError('--all and --force must be used together.');
+    if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
     const { getLifecycle, putLifecycle } = await loadLifecycle();
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));
     const kept = all ? [] : rules.filter((rule) => rule.id !== id);
     if (kept.length === rules.length)
       throw new UsageError(
-        all ? `${target} has no lifecycle rules.` : `There is no rule \`${id}\`.`,
+        all ? `${target} has no lifecycle rules.` : `Lifecycle rule \`${id}\` does not exist.`,
         `See \`mts ilm rule list ${target}\`.`,
       );
     await putLifecycle(s3, bucket, { rules: kept }).catch(failWith('Unable to set lifecycle rules.'));

@@ -3,8 +3,11 @@ import { saveArchive } from '../../../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminClusterBucketExport extends AdminCommand<typeof AdminClusterBucketExport> {
-  static override summary = 'Save the settings of all buckets, or of one, in a file.';
-  static override description = `Policies, lifecycles, versioning, object lock and the like; no objects. MinIO also writes the secrets of replication targets into it: only you may read the file. A file of that name is kept under another. ${EXIT_HELP}`;
+  static override summary = 'Export the bucket metadata of one or all buckets to a file.';
+  static override description =
+    'The file contains bucket policies, lifecycle rules, versioning, object lock and other bucket configuration, ' +
+    'but no objects. MinIO also includes the secret keys of replication targets, so the file is readable only by ' +
+    `its owner. An existing file with the same name is renamed, not overwritten. ${EXIT_HELP}`;
   static override aliases = ['cluster:bucket:export'];
   static override args = {
     target: argument('ALIAS[/BUCKET]'),
@@ -12,13 +15,16 @@ export default class AdminClusterBucketExport extends AdminCommand<typeof AdminC
   static override flags = {
     output: Flags.string({
       char: 'o',
-      description: 'the file [default: ALIAS-bucket-metadata.zip, of one bucket ALIAS-BUCKET-metadata.zip]',
+      description: 'output file [default: ALIAS-bucket-metadata.zip, or ALIAS-BUCKET-metadata.zip for one bucket]',
     }),
   };
   static override examples = [
-    { description: 'Save them.', command: '<%= config.bin %> admin cluster bucket export local' },
     {
-      description: 'Take them over to another server.',
+      description: 'Export the metadata of all buckets.',
+      command: '<%= config.bin %> admin cluster bucket export local',
+    },
+    {
+      description: 'Import the metadata into another server.',
       command: '<%= config.bin %> admin cluster bucket import other local-bucket-metadata.zip',
     },
   ];

@@ -10,16 +10,18 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminClusterBucketImport extends AdminCommand<typeof AdminClusterBucketImport> {
-  static override summary = 'Give buckets the settings that a file has.';
-  static override description = `Buckets that are not there are made. What the file does not mention stays as it is; rules of replication are left out, as their targets are not known there. ${EXIT_HELP}`;
+  static override summary = 'Import bucket metadata from a file.';
+  static override description =
+    'Missing buckets are created. Configuration that is not in the file is unchanged. Replication rules are ' +
+    `skipped because their targets are not defined on the destination server. ${EXIT_HELP}`;
   static override aliases = ['cluster:bucket:import'];
   static override args = {
-    target: argument('ALIAS, or ALIAS/BUCKET for one of those in the file'),
-    file: argument('as `admin cluster bucket export` writes it'),
+    target: argument('ALIAS, or ALIAS/BUCKET to import one bucket from the file'),
+    file: argument('file created by `admin cluster bucket export`'),
   };
   static override examples = [
     {
-      description: 'Take over the buckets of another server, without their objects.',
+      description: 'Import the buckets of another server, without their objects.',
       command: '<%= config.bin %> admin cluster bucket import local other-bucket-metadata.zip',
     },
   ];

@@ -3,19 +3,21 @@ import { saveArchive } from '../../../../src/client/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminClusterIamExport extends AdminCommand<typeof AdminClusterIamExport> {
-  static override summary = 'Save all users, groups, policies and access keys of a server in a file.';
-  static override description = `The secrets are in it as they are: only you may read the file, and nobody else should. A file of that name is kept under another. ${EXIT_HELP}`;
+  static override summary = 'Export IAM data (users, groups, policies and access keys) to a file.';
+  static override description =
+    'The file contains unencrypted secret keys and is readable only by its owner. Keep it private. An existing ' +
+    `file with the same name is renamed, not overwritten. ${EXIT_HELP}`;
   static override aliases = ['cluster:iam:export'];
   static override args = {
     target: argument('ALIAS'),
   };
   static override flags = {
-    output: Flags.string({ char: 'o', description: 'the file [default: ALIAS-iam-info.zip]' }),
+    output: Flags.string({ char: 'o', description: 'output file [default: ALIAS-iam-info.zip]' }),
   };
   static override examples = [
-    { description: 'Save them.', command: '<%= config.bin %> admin cluster iam export local' },
+    { description: 'Export the IAM data of a server.', command: '<%= config.bin %> admin cluster iam export local' },
     {
-      description: 'Take them over to another server.',
+      description: 'Import the metadata into another server.',
       command: '<%= config.bin %> admin cluster iam import other local-iam-info.zip',
     },
   ];

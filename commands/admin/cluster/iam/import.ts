@@ -10,16 +10,16 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminClusterIamImport extends AdminCommand<typeof AdminClusterIamImport> {
-  static override summary = 'Add the users, groups, policies and access keys of a file to a server.';
-  static override description = `What is there under the same name is replaced. ${EXIT_HELP}`;
+  static override summary = 'Import IAM data (users, groups, policies and access keys) from a file.';
+  static override description = `Existing entries with the same name are replaced. ${EXIT_HELP}`;
   static override aliases = ['cluster:iam:import'];
   static override args = {
     target: argument('ALIAS'),
-    file: argument('as `admin cluster iam export` writes it'),
+    file: argument('file created by `admin cluster iam export`'),
   };
   static override examples = [
     {
-      description: 'Take over what another server has.',
+      description: 'Import the IAM data of another server.',
       command: '<%= config.bin %> admin cluster iam import local other-iam-info.zip',
     },
   ];

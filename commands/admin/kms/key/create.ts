@@ -1,14 +1,17 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminKmsKeyCreate extends AdminCommand<typeof AdminKmsKeyCreate> {
-  static override summary = 'Have the KMS of a server make a key.';
-  static override description = `The server needs a KES server behind it, and the right to make keys there. ${EXIT_HELP}`;
+  static override summary = 'Create a KMS key.';
+  static override description = `The server must be configured with a KES server and have permission to create keys on it. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    key: argument('the name of the key'),
+    key: argument('key name'),
   };
   static override examples = [
-    { description: 'Make a key for a bucket.', command: '<%= config.bin %> admin kms key create local photos-key' },
+    {
+      description: 'Create a key to encrypt a bucket with.',
+      command: '<%= config.bin %> admin kms key create local photos-key',
+    },
   ];
 
   async run(): Promise<void> {

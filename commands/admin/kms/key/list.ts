@@ -1,11 +1,11 @@
 import { AdminCommand, argument, EXIT_HELP, failWith, renderTable } from '../../../../src/view/index.js';
 
 export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList> {
-  static override summary = 'List the keys of the KMS of a server.';
+  static override summary = 'List KMS keys.';
   static override description = EXIT_HELP;
   static override args = { target: argument('ALIAS') };
   static override examples = [
-    { description: 'Which keys are there?', command: '<%= config.bin %> admin kms key list local' },
+    { description: 'List all KMS keys.', command: '<%= config.bin %> admin kms key list local' },
   ];
 
   async run(): Promise<void> {

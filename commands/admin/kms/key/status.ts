@@ -1,14 +1,14 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminKmsKeyStatus extends AdminCommand<typeof AdminKmsKeyStatus> {
-  static override summary = 'Show whether a server can encrypt with a key, and decrypt.';
-  static override description = `Without a name it is the key that the server uses where none is named. ${EXIT_HELP}`;
+  static override summary = 'Check that the server can encrypt and decrypt with a KMS key.';
+  static override description = `Without a key name, checks the server's default key. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    key: argument('the name of the key'),
+    key: argument('key name'),
   };
   static override examples = [
-    { description: 'Does the KMS work?', command: '<%= config.bin %> admin kms key status local' },
+    { description: 'Check the default key.', command: '<%= config.bin %> admin kms key status local' },
   ];
 
   async run(): Promise<void> {

@@ -10,16 +10,18 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctAdd extends AdminCommand<typeof AdminUserSvcacctAdd> {
-  static override summary = 'Make an access key for a user.';
-  static override description = `As \`admin accesskey create\`, in the words of older versions of mc. The secret is shown only here. ${EXIT_HELP}`;
+  static override summary = 'Create a service account (access key) for a user.';
+  static override description =
+    'Equivalent to `admin accesskey create`, with the syntax of older mc versions. The secret key is shown only ' +
+    `once. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override flags = newAccessKeyFlags;
   static override examples = [
     {
-      description: 'Make a key for a program.',
+      description: 'Create a service account for an application.',
       command: '<%= config.bin %> admin user svcacct add local alice --name backup',
     },
   ];

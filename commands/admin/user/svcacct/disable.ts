@@ -1,7 +1,7 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctDisable extends AdminCommand<typeof AdminUserSvcacctDisable> {
-  static override summary = 'Refuse an access key, without removing it.';
+  static override summary = 'Disable a service account (access key).';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
@@ -9,7 +9,7 @@ export default class AdminUserSvcacctDisable extends AdminCommand<typeof AdminUs
   };
   static override examples = [
     {
-      description: 'Disable a key.',
+      description: 'Disable an access key.',
       command: '<%= config.bin %> admin user svcacct disable local J123C4ZXEQN8RK6ND35I',
     },
   ];

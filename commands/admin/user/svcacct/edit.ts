@@ -8,8 +8,8 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserSvcacctEdit> {
-  static override summary = 'Change an access key.';
-  static override description = `What is not given stays as it is. ${EXIT_HELP}`;
+  static override summary = 'Edit a service account (access key).';
+  static override description = `Properties that you do not specify are unchanged. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:user:svcacct:set'];
   static override args = {
     target: argument('ALIAS'),
@@ -18,7 +18,7 @@ export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserS
   static override flags = accessKeyFlags;
   static override examples = [
     {
-      description: 'Give it a new secret, which is asked for.',
+      description: 'Rotate the secret key, with a prompt for the new value.',
       command: '<%= config.bin %> admin user svcacct edit local J123C4ZXEQN8RK6ND35I --secret-key-file -',
     },
   ];

@@ -1,14 +1,17 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctEnable extends AdminCommand<typeof AdminUserSvcacctEnable> {
-  static override summary = 'Let a disabled access key in again.';
+  static override summary = 'Enable a service account (access key).';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
     key: argument('the access key'),
   };
   static override examples = [
-    { description: 'Enable a key.', command: '<%= config.bin %> admin user svcacct enable local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Enable an access key.',
+      command: '<%= config.bin %> admin user svcacct enable local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {

@@ -10,15 +10,20 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctInfo extends AdminCommand<typeof AdminUserSvcacctInfo> {
-  static override summary = 'Show an access key.';
+  static override summary = 'Show information about a service account (access key).';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
     key: argument('the access key'),
   };
-  static override flags = { policy: Flags.boolean({ description: 'only the policy that is kept with it' }) };
+  static override flags = {
+    policy: Flags.boolean({ description: 'show only the policy stored with the service account' }),
+  };
   static override examples = [
-    { description: 'Whose is it?', command: '<%= config.bin %> admin user svcacct info local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Find the parent user of a service account.',
+      command: '<%= config.bin %> admin user svcacct info local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {
@@ -26,7 +31,7 @@ export default class AdminUserSvcacctInfo extends AdminCommand<typeof AdminUserS
     const { accessKeys } = await this.identities(target);
     const info = await accessKeys
       .serviceAccount(key)
-      .catch(failWith('Unable to get information of the service account.'));
+      .catch(failWith('Unable to get information about the service account.'));
     if (this.flags.policy) this.print(policyText(key, info));
     else this.say(serviceAccountObject(key, info), serviceAccountBlock(key, info, Date.now()));
   }

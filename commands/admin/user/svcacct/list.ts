@@ -8,15 +8,18 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctList extends AdminCommand<typeof AdminUserSvcacctList> {
-  static override summary = 'List the access keys of a user.';
+  static override summary = "List a user's service accounts (access keys).";
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:user:svcacct:ls'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('the name (access key) of the user'),
+    user: argument('user name (access key)'),
   };
   static override examples = [
-    { description: 'Which keys has this user?', command: '<%= config.bin %> admin user svcacct list local alice' },
+    {
+      description: 'List the service accounts of a user.',
+      command: '<%= config.bin %> admin user svcacct list local alice',
+    },
   ];
 
   async run(): Promise<void> {

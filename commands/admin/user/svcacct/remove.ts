@@ -1,7 +1,7 @@
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminUserSvcacctRemove extends AdminCommand<typeof AdminUserSvcacctRemove> {
-  static override summary = 'Remove an access key.';
+  static override summary = 'Remove a service account (access key).';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['admin:user:svcacct:rm'];
   static override args = {
@@ -9,7 +9,10 @@ export default class AdminUserSvcacctRemove extends AdminCommand<typeof AdminUse
     key: argument('the access key'),
   };
   static override examples = [
-    { description: 'Remove a key.', command: '<%= config.bin %> admin user svcacct remove local J123C4ZXEQN8RK6ND35I' },
+    {
+      description: 'Remove an access key.',
+      command: '<%= config.bin %> admin user svcacct remove local J123C4ZXEQN8RK6ND35I',
+    },
   ];
 
   async run(): Promise<void> {

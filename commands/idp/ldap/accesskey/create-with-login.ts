@@ -13,21 +13,21 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof IdpLdapAccesskeyCreateWithLogin> {
-  static override summary = 'Make an access key for yourself, with your name and password of LDAP.';
-  static override description = `No alias is needed. The secret of the key is shown only here. ${EXIT_HELP}`;
+  static override summary = 'Create an access key by logging in with an LDAP user name and password.';
+  static override description = `No alias is required. The secret key is shown only once. ${EXIT_HELP}`;
   static override args = {
     url: argument('http(s)://host[:port] of the server'),
   };
   static override flags = {
     ...newAccessKeyFlags,
-    'ldap-username': Flags.string({ description: 'your name; asked for when left out' }),
+    'ldap-username': Flags.string({ description: 'LDAP user name; prompted for if omitted' }),
     'ldap-password': Flags.string({
-      description: 'your password; asked for, or read from standard input, when left out',
+      description: 'LDAP password; if omitted, it is prompted for or read from standard input',
     }),
   };
   static override examples = [
     {
-      description: 'Get a key; name and password are asked for.',
+      description: 'Create an access key, with prompts for the user name and password.',
       command: '<%= config.bin %> idp ldap accesskey create-with-login https://s3.example.com',
     },
   ];

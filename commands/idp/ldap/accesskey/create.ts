@@ -10,16 +10,18 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapAccesskeyCreate extends AdminCommand<typeof IdpLdapAccesskeyCreate> {
-  static override summary = 'Make an access key for an application of a user of LDAP.';
-  static override description = `It may do what its user may, or less with a policy of its own. The secret is shown only here. ${EXIT_HELP}`;
+  static override summary = 'Create an access key (service account) for an LDAP user.';
+  static override description =
+    'The access key inherits the permissions of its parent user. An inline policy can restrict them. The secret ' +
+    `key is shown only once. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('distinguished name, or login name; your own when left out'),
+    user: argument('distinguished name (DN) or login name; defaults to the current user'),
   };
   static override flags = newAccessKeyFlags;
   static override examples = [
     {
-      description: 'Make a key for a program of a user.',
+      description: "Create an access key for a user's application.",
       command: '<%= config.bin %> idp ldap accesskey create local alice --name backup',
     },
   ];

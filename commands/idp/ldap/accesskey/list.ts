@@ -11,16 +11,16 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAccesskeyList> {
-  static override summary = 'List access keys of users of LDAP.';
-  static override description = `Of all users, or of yourself where you may not see the others. ${EXIT_HELP}`;
+  static override summary = 'List the access keys of LDAP users.';
+  static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['idp:ldap:accesskey:ls'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('only these, by distinguished name'),
+    user: argument('list access keys of these distinguished names only'),
   };
   static override flags = keyListFlags;
   static override examples = [
-    { description: 'Which keys are there?', command: '<%= config.bin %> idp ldap accesskey list local' },
+    { description: 'List all access keys.', command: '<%= config.bin %> idp ldap accesskey list local' },
   ];
 
   async run(): Promise<void> {

@@ -10,22 +10,29 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapAccesskeyStsRevoke extends AdminCommand<typeof IdpLdapAccesskeyStsRevoke> {
-  static override summary = 'Revoke the temporary keys of a user of LDAP.';
-  static override description = `Applications that use them are refused at once; permanent keys stay. ${EXIT_HELP}`;
+  static override summary = "Revoke an LDAP user's temporary (STS) credentials.";
+  static override description =
+    'Requests signed with the revoked credentials are rejected immediately. Permanent access keys are not ' +
+    `affected. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('whose; left out with --self'),
+    user: argument('user whose credentials to revoke; omit with --self'),
   };
   static override flags = revokeFlags;
   static override examples = [
-    { description: 'Revoke all.', command: '<%= config.bin %> idp ldap accesskey sts-revoke local alice --all' },
+    {
+      description: 'Revoke all temporary credentials of a user.',
+      command: '<%= config.bin %> idp ldap accesskey sts-revoke local alice --all',
+    },
   ];
 
   async run(): Promise<void> {
     const [target = '', user] = await this.given(1, 2);
     const tokenType = revokedType(user, this.flags);
     const { accessKeys } = await this.identities(target);
-    await accessKeys.revokeTemporary(user, tokenType, 'ldap').catch(failWith('Unable to revoke temporary keys.'));
+    await accessKeys
+      .revokeTemporary(user, tokenType, 'ldap')
+      .catch(failWith('Unable to revoke temporary credentials.'));
     this.say(revokedObject(user, tokenType), revokedText(user, tokenType));
   }
 }

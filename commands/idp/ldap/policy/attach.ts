@@ -10,8 +10,8 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPolicyAttach> {
-  static override summary = 'Give a policy to a user or a group of LDAP.';
-  static override description = `Users and groups are distinguished names; of users the login name will do. ${EXIT_HELP}`;
+  static override summary = 'Attach policies to an LDAP user or group.';
+  static override description = `Specify users and groups by distinguished name (DN). Users can also be specified by login name. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     policy: argument('one or more policies'),
@@ -19,7 +19,7 @@ export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPoli
   static override flags = holderFlags;
   static override examples = [
     {
-      description: 'Let a user read and write everything.',
+      description: 'Grant a user read and write access to all buckets.',
       command: '<%= config.bin %> idp ldap policy attach local readwrite --user uid=alice,ou=people,dc=example,dc=com',
     },
   ];

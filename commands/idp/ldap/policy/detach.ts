@@ -10,7 +10,7 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpLdapPolicyDetach extends AdminCommand<typeof IdpLdapPolicyDetach> {
-  static override summary = 'Take a policy from a user or a group of LDAP.';
+  static override summary = 'Detach policies from an LDAP user or group.';
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
@@ -19,7 +19,7 @@ export default class IdpLdapPolicyDetach extends AdminCommand<typeof IdpLdapPoli
   static override flags = holderFlags;
   static override examples = [
     {
-      description: 'Take it back.',
+      description: 'Detach a policy from a user.',
       command: '<%= config.bin %> idp ldap policy detach local readwrite --user uid=alice,ou=people,dc=example,dc=com',
     },
   ];

@@ -1,15 +1,15 @@
 import { AdminCommand, argument, entitiesText, entityFlags, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class IdpLdapPolicyEntities extends AdminCommand<typeof IdpLdapPolicyEntities> {
-  static override summary = 'Show which users and groups of LDAP have which policies.';
-  static override description = `Without flags: who has each policy. ${EXIT_HELP}`;
+  static override summary = 'List policy attachments for LDAP users and groups.';
+  static override description = `Without flags, lists the users and groups attached to each policy. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
   };
   static override flags = entityFlags;
   static override examples = [
     {
-      description: 'Who has this policy?',
+      description: 'List the users and groups that have a policy.',
       command: '<%= config.bin %> idp ldap policy entities local --policy readwrite',
     },
   ];
@@ -17,7 +17,7 @@ export default class IdpLdapPolicyEntities extends AdminCommand<typeof IdpLdapPo
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { policies } = await this.identities(target);
-    const result = await policies.entities(this.flags, 'ldap').catch(failWith('Unable to fetch who has which policy.'));
+    const result = await policies.entities(this.flags, 'ldap').catch(failWith('Unable to fetch policy attachments.'));
     this.say({ status: 'success', result }, entitiesText(result));
   }
 }

@@ -10,16 +10,19 @@ import {
 } from '../../../../src/view/index.js';
 
 export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpenidAccesskeyList> {
-  static override summary = 'List access keys of users who came by OpenID.';
-  static override description = `Of all users, or of yourself where you may not see the others. ${EXIT_HELP}`;
+  static override summary = 'List the access keys of OpenID users.';
+  static override description = `Lists the access keys of all users, or only your own if you lack permission to list other users. ${EXIT_HELP}`;
   static override hiddenAliases = ['idp:openid:accesskey:ls'];
   static override args = {
     target: argument('ALIAS, or ALIAS:NAME for one configuration'),
-    user: argument('only these'),
+    user: argument('list access keys of these users only'),
   };
-  static override flags = { ...keyListFlags, 'all-configs': Flags.boolean({ description: 'by all configurations' }) };
+  static override flags = {
+    ...keyListFlags,
+    'all-configs': Flags.boolean({ description: 'include all OpenID configurations' }),
+  };
   static override examples = [
-    { description: 'Which keys are there?', command: '<%= config.bin %> idp openid accesskey list local' },
+    { description: 'List all access keys.', command: '<%= config.bin %> idp openid accesskey list local' },
   ];
 
   async run(): Promise<void> {
