@@ -21,6 +21,7 @@ export const ADMIN_ERRORS = {
   XMinioAdminConfigEnvOverridden: { status: 400, message: 'The environment of the server sets this.' },
   XMinioAdminNoSuchConfigTarget: { status: 400, message: 'There is no provider of this name.' },
   XMinioLDAPNotEnabled: { status: 501, message: 'The server is set up with no LDAP directory.' },
+  XMinioAdminEntityExists: { status: 412, message: 'A user, group or policy with this name already exists.' },
   XMinioAdminNoSuchAccessKey: { status: 404, message: 'The access key does not exist.' },
   XMinioAdminNoSuchQuarantineItem: { status: 404, message: 'Nothing with this id is in the quarantine.' },
 } as const;

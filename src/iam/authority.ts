@@ -76,6 +76,12 @@ export class Authority {
     return this.secretOf(accessKey) ?? ((await this.look(accessKey)) ? this.secretOf(accessKey) : undefined);
   }
 
+  /** The session token of temporary credentials; empty if they have expired or were revoked. */
+  async findSessionToken(accessKey: string): Promise<string> {
+    if ((await this.findSecret(accessKey)) === undefined) return '';
+    return this.identities.directory().account(accessKey)?.sessionToken ?? '';
+  }
+
   /** Of a request that was signed rightly. `token`: its session token, empty where it has none. Throws token-invalid. */
   requester(accessKey: string, token: string): Requester {
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);

@@ -50,8 +50,10 @@ import {
   hasConsole,
   hasDefaultClasses,
   lifecycleDayMs,
+  publicUrls,
   regionIn,
   scannerCycleMs,
+  sharesPublicOrigin,
   type Environment,
   type OldConfig,
 } from './settings/index.js';
@@ -129,7 +131,7 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
     domains: domains(environment),
     environment: configured(environment),
     hasConsole: hasConsole(environment),
-    isBesideConsole: hasConsole(environment) && consoleAddress(environment) === '',
+    isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
     authorities,
   };
 }
@@ -361,7 +363,15 @@ async function letIn(
   const s3 = openS3(doors.s3, { ...doors, defer: (close) => services.defer(close) });
   const web = doors.s3.hasConsole
     ? await openConsole(
-        { ...doors, address: consoleAddress(environment), certificate, region, s3, s3Port: listener.port },
+        {
+          ...doors,
+          ...publicUrls(environment),
+          address: consoleAddress(environment),
+          certificate,
+          region,
+          s3,
+          s3Port: listener.port,
+        },
         services,
       )
     : undefined;

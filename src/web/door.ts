@@ -1,6 +1,6 @@
 /**
- * The console's door: everything below `/minio/console/`. A request is that of a session, which this door turns into a signed one and
- * hands to the S3 door or the admin door: they decide, as for every client. Only sessions, links and archives are its own.
+ * The console's request handler. It signs each request of a session and passes it to the S3 or admin handler, which
+ * authorizes it like that of any client. It implements only sessions, presigned URLs and zip downloads itself.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
@@ -17,15 +17,17 @@ import {
   type Credentials,
   type S3Error,
 } from '../s3/index.js';
+import { Addresses, type AddressOptions } from './addresses.js';
 import { sendArchive } from './api/archive.js';
 import { refuseOtherPages } from './api/own-pages.js';
+import { policyForS3, SANDBOX } from './api/sandbox.js';
 import { Sessions, type Session } from './api/sessions.js';
 import { Visits } from './api/visits.js';
 import { ConsoleError } from './errors.js';
 import { Files } from './files.js';
-import { API, RETURN, ROOT } from './paths.js';
+import { API, RETURN } from './paths.js';
 
-export interface ConsoleOptions {
+export interface ConsoleOptions extends AddressOptions {
   readonly s3: RequestHandler;
   /** Takes bodies as they are, and gives them so: a browser has no key to seal them with. */
   readonly admin: RequestHandler;
@@ -36,9 +38,6 @@ export interface ConsoleOptions {
   readonly log: Log;
   readonly region: string;
   readonly version: string;
-  readonly isSecure: boolean;
-  /** Where links to objects lead, if not to the port that the console is at. */
-  readonly s3Port?: number | undefined;
 }
 
 /** What views need. A page shows what somebody may do; the doors see to it. */
@@ -59,28 +58,30 @@ const ASKED = [
 
 const OF_OUTSIDERS = ['outsider-refused', 'outsider-denied'] as const;
 
+const BUCKET = /^[\w.:-]+$/;
 const JSON_LENGTH_MAX = 64 * 1024;
 /** Ten thousand long names. */
 const FORM_LENGTH_MAX = 12 * 1024 * 1024;
 const ARCHIVE_FILES_MAX = 10_000;
 const LINK_SECONDS_MAX = 7 * 24 * 3600;
 
-/** What a browser shows of an object has no origin: it reaches neither the console nor anything else. */
-const SANDBOX = "sandbox; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'";
-
 export class ConsoleDoor {
   readonly #options: ConsoleOptions;
   readonly #sessions: Sessions;
   readonly #visits: Visits;
   readonly #own: OwnRequests;
-  readonly #files = new Files();
+  readonly #addresses: Addresses;
+  readonly #files: Files;
   readonly #authenticate: ReturnType<typeof createAuthenticator>;
 
   constructor(options: ConsoleOptions) {
     const { authority, clock, region } = options;
     this.#options = options;
-    this.#sessions = new Sessions({ ...options, path: ROOT });
-    this.#visits = new Visits({ ...options, path: API });
+    const addresses = new Addresses(options);
+    this.#addresses = addresses;
+    this.#files = new Files(addresses.root);
+    this.#sessions = new Sessions({ ...options, addresses });
+    this.#visits = new Visits({ ...options, addresses });
     this.#own = new OwnRequests(region);
     this.#authenticate = createAuthenticator(authority, clock);
   }
@@ -93,20 +94,22 @@ export class ConsoleDoor {
 
   async #answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = message.url ?? '';
-    if (url.startsWith(API)) return this.#call(url.slice(API.length), message, response);
+    const path = this.#addresses.below(url);
+    if (path?.startsWith(API) === true) return this.#call(path.slice(API.length), message, response);
     message.resume();
     if (message.method !== 'GET' && message.method !== 'HEAD') throw new ConsoleError('CallUnknown');
-    // The page takes it on: what a provider says with it may have to be explained.
-    if (url.startsWith(`${RETURN}?`)) return redirect(response, ROOT + url.slice(RETURN.length));
-    if (!url.startsWith(ROOT)) return redirect(response, ROOT);
-    return this.#files.send((url.split('?')[0] ?? '').slice(ROOT.length), message, response);
+    // The page completes an OpenID login, so that it can show the provider's errors.
+    if (url.startsWith(`${RETURN}?`)) return redirect(response, this.#addresses.root + url.slice(RETURN.length));
+    if (path === undefined) return redirect(response, this.#addresses.home);
+    return this.#files.send(path.split('?')[0] ?? '', message, response);
   }
 
   async #call(path: string, message: IncomingMessage, response: ServerResponse): Promise<void> {
     const [name = ''] = path.split(/[/?]/, 1);
-    refuseOtherPages(message, name === 'archive');
+    refuseOtherPages(message, this.#addresses, name === 'archive');
     response.setHeader('Cache-Control', 'no-store');
     response.setHeader('X-Content-Type-Options', 'nosniff');
+    response.setHeader('Content-Security-Policy', SANDBOX);
     const rest = path.slice(name.length);
     switch (`${message.method} ${name}`) {
       case 'POST session':
@@ -134,9 +137,7 @@ export class ConsoleDoor {
       this.#options.admin(message, response);
     } else if (name === 's3') {
       message.url = rest === '' ? '/' : rest;
-      // A viewer of PDF files has no page of its own, and works in no sandbox. The door sends the type that is asked for.
-      const isPdf = parseQuery(rest.split('?')[1] ?? '').get('response-content-type') === 'application/pdf';
-      response.setHeader('Content-Security-Policy', isPdf ? "frame-ancestors 'self'" : SANDBOX);
+      response.setHeader('Content-Security-Policy', policyForS3(message.url));
       this.#sign(message, credentials);
       this.#options.s3(message, response);
     } else throw new ConsoleError('CallUnknown');
@@ -196,24 +197,28 @@ export class ConsoleDoor {
     });
   }
 
-  /** A link for people without keys. It is signed by the user himself, so that it lasts as long as is asked. */
+  /** A presigned URL. It is signed with the user's long-term credentials, if any, so that it outlasts the session. */
   async #link(message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { authority, clock, isSecure, s3Port } = this.#options;
+    const { authority, clock } = this.#options;
     const session = await this.#sessions.of(message);
     const { bucket, key, versionId, seconds } = await readMembers(message);
-    if (typeof bucket !== 'string' || typeof key !== 'string' || typeof seconds !== 'number')
+    if (typeof bucket !== 'string' || !BUCKET.test(bucket) || typeof key !== 'string' || typeof seconds !== 'number')
       throw new ConsoleError('CallMalformed');
     if (!(Number.isInteger(seconds) && seconds > 0 && seconds <= LINK_SECONDS_MAX))
-      throw new ConsoleError('CallMalformed', 'A link lasts for at most seven days.');
+      throw new ConsoleError('CallMalformed', 'A presigned URL is valid for at most 7 days.');
+    const endpoint = new URL(this.#addresses.s3Origin(message));
+    // The cookie of a revoked session still decrypts, and must not yield a signature of the user.
+    this.#sign(message, session.credentials);
+    await this.#authenticate(message, response);
     const secretKey = await authority.findSecret(session.user);
     const credentials =
       secretKey === undefined ? session.credentials : { accessKey: session.user, secretKey, sessionToken: '' };
-    if (s3Port !== undefined) message.headers.host = (message.headers.host ?? '').replace(/(:\d+)?$/, `:${s3Port}`);
+    message.headers.host = endpoint.host;
     const version = typeof versionId === 'string' ? `?versionId=${encodeURIComponent(versionId)}` : '';
     const path = `/${bucket}/${encodePath(key)}${version}`;
     const link = this.#own.link(message, path, credentials, { nowMs: clock.now(), seconds });
     send(response, 200, {
-      url: `${isSecure ? 'https' : 'http'}://${message.headers.host}${link}`,
+      url: endpoint.origin + link,
       // Credentials of the session end with it.
       expires: new Date(
         Math.min(clock.now() + seconds * 1000, secretKey === undefined ? session.expiresMs : Infinity),
@@ -226,11 +231,11 @@ export class ConsoleDoor {
     const form = parseQuery(await readBody(message, FORM_LENGTH_MAX));
     const [bucket = '', prefix = ''] = [form.get('bucket'), form.get('prefix')];
     const keys = form.pairs.flatMap(([name, key]) => (name === 'key' && key.startsWith(prefix) ? [key] : []));
-    if (!/^[\w.:-]+$/.test(bucket) || keys.length === 0) throw new ConsoleError('CallMalformed');
+    if (!BUCKET.test(bucket) || keys.length === 0) throw new ConsoleError('CallMalformed');
     if (keys.length > ARCHIVE_FILES_MAX)
       throw new ConsoleError(
         'CallMalformed',
-        `An archive holds at most ${ARCHIVE_FILES_MAX} files. Use \`mts cp -r\`.`,
+        `A zip download is limited to ${ARCHIVE_FILES_MAX} objects. Use \`mts cp -r\` instead.`,
       );
     const s3: RequestHandler = (request, answer) => {
       this.#sign(request, credentials);
@@ -245,12 +250,12 @@ export class ConsoleDoor {
       return;
     }
     if (isStorageError(error, ...OF_OUTSIDERS))
-      this.#options.log.warn(`a log-in at the console was refused: ${error.message}`, {
+      this.#options.log.warn(`console login failed: ${error.message}`, {
         reason: reasonOf(error.cause),
       });
     const known = toKnown(error);
     if (known.status >= 500 && known.status !== 501)
-      this.#options.log.error(`the console's ${message.method} ${(message.url ?? '').split('?')[0]} failed`, {
+      this.#options.log.error(`console request ${message.method} ${(message.url ?? '').split('?')[0]} failed`, {
         cause: error instanceof Error ? (error.stack ?? error.message) : error,
       });
     const text = isStorageError(error) ? error.message : known.message;
@@ -298,7 +303,8 @@ async function readMembers(message: IncomingMessage): Promise<Readonly<Record<st
 /** Throws CallMalformed where it is longer, or does not say how long it is. */
 async function readBody(message: IncomingMessage, lengthMax: number): Promise<string> {
   const length = Number(message.headers['content-length'] ?? Number.NaN);
-  if (!(length <= lengthMax)) throw new ConsoleError('CallMalformed', 'The call is too long.');
+  if (!(length <= lengthMax))
+    throw new ConsoleError('CallMalformed', `The request body needs a Content-Length of at most ${lengthMax} bytes.`);
   return readText(message);
 }
 

@@ -1,13 +1,17 @@
-/** What the console's own calls refuse; all else comes from the doors that they ask. */
+/** Errors of the console's own API. All others come from the S3 and admin handlers that it calls. */
 
 export const CONSOLE_ERRORS = {
-  SessionMissing: { status: 401, message: 'Log in first.' },
-  SessionEnded: { status: 401, message: 'The session has ended. Log in again.' },
-  LoginRefused: { status: 403, message: 'The access key or the secret key is wrong.' },
-  LoginSlowed: { status: 429, message: 'There were too many wrong attempts. Wait a moment before the next one.' },
-  OriginRefused: { status: 403, message: 'Another page sent this request. Open the console and do it there.' },
-  CallMalformed: { status: 400, message: 'The call is not what the console sends.' },
-  CallUnknown: { status: 404, message: 'The console has no such call.' },
+  SessionMissing: { status: 401, message: 'You are not logged in.' },
+  SessionEnded: { status: 401, message: 'The session has expired. Log in again.' },
+  LoginRefused: { status: 403, message: 'Invalid access key or secret key.' },
+  LoginSlowed: { status: 429, message: 'Too many failed login attempts. Try again later.' },
+  OriginRefused: {
+    status: 403,
+    message:
+      'Cross-origin request rejected. Behind a reverse proxy, forward the Host header or set MINIO_BROWSER_REDIRECT_URL.',
+  },
+  CallMalformed: { status: 400, message: 'The console request is malformed.' },
+  CallUnknown: { status: 404, message: 'Unknown console API endpoint.' },
 } as const;
 
 export type ConsoleErrorCode = keyof typeof CONSOLE_ERRORS;
@@ -16,7 +20,7 @@ export class ConsoleError extends Error {
   override readonly name = 'ConsoleError';
   readonly status: number;
 
-  /** @param message the table's sentence where the code says all. */
+  /** @param message replaces the default message of the code */
   constructor(
     readonly code: ConsoleErrorCode,
     message?: string,

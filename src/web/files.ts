@@ -29,9 +29,12 @@ const PAGE_HEADERS = {
 export class Files {
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
 
+  /** @param root the public path of the console */
+  constructor(private readonly root: string) {}
+
   /** A file below `assets/`, or the page, whatever the view that its address names. Rejects where the build is missing. */
   async send(path: string, message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const files = await (this.#files ??= readFiles());
+    const files = await (this.#files ??= readFiles(this.root));
     const isAsset = path.startsWith('assets/');
     const name = isAsset ? path : PAGE;
     const packed = files.get(name);
@@ -55,11 +58,13 @@ export class Files {
   }
 }
 
-async function readFiles(): Promise<ReadonlyMap<string, Buffer>> {
+async function readFiles(root: string): Promise<ReadonlyMap<string, Buffer>> {
   const names = [PAGE, ...(await readdir(new URL('assets/', FOLDER))).map((name) => `assets/${name}`)];
-  const read = async (name: string): Promise<readonly [string, Buffer]> => [
-    name,
-    await promisify(gzip)(await readFile(fileURLToPath(new URL(name, FOLDER))), { level: 9 }),
-  ];
+  const read = async (name: string): Promise<readonly [string, Buffer]> => {
+    const bytes = await readFile(fileURLToPath(new URL(name, FOLDER)));
+    // The page is served at the URL of every view, so its relative links to assets become absolute.
+    const content = name === PAGE ? bytes.toString().replaceAll('"./assets/', `"${root}assets/`) : bytes;
+    return [name, await promisify(gzip)(content, { level: 9 })];
+  };
   return new Map(await Promise.all(names.map(read)));
 }

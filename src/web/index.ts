@@ -1,6 +1,7 @@
 /**
- * web: the console for browsers: its pages, which app/ is the source of, and the few calls of its own. Everything that a page shows or
- * changes goes through the S3 and admin doors as the user who is logged in; this room never touches the store.
+ * web: the web console. It serves the pages built from app/ and a small API for sessions, presigned URLs and zip
+ * downloads. Everything else goes through the S3 and admin handlers as the logged-in user; it never uses the store.
  */
+export type { PublicUrls } from './addresses.js';
 export { ConsoleDoor, type ConsoleOptions } from './door.js';
 export { isForConsole } from './paths.js';

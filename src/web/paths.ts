@@ -2,7 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 
 export const ROOT = '/minio/console/';
-export const API = `${ROOT}api/`;
+/** Below the root. */
+export const API = 'api/';
 
 /** Where OpenID providers send browsers back to: the address that they know of MinIO's console. */
 export const RETURN = '/oauth_callback';

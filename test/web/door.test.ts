@@ -98,6 +98,13 @@ describe('a session', () => {
     await user.call('session', { method: 'DELETE' });
     user.cookie = kept;
     expect((await user.call('s3/photos/a/one.txt')).status).toBe(403);
+    const body = JSON.stringify({ bucket: 'photos', key: 'a/one.txt', seconds: 60 });
+    expect((await user.call('link', { method: 'POST', body })).status).toBe(403);
+  });
+
+  it('is refused to a name that exceeds the limit', async () => {
+    const answer = await new Visitor(server.url).logIn('n'.repeat(60_000), 'mistyped');
+    expect([answer.status, await answer.text()]).toEqual([403, expect.stringContaining('longer than 1024 bytes')]);
   });
 
   it('ends with the secret, and with the user', async () => {
@@ -168,6 +175,19 @@ describe('requests of other pages', () => {
   });
 });
 
+it.each([
+  ['add-user?accessKey=twice', { secretKey: 'twice-secret' }],
+  ['update-group-members', { group: 'twice', members: [] }],
+  [
+    'add-canned-policy?name=twice',
+    { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: ['admin:ServerInfo'] }] },
+  ],
+])('of concurrent create-only calls of %s exactly one succeeds', async (path, document) => {
+  const request = { method: 'PUT', body: JSON.stringify(document), headers: { 'if-none-match': '*' } };
+  const answers = await Promise.all([1, 2, 3].map(() => root.call(`admin/${path}`, request)));
+  expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412, 412]);
+});
+
 describe('objects', () => {
   it('have no origin, in the console and at a link', async () => {
     const shown = await root.call('s3/photos/page.html');
@@ -181,6 +201,25 @@ describe('objects', () => {
     const linked = await fetch(url);
     expect([linked.status, await linked.text()]).toEqual([200, '<script>1</script>']);
     expect(linked.headers.get('content-security-policy')).toMatch(/^sandbox (?!.*allow-same-origin)/);
+  });
+
+  it.each([
+    'response-content-type=application/pdf?,text/html',
+    'response-content-type=application/pdf,text/html',
+    'response-content-type=application/pdf&response-content-type=text/html',
+    'response-content-type=text/html&response-content-type=application/pdf',
+    'response-content-type=application/pdf&Response-Content-Type=text/html',
+    'response-content-type=application/pdf&tagging',
+    'round=?response-content-type=application/pdf',
+  ])('stay in the sandbox with ?%s', async (query) => {
+    const { headers } = await root.call(`s3/photos/page.html?${query}`);
+    expect(headers.get('content-security-policy')).toMatch(/^sandbox;/);
+  });
+
+  it('leave the sandbox only as a PDF, and run no script there', async () => {
+    const { headers } = await root.call('s3/photos/page.html?response-content-type=application%2Fpdf&round=1');
+    expect(headers.get('content-type')).toBe('application/pdf');
+    expect(headers.get('content-security-policy')).toMatch(/^script-src 'none'/);
   });
 
   it('come as an archive, with the names that they have', async () => {

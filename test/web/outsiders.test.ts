@@ -102,7 +102,7 @@ it('a code that another browser began to ask for lets nobody in', async () => {
   expect(seen).toContain('code=');
   const other = await openConsole(browser, server.url);
   await other.goto(seen);
-  await other.getByRole('alert').getByText('This log-in was begun elsewhere').waitFor();
+  await other.getByRole('alert').getByText('started in another browser').waitFor();
   await other.context().close();
   await page.context().close();
 });

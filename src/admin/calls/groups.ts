@@ -3,6 +3,7 @@ import { joinGroup, knownGroup, leaveGroup, setGroupStatus } from '../../iam/ind
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import { isEnabledBy, readPlain, textIn, textsIn, wanted } from '../sealed.js';
+import { refuseExisting } from './create-only.js';
 
 export async function listGroups({ changes }: AdminRoom): Promise<AdminAnswer> {
   return { json: [...(await changes.directory()).groups.keys()].sort() };
@@ -22,9 +23,10 @@ export async function updateMembers({ changes }: AdminRoom, request: AdminReques
   const group = textIn(update, 'group');
   if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The name of the group is missing.');
   const members = textsIn(update, 'members');
-  await changes.make((draft) =>
-    update['isRemove'] === true ? leaveGroup(draft, group, members) : joinGroup(draft, group, members),
-  );
+  await changes.make((draft) => {
+    refuseExisting(request, draft.directory.groups.has(group), `The group ${group}`);
+    return update['isRemove'] === true ? leaveGroup(draft, group, members) : joinGroup(draft, group, members);
+  });
   return { empty: 200 };
 }
 

@@ -15,6 +15,7 @@ import {
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readPlain, readSealed, sealedJson, textIn, textsIn, wanted } from '../sealed.js';
+import { refuseExisting } from './create-only.js';
 
 export async function listPolicies({ changes }: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
   const directory = await changes.directory();
@@ -35,7 +36,10 @@ export async function policyInfo({ changes }: AdminRoom, request: AdminRequest):
 export async function addPolicy({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const name = wanted(request, 'name');
   const document = await readPlain(request);
-  await changes.make((draft) => putPolicy(draft, name, document));
+  await changes.make((draft) => {
+    refuseExisting(request, draft.directory.policy(name) !== undefined, `The policy ${name}`);
+    return putPolicy(draft, name, document);
+  });
   return { empty: 200 };
 }
 

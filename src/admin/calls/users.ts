@@ -3,6 +3,7 @@ import { isAboutBucket, putUser, removeUser, setUserStatus, userOf, type Directo
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, wanted } from '../sealed.js';
+import { refuseExisting } from './create-only.js';
 
 export async function listUsers({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const directory = await changes.directory();
@@ -32,7 +33,10 @@ export async function addUser({ changes }: AdminRoom, request: AdminRequest): Pr
     secretKey: textIn(members, 'secretKey') ?? '',
     isEnabled: isEnabledBy(textIn(members, 'status') ?? 'enabled'),
   };
-  await changes.make((draft) => putUser(draft, name, user));
+  await changes.make((draft) => {
+    refuseExisting(request, draft.directory.users.has(name), `The user ${name}`);
+    return putUser(draft, name, user);
+  });
   return { empty: 200 };
 }
 

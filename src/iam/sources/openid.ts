@@ -63,6 +63,8 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   readonly nameClaim: string;
   /** For who chooses where to log in; empty where nobody gave one. */
   readonly displayName: string;
+  /** Browsers return to the host that they came from, whatever URL is configured. */
+  readonly hasDynamicRedirect: boolean;
   readonly #scopes: string;
   /** Empty: the server's own address. */
   readonly #returnTo: string;
@@ -87,7 +89,8 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     this.#scopes = values('scopes')
       .replace(/[\s,]+/g, ' ')
       .trim();
-    this.#returnTo = isOn(values, 'redirect_uri_dynamic') ? '' : values('redirect_uri');
+    this.hasDynamicRedirect = isOn(values, 'redirect_uri_dynamic');
+    this.#returnTo = this.hasDynamicRedirect ? '' : values('redirect_uri');
     this.#clientSecret = values('client_secret');
     this.#asksUserInfo = isOn(values, 'claim_userinfo');
     this.rolePolicies = namesIn(values('role_policy'));

@@ -2,12 +2,12 @@
 import type { Clock, Log, Random } from '../../base/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
 import { listen, parseListenAddress, type Certificate, type RequestHandler } from '../../net/index.js';
-import { ConsoleDoor } from '../../web/index.js';
+import { ConsoleDoor, type PublicUrls } from '../../web/index.js';
 import type { Closing } from '../closing.js';
 import { VERSION } from '../version.js';
 import type { OpenAdmin } from './admin.js';
 
-export interface ConsoleSettings {
+export interface ConsoleSettings extends PublicUrls {
   /** MINIO_CONSOLE_ADDRESS; empty where it is that of the server. */
   readonly address: string;
   readonly certificate: Certificate | undefined;
@@ -49,7 +49,8 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
   return {
     answer: ({ headers }, response) => {
       const host = (headers.host ?? '').replace(/(:\d+)?$/, `:${listener.port}`);
-      response.writeHead(307, { Location: `${listener.scheme}://${host}/`, 'Content-Length': '0' }).end();
+      const location = settings.consoleUrl?.href ?? `${listener.scheme}://${host}/`;
+      response.writeHead(307, { Location: location, 'Content-Length': '0' }).end();
     },
     port: listener.port,
     setCertificate: (renewed) => listener.setCertificate(renewed),

@@ -6,6 +6,7 @@ import { isSwitchedOn } from './judge.js';
 import { wordsOf } from './words.js';
 
 export { checkCompression, compressionIn } from './compression.js';
+export { publicUrls, sharesPublicOrigin } from './console.js';
 export { withFiles } from './environment.js';
 export { clientAuthorities } from './identities.js';
 export * from './old-config.js';

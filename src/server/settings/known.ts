@@ -70,6 +70,8 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
     ['MINIO_OPTS', 'flags; what is typed wins'],
     ['MINIO_ADDRESS', '`HOST:PORT` to listen on'],
     ['MINIO_BROWSER', '`off`: browsers get no web console'],
+    ['MINIO_BROWSER_REDIRECT_URL', 'public URL of the web console behind a reverse proxy'],
+    ['MINIO_SERVER_URL', 'public URL of the S3 API, used in the presigned URLs that the web console creates'],
     ['MINIO_CONSOLE_ADDRESS', '`HOST:PORT` of the web console, where it is not to be at the server’s own'],
     ['MINIO_DOMAIN', 'domains whose subdomains are buckets, with commas between them'],
     ['MINIO_ERASURE_SET_DRIVE_COUNT', 'drives of an erasure set'],
@@ -139,7 +141,6 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
   ...rows(
     'no effect',
     ['MINIO_CONSOLE_*', 'the web console has no such setting'],
-    ['MINIO_SERVER_URL', 'the web console makes links to the host that it was opened at'],
     ['MINIO_LOG_*', 'there are no log files'],
     ['MINIO_PROMETHEUS_*', 'the web console counts by itself'],
     ['MINIO_KMS_KES_ENCLAVE', 'KES servers have no enclaves any more'],

@@ -1,4 +1,5 @@
-/** Slows down who guesses secrets: after a few failures each further one doubles the time until the next attempt is looked at. */
+/** Login rate limit: after a few failures, each further one doubles the wait before the next attempt. */
+import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { ConsoleError } from '../errors.js';
 
@@ -12,7 +13,10 @@ const WAIT_MS = { first: 1000, max: 60_000 };
 /** A user mistypes; so many addresses at once are no user. */
 const FREE = { fromAddress: 3, forUser: 30 };
 const FORGOTTEN_MS = 30 * 60_000;
+/** Entries are keyed by a digest, so each has the same size and the table stays below 5 MB. */
 const KEPT_MAX = 20_000;
+
+const digest = (text: string): string => createHash('sha256').update(text).digest('base64');
 
 export class Attempts {
   readonly #failures = new LRUCache<string, Failures>({ max: KEPT_MAX, ttl: FORGOTTEN_MS });
@@ -26,7 +30,7 @@ export class Attempts {
     if (waitMs > 0)
       throw new ConsoleError(
         'LoginSlowed',
-        `There were too many wrong attempts. The next one counts in ${Math.ceil(waitMs / 1000)} s.`,
+        `Too many failed login attempts. Try again in ${Math.ceil(waitMs / 1000)} s.`,
       );
     for (const [name, free] of limits) {
       const count = (this.#failures.get(name)?.count ?? 0) + 1;
@@ -41,8 +45,8 @@ export class Attempts {
 
   #names(user: string, address: string): readonly (readonly [name: string, free: number])[] {
     return [
-      [`${address} ${user}`, FREE.fromAddress],
-      [user, FREE.forUser],
+      [digest(`address ${address} ${user}`), FREE.fromAddress],
+      [digest(`user ${user}`), FREE.forUser],
     ];
   }
 }

@@ -1,30 +1,31 @@
-/** Cookies of the console: no page can read them, and no other site has them sent. */
+/** The console's cookies: scripts cannot read them, and browsers do not send them with cross-site requests. */
 import type { IncomingMessage } from 'node:http';
+import type { Addresses } from '../addresses.js';
 
 export interface CookieKind {
   readonly name: string;
-  /** Where it is sent. */
+  readonly addresses: Addresses;
+  /** Below the console's root. */
   readonly path: string;
-  /** The browser sends it over TLS only. */
-  readonly isSecure: boolean;
 }
 
-/** Empty where the browser sent none. */
+/** Empty if the browser sent none. */
 export function cookieOf(message: IncomingMessage, { name }: CookieKind): string {
   const cookies = (message.headers.cookie ?? '').split(/; */).map((pair) => pair.split('='));
   return cookies.find(([own]) => own === ownName(message, name))?.[1] ?? '';
 }
 
-/** A `Set-Cookie` header. One that lasts for no time takes the cookie away. */
+/** A `Set-Cookie` header. A lifetime of 0 removes the cookie. */
 export function setCookie(
   message: IncomingMessage,
-  { name, path, isSecure }: CookieKind,
+  { name, addresses, path }: CookieKind,
   value: string,
   seconds: number,
 ): string {
-  return `${ownName(message, name)}=${value}; Path=${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`;
+  const secure = addresses.isSecure(message) ? '; Secure' : '';
+  return `${ownName(message, name)}=${value}; Path=${addresses.root}${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
 }
 
-/** Cookies know no ports: two servers on one host would log each other's users out. */
+/** Cookies are not scoped by port, so two servers on one host would otherwise log each other's users out. */
 const ownName = ({ headers }: IncomingMessage, name: string): string =>
   `${name}${/:(\d+)$/.exec(headers.host ?? '')?.[1]?.padStart(6, '-') ?? ''}`;

@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { isStorageError, type Clock, type Random } from '../../base/index.js';
 import { removeDerived, type Authority, type Changes, type Vouched } from '../../iam/index.js';
 import type { Credentials } from '../../s3/index.js';
+import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
 import { Attempts } from './attempts.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
@@ -18,6 +19,8 @@ const WISH = { seconds: String(LASTS_SECONDS), policy: '', revokeType: 'console'
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
+/** Login names reach caches, the log and the cookie. */
+const NAME_BYTES_MAX = 1024;
 
 export interface Session {
   readonly user: string;
@@ -30,10 +33,7 @@ interface SessionsOptions {
   readonly changes: Changes;
   readonly clock: Clock;
   readonly random: Random;
-  /** The browser sends the cookie over TLS only. */
-  readonly isSecure: boolean;
-  /** Where the cookie is sent. */
-  readonly path: string;
+  readonly addresses: Addresses;
 }
 
 export class Sessions {
@@ -41,13 +41,14 @@ export class Sessions {
   readonly #cookie: CookieKind;
 
   constructor(private readonly options: SessionsOptions) {
-    const { path, isSecure } = options;
-    this.#cookie = { name: 'mts-session', path, isSecure };
+    this.#cookie = { name: 'mts-session', addresses: options.addresses, path: '' };
   }
 
   /** Throws LoginRefused, LoginSlowed, outsider-refused, outsider-denied. */
   async logIn(name: string, secretKey: string, message: IncomingMessage): Promise<Session> {
     const { authority, clock } = this.options;
+    if (Buffer.byteLength(name) > NAME_BYTES_MAX)
+      throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
     await authority.ready();
     const address = message.socket.remoteAddress ?? '';
     this.#attempts.begin(name, address, clock.now());
@@ -97,7 +98,10 @@ export class Sessions {
     } catch (error) {
       if (isStorageError(error, 'account-disabled')) throw new ConsoleError('LoginRefused', error.message);
       if (isStorageError(error, 'token-invalid'))
-        throw new ConsoleError('LoginRefused', 'These are keys of an application. Log in as the user who has them.');
+        throw new ConsoleError(
+          'LoginRefused',
+          'Service accounts cannot log in to the console. Log in as the user who owns this access key.',
+        );
       // Nothing can be kept on the drives of such a server: its users come with their own keys, which the cookie does not hold.
       if (isStorageError(error, 'store-read-only'))
         return { user, credentials: { accessKey: user, secretKey: known, sessionToken: '' } };
@@ -130,7 +134,8 @@ export class Sessions {
     const nonce = this.options.random.bytes(NONCE_SIZE);
     const cipher = createCipheriv(CIPHER, await this.#keyFor(user), nonce);
     const { accessKey, secretKey, sessionToken } = credentials;
-    const text = JSON.stringify([expiresMs, accessKey, sessionToken === '' ? '' : secretKey, sessionToken]);
+    // The session token stays on the server: with many group claims it exceeds the 4,096 bytes of a cookie.
+    const text = JSON.stringify([expiresMs, accessKey, sessionToken === '' ? '' : secretKey]);
     const sealed = Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
     return `${Buffer.from(user).toString('base64url')}.${sealed.toString('base64url')}`;
   }
@@ -147,14 +152,18 @@ export class Sessions {
     if (key === undefined) return undefined;
     const decipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_SIZE), { authTagLength: TAG_SIZE });
     decipher.setAuthTag(sealed.subarray(-TAG_SIZE));
+    let text: string;
     try {
-      const text = decipher.update(sealed.subarray(NONCE_SIZE, -TAG_SIZE), undefined, 'utf8') + decipher.final('utf8');
-      const [expiresMs, accessKey, secretKey, sessionToken] = JSON.parse(text) as [number, string, string, string];
-      const own = secretKey === '' ? ((await this.#secretOf(user)) ?? '') : secretKey;
-      return { user, expiresMs, credentials: { accessKey, secretKey: own, sessionToken } };
+      text = decipher.update(sealed.subarray(NONCE_SIZE, -TAG_SIZE), undefined, 'utf8') + decipher.final('utf8');
     } catch {
       return undefined;
     }
+    const [expiresMs, accessKey, secretKey] = JSON.parse(text) as [number, string, string];
+    const credentials =
+      secretKey === ''
+        ? { accessKey, secretKey: (await this.#secretOf(user)) ?? '', sessionToken: '' }
+        : { accessKey, secretKey, sessionToken: await this.options.authority.findSessionToken(accessKey) };
+    return { user, expiresMs, credentials };
   }
 
   /** Users from outside have no secret here: what ends them is that their credentials are revoked. */

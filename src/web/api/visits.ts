@@ -7,8 +7,9 @@ import type { IncomingMessage } from 'node:http';
 import type { Random } from '../../base/index.js';
 import { MAIN_TARGET } from '../../config/index.js';
 import type { Authority, OpenIdSource, Visit, Vouched } from '../../iam/index.js';
+import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
-import { RETURN } from '../paths.js';
+import { API } from '../paths.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 
 /** Time enough to find a password. */
@@ -18,16 +19,14 @@ const SECRET_SIZE = 32;
 interface VisitsOptions {
   readonly authority: Authority;
   readonly random: Random;
-  readonly isSecure: boolean;
-  readonly path: string;
+  readonly addresses: Addresses;
 }
 
 export class Visits {
   readonly #cookie: CookieKind;
 
   constructor(private readonly options: VisitsOptions) {
-    const { path, isSecure } = options;
-    this.#cookie = { name: 'mts-visit', path, isSecure };
+    this.#cookie = { name: 'mts-visit', addresses: options.addresses, path: API };
   }
 
   /** Where somebody may log in, by the name of its settings. */
@@ -42,7 +41,8 @@ export class Visits {
   /** Throws LoginRefused, outsider-refused. */
   async begin(name: string, message: IncomingMessage): Promise<{ readonly url: string; readonly cookie: string }> {
     const secret = Buffer.from(this.options.random.bytes(SECRET_SIZE)).toString('base64url');
-    const url = await this.#provider(name).signInUrl(this.#visit(secret, message));
+    const provider = this.#provider(name);
+    const url = await provider.signInUrl(this.#visit(secret, provider, message));
     const value = `${secret}.${Buffer.from(name).toString('base64url')}`;
     return { url, cookie: setCookie(message, this.#cookie, value, LASTS_SECONDS) };
   }
@@ -53,10 +53,10 @@ export class Visits {
     message: IncomingMessage,
   ): Promise<Vouched> {
     const [secret = '', name = ''] = cookieOf(message, this.#cookie).split('.');
-    const visit = this.#visit(secret, message);
-    if (secret === '' || state !== visit.state)
-      throw new ConsoleError('LoginRefused', 'This log-in was begun elsewhere, or long ago. Log in again.');
-    return this.#provider(Buffer.from(name, 'base64url').toString()).welcome(code, issuer, visit);
+    if (secret === '' || state !== derive('state', secret))
+      throw new ConsoleError('LoginRefused', 'This login has expired or was started in another browser. Log in again.');
+    const provider = this.#provider(Buffer.from(name, 'base64url').toString());
+    return provider.welcome(code, issuer, this.#visit(secret, provider, message));
   }
 
   /** The `Set-Cookie` header that ends it for the browser. */
@@ -66,17 +66,19 @@ export class Visits {
 
   #provider(name: string): OpenIdSource {
     const provider = this.options.authority.sources().providers.get(name);
-    if (provider === undefined) throw new ConsoleError('LoginRefused', 'This server has no such OpenID provider.');
+    if (provider === undefined) throw new ConsoleError('LoginRefused', 'This OpenID provider is not configured.');
     return provider;
   }
 
-  #visit(secret: string, { headers }: IncomingMessage): Visit {
-    const part = (name: string): string => createHash('sha256').update(`${name}\0${secret}`).digest('base64url');
+  #visit(secret: string, provider: OpenIdSource, message: IncomingMessage): Visit {
     return {
-      state: part('state'),
-      nonce: part('nonce'),
-      verifier: part('verifier'),
-      returnTo: `${this.options.isSecure ? 'https' : 'http'}://${headers.host ?? ''}${RETURN}`,
+      state: derive('state', secret),
+      nonce: derive('nonce', secret),
+      verifier: derive('verifier', secret),
+      returnTo: this.options.addresses.callback(message, provider.hasDynamicRedirect),
     };
   }
 }
+
+const derive = (name: string, secret: string): string =>
+  createHash('sha256').update(`${name}\0${secret}`).digest('base64url');

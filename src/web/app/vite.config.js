@@ -2,7 +2,8 @@
 import { defineConfig } from 'vite';
 
 export default defineConfig({
-  base: '/minio/console/',
+  // The public path is known only at run time.
+  base: './',
   build: {
     outDir: '../../../dist/src/web/app',
     emptyOutDir: true,

@@ -2,7 +2,8 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from './cell.js';
 
-export const ROOT = '/minio/console/';
+/** The console's public path, which a reverse proxy can change. Scripts are served from `assets/` below it. */
+export const ROOT = new URL(import.meta.url).pathname.replace(/assets\/[^/]*$/, '');
 
 export interface Place {
   /** Below the console's own address, decoded: `['files', 'photos']`. */
