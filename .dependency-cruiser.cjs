@@ -1,37 +1,43 @@
 // The import ladders of docs/architecture.md: a room may import only the rooms listed for it, and only through their index.
 const base = ['base'];
 const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster'];
-const belowDoors = [...belowStore, 'config', 'store', 'content', 'iam', 'events', 'select'];
+const belowDoors = [...belowStore, 'config', 'store', 'content', 'wire', 'zip', 'iam', 'events', 'select'];
 const ladder = {
   base: [],
   hash: base,
   erasure: base,
+  wire: base,
+  zip: base,
   net: base,
   xml: base,
   schema: base,
   config: base,
   format: [...base, 'hash', 'erasure'],
   bucket: [...base, 'schema', 'xml', 'format'],
-  content: [...base, 'hash', 'net', 'format'],
+  content: [...base, 'hash', 'wire', 'net', 'format'],
   iam: [...base, 'schema', 'config', 'net'],
   events: [...base, 'hash', 'config', 'net', 'bucket'],
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],
   cluster: [...base, 'hash', 'erasure', 'net', 'format', 'drive'],
   store: belowStore,
-  client: [...base, 'schema', 'hash', 'bucket', 'config'],
+  client: [...base, 'wire', 'zip', 'xml'],
+  operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
   tiers: [...base, 'format', 'store', 'client'],
   s3: belowDoors,
   admin: [...belowDoors, 's3'],
   web: [...belowDoors, 's3', 'admin'],
   server: [...belowDoors, 's3', 'admin', 'web', 'tiers'],
-  view: [...base, 'hash', 'client', 'offline'],
-  tui: [...base, 'hash', 'client', 'view'],
-  offline: [...belowDoors, 'client'],
+  view: [...base, 'hash', 'client', 'operations', 'offline'],
+  tui: [...base, 'hash', 'client', 'operations', 'view'],
+  offline: [...belowDoors, 'client', 'operations'],
 };
 
 /** Pages of the console are built apart for browsers; they share the rules by which a cluster is judged. */
 const pages = '^src/web/app/';
+
+/** Has no imports, so code that also runs in browsers can use it. */
+const adminTypes = '^src/client/admin/types\\.ts$';
 
 const rules = Object.entries(ladder).flatMap(([room, allowed]) => [
   {
@@ -46,7 +52,7 @@ const rules = Object.entries(ladder).flatMap(([room, allowed]) => [
     comment: `other rooms import src/${room} through its index`,
     severity: 'error',
     from: { path: '^(src|commands)/', pathNot: [`^src/${room}/`, pages] },
-    to: { path: `^src/${room}/`, pathNot: `^src/${room}/index\\.ts$` },
+    to: { path: `^src/${room}/`, pathNot: [`^src/${room}/index\\.ts$`, adminTypes] },
   },
 ]);
 
@@ -70,13 +76,13 @@ module.exports = {
       name: 'pages-take-pure-modules',
       severity: 'error',
       from: { path: pages },
-      to: { path: '^src/', pathNot: [pages, '^src/client/admin/(cluster-state|prometheus|types)\\.ts$'] },
+      to: { path: '^src/', pathNot: [pages, '^src/operations/cluster/(cluster-state|prometheus)\\.ts$', adminTypes] },
     },
     {
       name: 'commands-import-user-side',
       severity: 'error',
       from: { path: '^commands/', pathNot: '^commands/server\\.ts$' },
-      to: { path: '^src/[^/]+/', pathNot: '^src/(base|client|view|tui|offline)/' },
+      to: { path: '^src/[^/]+/', pathNot: '^src/(base|client|operations|view|tui|offline)/' },
     },
     {
       name: 'only-the-server-command-starts-a-server',

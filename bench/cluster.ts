@@ -2,7 +2,7 @@
  * PUT and GET through one of three nodes with two drives each, in alternating slices beside a single node that has all six drives, and
  * with MTS_MINIO=/path/to/minio beside three nodes of a real MinIO. All of them share this machine and its disk (TMPDIR says where).
  */
-import { runPerf, type PerfEndpoint } from '../src/client/index.js';
+import { runPerf, type PerfEndpoint } from '../src/operations/index.js';
 import { TestCluster, type ClusterOptions } from '../test/e2e/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY } from '../test/e2e/server-process.js';
 import { endpointOf, type Load, type ServerRow } from './server.js';

@@ -9,7 +9,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/client/index.js';
+import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/operations/index.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
 const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };

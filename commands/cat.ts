@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { openObject, parseRewind } from '../src/client/index.js';
+import { openObject, parseRewind } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKeyFlags } from '../src/view/index.js';
 
 export default class Cat extends MtsCommand<typeof Cat> {

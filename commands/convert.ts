@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import type { RemotePlace } from '../src/client/index.js';
+import type { RemotePlace } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
 import { convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
 

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadObjectLock, loadTransfers } from '../src/client/index.js';
+import { loadObjectLock, loadTransfers } from '../src/operations/index.js';
 import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/view/index.js';
 
 export default class Cp extends TransferCommand<typeof Cp> {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../src/base/index.js';
-import { kindOf, loadMirror, loadTransfers, type Place } from '../src/client/index.js';
+import { kindOf, loadMirror, loadTransfers, type Place } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Diff extends MtsCommand<typeof Diff> {

@@ -10,7 +10,7 @@ import {
   type Place,
   type RemotePlace,
   type Usage,
-} from '../src/client/index.js';
+} from '../src/operations/index.js';
 import { EXIT_HELP, Failure, formatTightSize, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Du extends MtsCommand<typeof Du> {

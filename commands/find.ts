@@ -10,7 +10,7 @@ import {
   type Found,
   type Listed,
   type Place,
-} from '../src/client/index.js';
+} from '../src/operations/index.js';
 import {
   EXIT,
   EXIT_HELP,

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadTransfers } from '../src/client/index.js';
+import { loadTransfers } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, readKeyFlags, TransferCommand } from '../src/view/index.js';
 
 export default class Get extends TransferCommand<typeof Get> {

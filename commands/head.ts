@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Flags } from '@oclif/core';
-import { FirstLines, openObject, parseRewind } from '../src/client/index.js';
+import { FirstLines, openObject, parseRewind } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKeyFlags } from '../src/view/index.js';
 
 export default class Head extends MtsCommand<typeof Head> {

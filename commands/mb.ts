@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
-import { isS3Error, type RemotePlace } from '../src/client/index.js';
+import { isS3Error } from '../src/client/index.js';
+import type { RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, MtsCommand, targetArguments } from '../src/view/index.js';
 import { UsageError } from '../src/base/index.js';
 

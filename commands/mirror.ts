@@ -12,7 +12,7 @@ import {
   type TransferContext,
   type TransferListener,
   type TransferTotals,
-} from '../src/client/index.js';
+} from '../src/operations/index.js';
 import {
   bulkFlags,
   EXIT_HELP,

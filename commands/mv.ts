@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadTransfers } from '../src/client/index.js';
+import { loadTransfers } from '../src/operations/index.js';
 import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/view/index.js';
 
 export default class Mv extends TransferCommand<typeof Mv> {

@@ -7,7 +7,7 @@ import {
   runPerf,
   type PerfEndpoint,
   type PerfOp,
-} from '../src/client/index.js';
+} from '../src/operations/index.js';
 import { EXIT_HELP, MtsCommand, PERF_COLUMNS, perfCells, perfRowJson, renderTable } from '../src/view/index.js';
 
 export default class Perf extends MtsCommand<typeof Perf> {

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import type { RemotePlace, S3 } from '../src/client/index.js';
+import type { S3 } from '../src/client/index.js';
+import type { RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, renderTable, targetArguments, unknownAlias } from '../src/view/index.js';
 
 interface Tally {

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadTransfers, type Place } from '../src/client/index.js';
+import { loadTransfers, type Place } from '../src/operations/index.js';
 import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
 /** Parts start at this size where none is asked for, and grow with the input. */

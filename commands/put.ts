@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadTransfers } from '../src/client/index.js';
+import { loadTransfers } from '../src/operations/index.js';
 import { encryptionFlags, EXIT_HELP, Failure, TransferCommand, writeFlags } from '../src/view/index.js';
 
 export default class Put extends TransferCommand<typeof Put> {

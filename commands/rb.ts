@@ -1,6 +1,7 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
-import { emptyBucket, isS3Error, kindOf, list, type Place, type RemotePlace } from '../src/client/index.js';
+import { isS3Error } from '../src/client/index.js';
+import { emptyBucket, kindOf, list, type Place, type RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Rb extends MtsCommand<typeof Rb> {

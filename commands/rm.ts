@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { Flags } from '@oclif/core';
-import { loadTransfers, type Place, type RemovalOptions, type RemovalResult } from '../src/client/index.js';
+import { loadTransfers, type Place, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
 import { ageFlags, EXIT_HELP, Failure, formatTime, targetArguments, TransferCommand } from '../src/view/index.js';
 
 const IRREVERSIBLE =

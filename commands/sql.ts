@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { list, loadSelect, type RemotePlace } from '../src/client/index.js';
+import { list, loadSelect, type RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Sql extends MtsCommand<typeof Sql> {

@@ -11,7 +11,7 @@ import {
   type LocalPlace,
   type ObjectStat,
   type RemotePlace,
-} from '../src/client/index.js';
+} from '../src/operations/index.js';
 import {
   bucketBlock,
   bucketObject,

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { Flags } from '@oclif/core';
-import { kindOf, list, parseRewind, type Listed, type Place } from '../src/client/index.js';
+import { kindOf, list, parseRewind, type Listed, type Place } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, listingObject, MtsCommand, placeUrl, targetArguments } from '../src/view/index.js';
 
 export default class Tree extends MtsCommand<typeof Tree> {

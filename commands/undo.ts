@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadUndo } from '../src/client/index.js';
+import { loadUndo } from '../src/operations/index.js';
 import { argument, asBucket, EXIT_HELP, Failure, failWith, MtsCommand } from '../src/view/index.js';
 
 export default class Undo extends MtsCommand<typeof Undo> {

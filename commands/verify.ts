@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
 import { loadAdmin, type HealResultItem } from '../src/client/index.js';
+import { loadCluster } from '../src/operations/index.js';
 import { loadRescue, type VerifySummary, type Wrong } from '../src/offline/index.js';
 import { EXIT, Failure, formatSize, loadHealView, plural, renderTable, RescueCommand } from '../src/view/index.js';
 
@@ -118,7 +119,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     const place = this.place(text);
     if (place.kind === 'local')
       throw new Failure(`Unable to verify \`${text}\`.`, new Error('the target is neither a directory nor an alias'));
-    const [{ Admin, runHeal }, view] = [await loadAdmin(), await loadHealView()];
+    const [{ Admin }, { runHeal }, view] = [await loadAdmin(), await loadCluster(), await loadHealView()];
     const admin = new Admin(place.s3);
     const path = [place.bucket, place.key].filter((part) => part !== '').join('/');
     const settings = { recursive: true, dryRun: true, remove: false, scanMode: 2 } as const;

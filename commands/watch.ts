@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadEvents, type RemoteEvent, type RemotePlace } from '../src/client/index.js';
+import { loadEvents, type RemoteEvent, type RemotePlace } from '../src/operations/index.js';
 import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
 
 /** Before a broken stream is opened again. */

@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { isS3Error, loadAdmin, type Admin } from '../../src/client/index.js';
+import { isS3Error, type Admin } from '../../src/client/index.js';
+import { loadCluster } from '../../src/operations/index.js';
 import { AdminCommand, EXIT, EXIT_HELP, Failure, loadHealView, type AdminTarget } from '../../src/view/index.js';
 
 /** Redraws a second. */
@@ -69,7 +70,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   }
 
   async #background({ admin }: AdminTarget): Promise<void> {
-    const [{ clusterState }, view] = [await loadAdmin(), await loadHealView()];
+    const [{ clusterState }, view] = [await loadCluster(), await loadHealView()];
     const [info, background] = await Promise.all([admin.info(this.signal), admin.backgroundHeal(this.signal)]).catch(
       (error: unknown) => {
         throw new Failure('Unable to get background heal status.', error);
@@ -90,7 +91,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
 
   async #heal({ admin, path }: AdminTarget): Promise<void> {
     const { flags } = this;
-    const [{ runHeal }, view] = [await loadAdmin(), await loadHealView()];
+    const [{ runHeal }, view] = [await loadCluster(), await loadHealView()];
     const place = {
       ...(flags.pool !== undefined && { pool: flags.pool - 1 }),
       ...(flags.set !== undefined && { set: flags.set - 1 }),

@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { loadAdmin, parseDurationMs, type TraceType } from '../../src/client/index.js';
+import { loadAdmin, type TraceType } from '../../src/client/index.js';
+import { loadCluster, parseDurationMs } from '../../src/operations/index.js';
 import { AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/view/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
@@ -56,7 +57,7 @@ export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
     const [text = ''] = await this.given(1, 1);
     const { flags } = this;
     const { admin } = await this.target(text);
-    const [{ isWanted, TRACE_TYPES }, view] = [await loadAdmin(), await loadTraceView()];
+    const [{ TRACE_TYPES }, { isWanted }, view] = [await loadAdmin(), await loadCluster(), await loadTraceView()];
     const types = flags.all ? TRACE_TYPES : parseTypes(flags.call ?? ['s3'], TRACE_TYPES);
     const thresholdMs = flags['response-duration'] === undefined ? 0 : parseThreshold(flags['response-duration']);
     const filter = {

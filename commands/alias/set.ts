@@ -1,6 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { checkAliasName, loadProbe, parseEndpoint, type Alias } from '../../src/client/index.js';
+import { checkAliasName, parseEndpoint, type Alias } from '../../src/client/index.js';
+import { loadProbe } from '../../src/operations/index.js';
 import {
   ACCESS_KEY_QUESTION,
   aliasObject,

@@ -1,4 +1,4 @@
-import { accessOf, getBucketPolicy } from '../../src/client/index.js';
+import { accessOf, getBucketPolicy } from '../../src/operations/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousGetJson extends MtsCommand<typeof AnonymousGetJson> {

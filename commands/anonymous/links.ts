@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { accessRules, getBucketPolicy, list } from '../../src/client/index.js';
+import { accessRules, getBucketPolicy, list } from '../../src/operations/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {

@@ -1,4 +1,4 @@
-import { accessRules, getBucketPolicy } from '../../src/client/index.js';
+import { accessRules, getBucketPolicy } from '../../src/operations/index.js';
 import { ACCESS_RULES, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousList extends MtsCommand<typeof AnonymousList> {

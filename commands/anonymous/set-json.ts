@@ -1,4 +1,4 @@
-import { loadIdentities, putBucketPolicy } from '../../src/client/index.js';
+import { loadPolicyFile, putBucketPolicy } from '../../src/operations/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson> {
@@ -18,7 +18,7 @@ export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson
   async run(): Promise<void> {
     const [file = '', target = ''] = await this.given(2, 2);
     const { s3, bucket } = asBucket(this.place(target, 'target'));
-    const { readPolicyFile } = await loadIdentities();
+    const { readPolicyFile } = await loadPolicyFile();
     await putBucketPolicy(s3, bucket, readPolicyFile(file)).catch(
       failWith(`Unable to set anonymous for \`${target}\`.`),
     );

@@ -1,4 +1,5 @@
 import { UsageError } from '../../src/base/index.js';
+import type { S3 } from '../../src/client/index.js';
 import {
   accessOf,
   getBucketPolicy,
@@ -6,9 +7,8 @@ import {
   SETTABLE_ACCESS,
   withAccess,
   type Access,
-  type S3,
   type SettableAccess,
-} from '../../src/client/index.js';
+} from '../../src/operations/index.js';
 import { argument, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { completePlace, loadFind } from '../../src/client/index.js';
+import { completePlace, loadFind } from '../../src/operations/index.js';
 import { expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
 
 /** Nobody waits longer for a TAB. */

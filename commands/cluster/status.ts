@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Args, Flags } from '@oclif/core';
-import { loadAdmin, type ClusterState } from '../../src/client/index.js';
+import { loadCluster, type ClusterState } from '../../src/operations/index.js';
 import { AdminCommand, CLUSTER_EXIT, CLUSTER_EXIT_HELP, Failure, loadClusterView } from '../../src/view/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
@@ -47,7 +47,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
 
   async #serverLook(target: string): Promise<() => Promise<ClusterState>> {
     const { admin } = await this.target(target);
-    const { clusterState } = await loadAdmin();
+    const { clusterState } = await loadCluster();
     return async () => {
       const [info, storage, background] = await Promise.all([
         admin.info(this.signal).catch((error: unknown) => {

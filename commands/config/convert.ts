@@ -1,4 +1,4 @@
-import { loadConfiguration } from '../../src/client/index.js';
+import { loadOldConfig } from '../../src/operations/index.js';
 import { argument, MtsCommand } from '../../src/view/index.js';
 
 export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
@@ -21,7 +21,7 @@ export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
 
   async run(): Promise<void> {
     const [place = ''] = await this.given(1, 1);
-    const { readOldConfig } = await loadConfiguration();
+    const { readOldConfig } = await loadOldConfig();
     const { version, environment, lines, dropped, faults } = readOldConfig(place);
     const comments = [
       ...Object.entries(environment).map(([name, value]) => `# ${name}=${value}`),

@@ -1,4 +1,4 @@
-import { loadCors } from '../../src/client/index.js';
+import { loadCors } from '../../src/operations/index.js';
 import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsSet extends MtsCommand<typeof CorsSet> {

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadEvents } from '../../src/client/index.js';
+import { loadEvents } from '../../src/operations/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
 
 export default class EventAdd extends MtsCommand<typeof EventAdd> {

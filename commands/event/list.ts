@@ -1,4 +1,4 @@
-import { loadEvents } from '../../src/client/index.js';
+import { loadEvents } from '../../src/operations/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class EventList extends MtsCommand<typeof EventList> {

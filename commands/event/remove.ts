@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { loadEvents } from '../../src/client/index.js';
+import { loadEvents } from '../../src/operations/index.js';
 import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
 
 export default class EventRemove extends MtsCommand<typeof EventRemove> {

@@ -1,4 +1,4 @@
-import { loadObjectLock } from '../../src/client/index.js';
+import { loadObjectLock } from '../../src/operations/index.js';
 import { EXIT_HELP, holdObject, holdRow, LockCommand, objectArgument, versionFlags } from '../../src/view/index.js';
 
 export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { loadObjectLock, type RemotePlace } from '../../src/client/index.js';
+import { loadObjectLock, type RemotePlace } from '../../src/operations/index.js';
 import {
   asBucket,
   bucketRetentionObject,

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadObjectLock, type DefaultRetention } from '../../src/client/index.js';
+import { loadObjectLock, type DefaultRetention } from '../../src/operations/index.js';
 import {
   argument,
   asBucket,

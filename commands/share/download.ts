@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { kindOf, list, loadShare, ShareLinks, type Listed, type RemotePlace } from '../../src/client/index.js';
+import { kindOf, list, loadShare, ShareLinks, type Listed, type RemotePlace } from '../../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
 
 export default class ShareDownload extends MtsCommand<typeof ShareDownload> {

@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { ShareLinks, timeLeftMs } from '../../src/client/index.js';
+import { ShareLinks, timeLeftMs } from '../../src/operations/index.js';
 import { EXIT_HELP, MtsCommand, shareBlock, shareObject } from '../../src/view/index.js';
 
 export default class ShareList extends MtsCommand<typeof ShareList> {

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { loadShare, ShareLinks } from '../../src/client/index.js';
+import { loadShare, ShareLinks } from '../../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
 
 export default class ShareUpload extends MtsCommand<typeof ShareUpload> {

@@ -1,4 +1,4 @@
-import { loadTags } from '../../src/client/index.js';
+import { loadTags } from '../../src/operations/index.js';
 import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
 
 export default class TagRemove extends TagCommand<typeof TagRemove> {

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadTags } from '../../src/client/index.js';
+import { loadTags } from '../../src/operations/index.js';
 import { argument, EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
 
 export default class TagSet extends TagCommand<typeof TagSet> {

@@ -1,5 +1,5 @@
 /** Bodies with secrets in them: JSON or text, sealed with the secret key of whoever asks. */
-import { sealPayload, UnsealError, unsealPayload } from '../hash/index.js';
+import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
 import type { AdminAnswer, AdminRequest } from './context.js';
 import { AdminError } from './errors.js';
 

@@ -2,7 +2,7 @@
  * What can go wrong between the command line and a server, as values that commands turn into sentences. S3 errors keep
  * every field of the server's answer; network failures are put into words once, here.
  */
-import { child, parseXml, textOf } from './xml.js';
+import { child, parseResponse, textOf } from './xml.js';
 
 /** The fields of an S3 `<Error>` document, named as mc's JSON names them. */
 export interface S3ErrorFields {
@@ -84,7 +84,7 @@ const header = (answer: ErrorAnswer, name: string): string => {
 export function errorFromAnswer(answer: ErrorAnswer): S3Error {
   const admin = answer.body.startsWith('{') ? adminFields(answer) : undefined;
   if (admin !== undefined) return new S3Error(answer.status, admin);
-  const document = answer.body === '' ? undefined : parseXml(answer.body);
+  const document = answer.body === '' ? undefined : parseResponse(answer.body);
   // Calls about temporary credentials wrap it.
   const root = document?.name === 'ErrorResponse' ? child(document, 'Error') : document;
   const isError = root?.name === 'Error';
@@ -124,7 +124,7 @@ export function lateError(
   body: string,
   { bucket = '', key = '' }: { readonly bucket?: string | undefined; readonly key?: string | undefined },
 ): S3Error {
-  const code = textOf(parseXml(body), 'Code');
+  const code = textOf(parseResponse(body), 'Code');
   return errorFromAnswer({ status: LATE_STATUS[code] ?? 400, statusText: '', headers, body, bucket, key });
 }
 

@@ -35,7 +35,7 @@ import {
 import { presignQueryV2, signHeadersV2 } from './sign-v2.js';
 import { Transport, type ConnectionOptions, type HttpAnswer, type HttpTarget } from './transport.js';
 import { readText } from './body.js';
-import { parseXml, type XmlElement } from './xml.js';
+import { parseResponse, type XmlElement } from './xml.js';
 
 /** Attempts of one request, the first included. */
 const ATTEMPTS_MAX = 5;
@@ -144,7 +144,7 @@ export class S3Connection {
             : error;
         });
         // Blanks keep a connection alive while a server works.
-        const root = parseXml(text.trimStart());
+        const root = parseResponse(text.trimStart());
         if (root?.name === 'Error') throw lateError(headers, text.trimStart(), request);
         return { headers, text, root };
       } catch (error) {

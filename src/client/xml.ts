@@ -1,56 +1,20 @@
-/**
- * XML answers of S3 servers as a tree of elements, and the few documents that requests carry. Servers write small
- * documents without name spaces that matter, so elements are known by their local names.
- */
-import { createRequire } from 'node:module';
-import type * as Saxes from 'saxes';
+/** Reads the XML responses of S3 servers. Unlike a request, a response may repeat or omit elements. */
+import { isStorageError } from '../base/index.js';
+import { parseXmlText, type XmlElement, type XmlLimits } from '../xml/index.js';
 
-// `import` would first scan the package's source for exports, which takes longer than everything else a listing does. Many commands read no XML.
-const load = createRequire(import.meta.url);
+export type { XmlElement };
 
-/** Deepest nesting that any S3 answer needs is about eight; more than this is not an S3 answer. */
-const DEPTH_MAX = 64;
+/** The callers limit a response's size. S3 responses are about eight levels deep. */
+const RESPONSE_LIMITS: XmlLimits = { depth: 64, elements: Infinity, textLength: Infinity };
 
-export interface XmlElement {
-  /** Local name, without prefix. */
-  readonly name: string;
-  /** All text directly inside, joined. */
-  text: string;
-  readonly children: XmlElement[];
-}
-
-/**
- * Parses one document.
- * @returns the root element, or undefined when `source` is empty, broken or nested too deep.
- */
-export function parseXml(source: string): XmlElement | undefined {
-  const top: XmlElement = { name: '', text: '', children: [] };
-  const open: XmlElement[] = [top];
-  const { SaxesParser } = load('saxes') as typeof Saxes;
-  const parser = new SaxesParser();
-  let broken = false;
-  parser.on('error', () => {
-    broken = true;
-  });
-  parser.on('opentag', (tag) => {
-    const element: XmlElement = { name: tag.name.slice(tag.name.indexOf(':') + 1), text: '', children: [] };
-    open.at(-1)?.children.push(element);
-    if (open.length > DEPTH_MAX) broken = true;
-    else open.push(element);
-  });
-  parser.on('text', (text) => {
-    const element = open.at(-1);
-    if (element !== undefined) element.text += text;
-  });
-  parser.on('cdata', (text) => {
-    const element = open.at(-1);
-    if (element !== undefined) element.text += text;
-  });
-  parser.on('closetag', () => {
-    if (open.length > 1) open.pop();
-  });
-  parser.write(source).close();
-  return broken ? undefined : top.children[0];
+/** The root element, or undefined if `source` is empty, malformed or nested too deeply. */
+export function parseResponse(source: string): XmlElement | undefined {
+  try {
+    return parseXmlText(source, RESPONSE_LIMITS);
+  } catch (error) {
+    if (isStorageError(error, 'document-malformed')) return undefined;
+    throw error;
+  }
 }
 
 /** The first child of that name. */

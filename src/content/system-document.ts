@@ -10,7 +10,7 @@
  * | | | the same chunks as in sealed admin bodies |
  */
 import { isStorageError } from '../base/index.js';
-import { openChunks, sealChunks, UnsealError, unsealPayload } from '../hash/index.js';
+import { openChunks, sealChunks, UnsealError, unsealPayload } from '../wire/index.js';
 import type { Kms } from './kms/kms.js';
 
 export interface DocumentKeys {

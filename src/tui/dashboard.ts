@@ -2,7 +2,8 @@
 import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
-import { loadAdmin, type Admin } from '../client/index.js';
+import type { Admin } from '../client/index.js';
+import { loadCluster } from '../operations/index.js';
 import { frameOf } from './frame.js';
 import { Heals } from './heals.js';
 import { followTrace } from './live-trace.js';
@@ -30,7 +31,7 @@ export type DashboardEnd = 'quit' | 'interrupted' | 'hung-up';
 
 /** Takes the terminal of this process until the user quits. The terminal is as before on every way out. */
 export async function runDashboard(options: DashboardOptions): Promise<DashboardEnd> {
-  const { DashboardFeed } = await loadAdmin();
+  const { DashboardFeed } = await loadCluster();
   const feed = new DashboardFeed(options.admin);
   const run = new DashboardRun(options, feed.value);
   const forget = options.onInterrupt(() => run.heals.close());

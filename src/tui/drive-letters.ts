@@ -1,5 +1,5 @@
 /** How states look: a letter and a tone each, so that a screen without colours says the same. */
-import type { DriveState, NodeView, SetHealth } from '../client/index.js';
+import type { DriveState, NodeView, SetHealth } from '../operations/index.js';
 import type { Tone } from './line.js';
 
 interface Mark {

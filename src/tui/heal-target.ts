@@ -1,5 +1,5 @@
 /** What `h` heals. The admin API heals buckets and sets: a drive is healed with its set. */
-import type { DriveView, SetView } from '../client/index.js';
+import type { DriveView, SetView } from '../operations/index.js';
 import { bucketItems, chosenId, driveGroups } from './lists.js';
 import type { HealTarget, State } from './state.js';
 

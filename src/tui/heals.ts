@@ -1,5 +1,6 @@
 /** Heals that were started from the dashboard: followed to their end, stopped when it is closed. */
-import { loadAdmin, type Admin } from '../client/index.js';
+import type { Admin } from '../client/index.js';
+import { loadCluster } from '../operations/index.js';
 import { loadHealView } from '../view/index.js';
 import type { HealJob, HealTarget } from './state.js';
 
@@ -15,7 +16,7 @@ export class Heals {
 
   /** Starts one and follows it. Never rejects: a failure is how a job can end. */
   async run(target: HealTarget): Promise<void> {
-    const [{ runHeal }, { HealTally }] = await Promise.all([loadAdmin(), loadHealView()]);
+    const [{ runHeal }, { HealTally }] = await Promise.all([loadCluster(), loadHealView()]);
     const tally = new HealTally();
     const startedMs = Date.now();
     const tell = (end: HealJob['end']): void => {

@@ -1,5 +1,5 @@
 /** What keys do and what letters mean. */
-import type { DriveState } from '../client/index.js';
+import type { DriveState } from '../operations/index.js';
 import { DRIVE_MARKS } from './drive-letters.js';
 import { line, span, type Line } from './line.js';
 

@@ -1,5 +1,5 @@
 /** The lists of the dashboard: what of a value is in them, filtered, and which of it is chosen. */
-import type { BucketSize, DashboardValue, DriveView, NodeView, SeenRequest, SetView } from '../client/index.js';
+import type { BucketSize, DashboardValue, DriveView, NodeView, SeenRequest, SetView } from '../operations/index.js';
 import type { ListName, State } from './state.js';
 
 export interface DriveGroup {

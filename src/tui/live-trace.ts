@@ -1,6 +1,7 @@
 /** The S3 requests of a cluster as they come, in batches: a screen need not be drawn for each of a thousand a second. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadAdmin, type Admin, type SeenRequest, type TraceLine } from '../client/index.js';
+import type { Admin, TraceLine } from '../client/index.js';
+import { loadCluster, type SeenRequest } from '../operations/index.js';
 
 const BATCH_MS = 1000;
 /** Of more than these in a batch the oldest are left out; a person cannot read them. */
@@ -15,7 +16,7 @@ interface TraceListener {
 
 /** Goes on until the signal aborts, again and again where the server goes away. */
 export async function followTrace(admin: Admin, listener: TraceListener, signal: AbortSignal): Promise<void> {
-  const { seenRequest } = await loadAdmin();
+  const { seenRequest } = await loadCluster();
   let batch: TraceLine[] = [];
   const timer = setInterval(() => {
     if (batch.length === 0) return;

@@ -1,5 +1,5 @@
 /** What keys and news make of the state, and what is to be done about them: a pure function. */
-import type { DashboardValue, SeenRequest } from '../client/index.js';
+import type { DashboardValue, SeenRequest } from '../operations/index.js';
 import { driveIdLines } from './drive-map.js';
 import { healTarget } from './heal-target.js';
 import { bodyHeight, nextPanel, placeOf } from './layout.js';

@@ -1,5 +1,5 @@
 /** What the dashboard knows and what its user chose, as one value. */
-import type { DashboardValue, SeenRequest } from '../client/index.js';
+import type { DashboardValue, SeenRequest } from '../operations/index.js';
 
 export const PANELS = ['drives', 'nodes', 'buckets', 'traffic', 'healing', 'requests'] as const;
 export type Panel = (typeof PANELS)[number];

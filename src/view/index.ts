@@ -2,70 +2,73 @@
  * view: how results look, and the base of all commands. Renderers are functions from values to text; only `command.ts`
  * and `output.ts` write to the process.
  */
-export { AdminCommand, type AdminTarget } from './admin-command.js';
-export { infoText } from './admin-info.js';
+export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
+export { infoText } from './admin/admin-info.js';
 /** Renderers that need packages which most commands do without. */
-export const loadClusterView = () => import('./cluster-status.js');
-export const loadHealView = () => import('./heal.js');
-export const loadTraceView = () => import('./trace.js');
-export { drivesSentence, formatPercent, usageSentence, verdict } from './cluster-words.js';
-export { aliasBlock, aliasObject } from './alias.js';
-export { ACCESS_KEY_QUESTION, ask, givenSecret, SECRET_KEY_QUESTION, secretFlags } from './secrets.js';
-export * from './access-key-flags.js';
+export const loadClusterView = () => import('./admin/cluster-status.js');
+export const loadHealView = () => import('./admin/heal.js');
+export const loadTraceView = () => import('./admin/trace.js');
+export { drivesSentence, formatPercent, usageSentence, verdict } from './admin/cluster-words.js';
+export { aliasBlock, aliasObject } from './objects/alias.js';
+export { ACCESS_KEY_QUESTION, ask, givenSecret, SECRET_KEY_QUESTION, secretFlags } from './cli/secrets.js';
+export * from './identities/access-key-flags.js';
 /** Users, groups, policies and access keys. */
-export * from './users.js';
-export * from './policies.js';
-export * from './access-keys.js';
-export * from './revoked-keys.js';
+export * from './identities/users.js';
+export * from './identities/policies.js';
+export * from './identities/access-keys.js';
+export * from './identities/revoked-keys.js';
 export {
   ProviderCommand,
   providerArguments,
   providerFlags,
   providerSettings,
   providerText,
-} from './provider-command.js';
-export { SettingsCommand } from './settings-command.js';
-export { linesOf, settingsFileFlags } from './settings-lines.js';
-export { hasFailedBuckets, hasFailures, importedBucketsText, importText } from './imported.js';
-export { ACCESS_RULES, asBucket, asWholeBucket, bucketArgument } from './anonymous.js';
-export { refuseEmptyFlags } from './empty-flags.js';
-export * from './event-flags.js';
-export { encryptionFlags, encryptionFrom, readKeyFlags } from './encryption-flags.js';
-export { argument, MtsCommand, targetArguments } from './command.js';
-export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './exit-codes.js';
-export { convertSummary } from './convert.js';
-export const loadProgress = () => import('./progress.js');
-export { Failure, failureSentence, failWith, parserComplaint } from './failure.js';
-export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './size.js';
-export { listingLine, listingObject, placeUrl } from './listing.js';
-export { renderTable, type TableOptions } from './table.js';
-export { describeTerminal, type Palette, type Terminal } from './terminal.js';
-export { formatCallTime, formatRemaining, formatRoughDuration, plural } from './short-time.js';
-export { formatJsonTime, formatLongDuration, formatTime } from './time.js';
-export * from './object-lock.js';
-export * from './legal-hold.js';
-export * from './retention.js';
-export * from './versioning.js';
-export { dueObject, dueText, ruleFlags, ruleTables, ruleWishes } from './lifecycle.js';
-export { perfCells, PERF_COLUMNS, perfRowJson } from './perf.js';
-export { transferLine } from './transfer.js';
-export { ageFlags, bulkFlags, copyFlags, TransferCommand, writeFlags } from './transfer-command.js';
-export { taggableArgument, TagCommand, tagFlags } from './tag-command.js';
-export { unknownAlias } from './unknown-alias.js';
-export { shareBlock, shareObject } from './share.js';
-export { bucketBlock, bucketObject, statBlock, statObjectJson } from './stat.js';
-export { FormatCommand, formatFlags } from './format-command.js';
-export { formatReportObject, formatReportText } from './format-inspect.js';
-export { RescueCommand, type RescueSource } from './rescue-command.js';
-export const loadRescueView = async () => ({ ...(await import('./rescue.js')), ...(await import('./rescue-page.js')) });
-export type * from './rescue.js';
-export { rebuildObject, rebuildText, verifyText } from './format-rebuild.js';
-export { objectReportObject, objectReportText } from './inspect.js';
-export { metadataReportObject, metadataReportText } from './inspect-metadata.js';
-export { logObject, logText } from './server-log.js';
-export { metricArguments, metricsObject, parseMetricKind, scrapeObject, scrapeYaml } from './prometheus.js';
-export { restartObject, restartText } from './service.js';
-export { quarantineTable } from './quarantine.js';
-export type { CommandTable } from './arguments.js';
-export { expected, type Expected } from './completion.js';
-export { completionFile, completionScripts, shellOf, SHELLS } from './completion-scripts.js';
+} from './identities/provider-command.js';
+export { SettingsCommand } from './admin/settings-command.js';
+export { linesOf, settingsFileFlags } from './admin/settings-lines.js';
+export { hasFailedBuckets, hasFailures, importedBucketsText, importText } from './identities/imported.js';
+export { ACCESS_RULES, asBucket, asWholeBucket, bucketArgument } from './buckets/anonymous.js';
+export { refuseEmptyFlags } from './cli/empty-flags.js';
+export * from './buckets/event-flags.js';
+export { encryptionFlags, encryptionFrom, readKeyFlags } from './objects/encryption-flags.js';
+export { argument, MtsCommand, targetArguments } from './cli/command.js';
+export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './cli/exit-codes.js';
+export { convertSummary } from './drives/convert.js';
+export const loadProgress = () => import('./output/progress.js');
+export { Failure, failureSentence, failWith, parserComplaint } from './cli/failure.js';
+export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
+export { listingLine, listingObject, placeUrl } from './objects/listing.js';
+export { renderTable, type TableOptions } from './output/table.js';
+export { describeTerminal, type Palette, type Terminal } from './output/terminal.js';
+export { formatCallTime, formatRemaining, formatRoughDuration, plural } from './output/short-time.js';
+export { formatJsonTime, formatLongDuration, formatTime } from './output/time.js';
+export * from './buckets/object-lock.js';
+export * from './buckets/legal-hold.js';
+export * from './buckets/retention.js';
+export * from './buckets/versioning.js';
+export { dueObject, dueText, ruleFlags, ruleTables, ruleWishes } from './buckets/lifecycle.js';
+export { perfCells, PERF_COLUMNS, perfRowJson } from './objects/perf.js';
+export { transferLine } from './objects/transfer.js';
+export { ageFlags, bulkFlags, copyFlags, TransferCommand, writeFlags } from './objects/transfer-command.js';
+export { taggableArgument, TagCommand, tagFlags } from './objects/tag-command.js';
+export { unknownAlias } from './cli/unknown-alias.js';
+export { shareBlock, shareObject } from './objects/share.js';
+export { bucketBlock, bucketObject, statBlock, statObjectJson } from './objects/stat.js';
+export { FormatCommand, formatFlags } from './drives/format-command.js';
+export { formatReportObject, formatReportText } from './drives/format-inspect.js';
+export { RescueCommand, type RescueSource } from './drives/rescue-command.js';
+export const loadRescueView = async () => ({
+  ...(await import('./drives/rescue.js')),
+  ...(await import('./drives/rescue-page.js')),
+});
+export type * from './drives/rescue.js';
+export { rebuildObject, rebuildText, verifyText } from './drives/format-rebuild.js';
+export { objectReportObject, objectReportText } from './drives/inspect.js';
+export { metadataReportObject, metadataReportText } from './drives/inspect-metadata.js';
+export { logObject, logText } from './admin/server-log.js';
+export { metricArguments, metricsObject, parseMetricKind, scrapeObject, scrapeYaml } from './admin/prometheus.js';
+export { restartObject, restartText } from './admin/service.js';
+export { quarantineTable } from './admin/quarantine.js';
+export type { CommandTable } from './cli/arguments.js';
+export { expected, type Expected } from './cli/completion.js';
+export { completionFile, completionScripts, shellOf, SHELLS } from './cli/completion-scripts.js';

@@ -1,8 +1,8 @@
 /** Runs a command line; bin/run.js has prepared the process. */
 import { createRequire } from 'node:module';
 import { execute, handle } from '@oclif/core';
-import { needsNormalizing, normalizeArguments, type CommandTable } from './arguments.js';
-import { findCommand } from './find-command.js';
+import { needsNormalizing, normalizeArguments, type CommandTable } from './cli/arguments.js';
+import { findCommand } from './cli/find-command.js';
 
 /** @param root folder of package.json */
 export async function main(root: string, argv: readonly string[]): Promise<void> {

@@ -1,8 +1,8 @@
 /** What is said where no command has the name that was typed: oclif's hook `command_not_found`. */
 import type { Hook } from '@oclif/core';
 import { closest, UsageError } from '../base/index.js';
-import { EXIT } from './exit-codes.js';
-import { failureObject, failureSentence } from './failure.js';
+import { EXIT } from './cli/exit-codes.js';
+import { failureObject, failureSentence } from './cli/failure.js';
 
 /** Never guessed: who follows a hint at 3 a.m. should lose nothing by it. */
 const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];

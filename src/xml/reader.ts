@@ -25,11 +25,22 @@ export interface XmlElement {
   readonly children: XmlElement[];
 }
 
-/** Throws document-malformed. */
+export interface XmlLimits {
+  readonly depth: number;
+  readonly elements: number;
+  /** Of the text in one element. */
+  readonly textLength: number;
+}
+
+/** Parses a request body or a stored document. Throws document-malformed. */
 export function parseXml(bytes: Uint8Array): XmlElement {
   refuseHuge(bytes);
-  const text = decodeUtf8(bytes);
-  const builder = new TreeBuilder();
+  return parseXmlText(decodeUtf8(bytes), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength: TEXT_LENGTH_MAX });
+}
+
+/** Throws document-malformed. */
+export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
+  const builder = new TreeBuilder(limits);
   const { SaxesParser } = load('saxes') as typeof Saxes;
   const parser = new SaxesParser();
   parser.on('error', () => {
@@ -51,9 +62,11 @@ class TreeBuilder {
   #count = 0;
   #root: XmlElement | undefined;
 
+  constructor(private readonly limits: XmlLimits) {}
+
   open(name: string): void {
-    if (++this.#count > ELEMENTS_MAX) throw tooMany();
-    if (this.#open.length >= DEPTH_MAX) throw malformed('The document is nested too deeply.');
+    if (++this.#count > this.limits.elements) throw tooMany();
+    if (this.#open.length >= this.limits.depth) throw malformed('The document is nested too deeply.');
     const colon = name.indexOf(':');
     const opened: XmlElement = { name: colon < 0 ? name : name.slice(colon + 1), text: '', children: [] };
     const parent = this.#open.at(-1);
@@ -70,7 +83,7 @@ class TreeBuilder {
     const current = this.#open.at(-1);
     if (!current) return;
     current.text += piece;
-    if (current.text.length > TEXT_LENGTH_MAX) throw tooLong();
+    if (current.text.length > this.limits.textLength) throw tooLong();
   }
 
   root(): XmlElement {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Admin } from '../../src/client/admin/admin.js';
 import { S3 } from '../../src/client/s3.js';
-import { readZip, writeZip } from '../../src/hash/index.js';
+import { readZip, writeZip } from '../../src/zip/index.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 
 let fixture: AdminFixture;
@@ -24,7 +24,7 @@ const archiveOf = (files: Files): Buffer =>
   writeZip(Object.entries(files).map(([name, text]) => ({ name, bytes: Buffer.from(text) })));
 const filesOf = async (bucket: string): Promise<Files> =>
   Object.fromEntries(
-    readZip(await admin.exportBuckets(bucket)).map(({ name, bytes }) => [name, Buffer.from(bytes).toString()]),
+    (await readZip(await admin.exportBuckets(bucket))).map(({ name, bytes }) => [name, Buffer.from(bytes).toString()]),
   );
 const inFolder = (bucket: string, files: Files): Files =>
   Object.fromEntries(Object.entries(files).map(([name, text]) => [`${bucket}/${name}`, text]));
@@ -161,7 +161,9 @@ it('one bucket can be meant', async () => {
     body: archiveOf(files),
   });
   answer.body.resume();
-  expect(new Set(readZip(await admin.exportBuckets('')).map(({ name }) => name.split('/')[0]))).not.toContain('two');
+  expect(new Set((await readZip(await admin.exportBuckets(''))).map(({ name }) => name.split('/')[0]))).not.toContain(
+    'two',
+  );
   await expect(admin.exportBuckets('two')).rejects.toMatchObject({ code: 'NoSuchBucket' });
 });
 

@@ -1,7 +1,8 @@
 import { rename } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentNode } from '../../src/admin/node-report.js';
-import { openChunks, readZip, unsealPayload } from '../../src/hash/index.js';
+import { openChunks, unsealPayload } from '../../src/wire/index.js';
+import { readZip } from '../../src/zip/index.js';
 import { createHmac } from 'node:crypto';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 
@@ -141,7 +142,7 @@ describe('inspect-data', () => {
   it('gives the format.json of every drive, sealed', async () => {
     const bytes = await admin.bytes('inspect-data', { volume: '.minio.sys', file: 'format.json' });
     expect(bytes[0]).toBe(1);
-    const entries = readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
+    const entries = await readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
     const formats = entries
       .filter(({ name }) => name.endsWith('/format.json'))
       .map(
@@ -157,7 +158,7 @@ describe('inspect-data', () => {
 
   it('says which drives lack the file', async () => {
     const bytes = await admin.bytes('inspect-data', { volume: 'nobucket', file: 'a/xl.meta' });
-    const entries = readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
+    const entries = await readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
     expect(entries.map(({ name }) => name)).toEqual(['manifest.json']);
     expect(Buffer.from(entries[0]!.bytes).toString()).toContain('volume-not-found');
   });

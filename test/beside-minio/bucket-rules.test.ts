@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { bucketLifecycle, type Tag } from '../../src/bucket/index.js';
-import { isS3Error, Session, type RemotePlace, type S3 } from '../../src/client/index.js';
-import { getBucketCors, putBucketCors } from '../../src/client/cors.js';
-import { getLifecycle, putLifecycle } from '../../src/client/lifecycle/index.js';
+import { isS3Error, type S3 } from '../../src/client/index.js';
+import { Session, type RemotePlace } from '../../src/operations/index.js';
+import { getBucketCors, putBucketCors } from '../../src/operations/buckets/cors.js';
+import { getLifecycle, putLifecycle } from '../../src/operations/lifecycle/index.js';
 import {
   getLegalHold,
   getObjectLock,
@@ -13,8 +14,8 @@ import {
   putLegalHold,
   putObjectLock,
   putRetention,
-} from '../../src/client/object-lock/index.js';
-import { setTags, tagsOf } from '../../src/client/tags.js';
+} from '../../src/operations/object-lock/index.js';
+import { setTags, tagsOf } from '../../src/operations/objects/tags.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { lookAtObjects, MINIO } from './servers.js';
 

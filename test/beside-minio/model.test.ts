@@ -5,8 +5,9 @@ import fc from 'fast-check';
 import { it } from 'vitest';
 
 import type { LifecycleRule, Versioning } from '../../src/bucket/index.js';
-import { Session, type S3 } from '../../src/client/index.js';
-import { putLifecycle } from '../../src/client/lifecycle/index.js';
+import type { S3 } from '../../src/client/index.js';
+import { Session } from '../../src/operations/index.js';
+import { putLifecycle } from '../../src/operations/lifecycle/index.js';
 import { HandClock } from '../doubles/hand-clock.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { expire } from '../store/model/expiry.js';

@@ -1,7 +1,8 @@
 import type { LegalHold, Retention, Tag, Versioning } from '../../src/bucket/index.js';
-import { isS3Error, type RemotePlace, type S3 } from '../../src/client/index.js';
-import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/client/object-lock/index.js';
-import { setTags } from '../../src/client/tags.js';
+import { isS3Error, type S3 } from '../../src/client/index.js';
+import type { RemotePlace } from '../../src/operations/index.js';
+import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/operations/object-lock/index.js';
+import { setTags } from '../../src/operations/objects/tags.js';
 import type { HandClock } from '../doubles/hand-clock.js';
 import type { Answer, KeptVersion, RealBucket } from '../store/model/real.js';
 

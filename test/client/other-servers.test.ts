@@ -4,10 +4,10 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { compositeEtag, md5OfEtag } from '../../src/client/etag.js';
-import { pages } from '../../src/client/list.js';
+import { pages } from '../../src/operations/objects/list.js';
 import { S3 } from '../../src/client/s3.js';
 import type { Marker, Page } from '../../src/client/s3-types.js';
-import { walkObjectsInOrder } from '../../src/client/transfer/walk.js';
+import { walkObjectsInOrder } from '../../src/operations/transfer/walk.js';
 import { one } from '../net/test-certificates.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
-import { Session } from '../../src/client/index.js';
+import { Session } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';

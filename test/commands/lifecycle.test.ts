@@ -1,7 +1,7 @@
 /** What an operator does about lifecycle rules, against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/client/s3.js';
-import { lifecycleFromJson, lifecycleJson } from '../../src/client/lifecycle/index.js';
+import { lifecycleFromJson, lifecycleJson } from '../../src/operations/lifecycle/index.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { runMts, type Ended } from './mts.js';
 

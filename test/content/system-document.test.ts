@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { openDocument, parseKmsKeys, sealOf } from '../../src/content/index.js';
-import { sealPayload } from '../../src/hash/index.js';
+import { sealPayload } from '../../src/wire/index.js';
 
 /** `config/iam/format.json` as a MinIO of 2025 sealed it with this key. */
 const SEALED = Buffer.from(

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
-import { Session, type RemotePlace, type S3 } from '../../src/client/index.js';
+import type { S3 } from '../../src/client/index.js';
+import { Session, type RemotePlace } from '../../src/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';

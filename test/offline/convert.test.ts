@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
 import { findName } from '../../src/format/index.js';
-import { sealPayload } from '../../src/hash/index.js';
+import { sealPayload } from '../../src/wire/index.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource } from '../../src/offline/convert/open-drives.js';

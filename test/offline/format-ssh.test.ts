@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { SshOptions } from '../../src/client/index.js';
+import type { SshOptions } from '../../src/operations/index.js';
 import { carryOutRebuild } from '../../src/offline/index.js';
 import { freePort } from '../e2e/server-process.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';

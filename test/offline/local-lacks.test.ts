@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import type { DriveView } from '../../src/client/index.js';
+import type { DriveView } from '../../src/operations/index.js';
 import { withLacks } from '../../src/offline/inspect/local-lacks.js';
 
 it('drives of a stopped server are not called whole where others know or show what they lack', async () => {

@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { Session, type SshOptions } from '../../src/client/index.js';
+import { Session, type SshOptions } from '../../src/operations/index.js';
 import { prepareRebuild, type RebuildPlan } from '../../src/offline/index.js';
 
 /** Of all erasure generations, 4 to 16 drives in one set, in several, in two pools. */

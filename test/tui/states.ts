@@ -1,8 +1,8 @@
 /** States of the dashboard for a cluster of three nodes with two drives each. */
 import type { WireDrive } from '../../src/client/admin/types.js';
-import { clusterState } from '../../src/client/admin/cluster-state.js';
-import type { DashboardValue, SeenRequest } from '../../src/client/admin/dashboard-feed.js';
-import type { TrafficRates } from '../../src/client/admin/prometheus.js';
+import { clusterState } from '../../src/operations/cluster/cluster-state.js';
+import type { DashboardValue, SeenRequest } from '../../src/operations/cluster/dashboard-feed.js';
+import type { TrafficRates } from '../../src/operations/cluster/prometheus.js';
 import { initialState, type State } from '../../src/tui/state.js';
 import { cluster, NOW_MS } from '../client/admin/answers.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { needsNormalizing, normalizeArguments } from '../../src/view/arguments.js';
+import { needsNormalizing, normalizeArguments } from '../../src/view/cli/arguments.js';
 
 const flags = {
   json: { type: 'boolean' },

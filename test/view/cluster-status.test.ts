@@ -1,8 +1,8 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { clusterState } from '../../src/client/admin/cluster-state.js';
-import { clusterText } from '../../src/view/cluster-status.js';
-import { loadPalette } from '../../src/view/terminal.js';
+import { clusterState } from '../../src/operations/cluster/cluster-state.js';
+import { clusterText } from '../../src/view/admin/cluster-status.js';
+import { loadPalette } from '../../src/view/output/terminal.js';
 import { cluster, NOW_MS } from '../client/admin/answers.js';
 
 const plain = await loadPalette(false);

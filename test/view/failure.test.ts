@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { failureSentence } from '../../src/view/failure.js';
+import { failureSentence } from '../../src/view/cli/failure.js';
 
 it.each([
   [{ code: 'ENOSPC' }, 'The disk is full: free some space or inodes.'],

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 
 import { expect, it } from 'vitest';
 
-import { findCommand } from '../../src/view/find-command.js';
+import { findCommand } from '../../src/view/cli/find-command.js';
 
 const isFound = (...args: string[]): boolean => findCommand(join(import.meta.dirname, '../..'), args) !== undefined;
 

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../../src/base/index.js';
-import { S3Error, type Listed } from '../../src/client/index.js';
-import { Failure, failureObject, failureSentence } from '../../src/view/failure.js';
-import { listingLine, listingObject } from '../../src/view/listing.js';
-import { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from '../../src/view/size.js';
-import { renderTable } from '../../src/view/table.js';
-import { loadPalette } from '../../src/view/terminal.js';
-import { formatJsonTime, formatLongDuration } from '../../src/view/time.js';
+import { S3Error } from '../../src/client/index.js';
+import type { Listed } from '../../src/operations/index.js';
+import { Failure, failureObject, failureSentence } from '../../src/view/cli/failure.js';
+import { listingLine, listingObject } from '../../src/view/objects/listing.js';
+import { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from '../../src/view/output/size.js';
+import { renderTable } from '../../src/view/output/table.js';
+import { loadPalette } from '../../src/view/output/terminal.js';
+import { formatJsonTime, formatLongDuration } from '../../src/view/output/time.js';
 
 test.each([
   [0, '0 B'],

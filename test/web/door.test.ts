@@ -1,5 +1,5 @@
 /** What the console lets through, and what it refuses. */
-import { readZip } from '../../src/hash/index.js';
+import { readZip } from '../../src/zip/index.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -235,7 +235,7 @@ describe('objects', () => {
       body: form.toString(),
       headers: { 'content-type': 'application/x-www-form-urlencoded' },
     });
-    const entries = readZip(Buffer.from(await answer.arrayBuffer()));
+    const entries = await readZip(Buffer.from(await answer.arrayBuffer()));
     expect(entries.map(({ name, bytes }) => [name, Buffer.from(bytes).toString()])).toEqual([
       ['one.txt', 'one'],
       ['two & 三.txt', 'two'],

@@ -1,4 +1,4 @@
-import { loadIdentities } from '../../../src/client/index.js';
+import { loadPolicyFile } from '../../../src/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
 
 export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCreate> {
@@ -20,7 +20,7 @@ export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCr
   async run(): Promise<void> {
     const [target = '', policy = '', file = ''] = await this.given(3, 3);
     const { policies } = await this.identities(target);
-    const { readPolicyFile } = await loadIdentities();
+    const { readPolicyFile } = await loadPolicyFile();
     await policies.create(policy, readPolicyFile(file)).catch(failWith('Unable to create the policy.'));
     this.say(
       { status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false },

@@ -1,4 +1,4 @@
-import { loadAdmin } from '../../../src/client/index.js';
+import { loadCluster } from '../../../src/operations/index.js';
 import {
   AdminCommand,
   EXIT_HELP,
@@ -26,7 +26,7 @@ export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPro
     const metrics = await admin.metrics(kind, this.signal).catch((error: unknown) => {
       throw new Failure('Unable to list metrics.', error);
     });
-    const { parseMetrics } = await loadAdmin();
+    const { parseMetrics } = await loadCluster();
     this.say(metricsObject(parseMetrics(metrics).values()), metrics.trimEnd());
   }
 }

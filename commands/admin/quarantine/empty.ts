@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../../../src/base/index.js';
-import { parseDurationMs } from '../../../src/client/index.js';
+import { parseDurationMs } from '../../../src/operations/index.js';
 import { AdminCommand, EXIT_HELP, Failure, plural } from '../../../src/view/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {

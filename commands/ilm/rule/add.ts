@@ -1,4 +1,4 @@
-import { loadLifecycle } from '../../../src/client/index.js';
+import { loadLifecycle } from '../../../src/operations/index.js';
 import {
   asBucket,
   bucketArgument,

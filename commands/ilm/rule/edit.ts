@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/client/index.js';
+import { loadLifecycle } from '../../../src/operations/index.js';
 import {
   asBucket,
   bucketArgument,

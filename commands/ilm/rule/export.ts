@@ -1,5 +1,5 @@
 import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/client/index.js';
+import { loadLifecycle } from '../../../src/operations/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/client/index.js';
+import { loadLifecycle } from '../../../src/operations/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {

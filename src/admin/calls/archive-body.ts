@@ -1,5 +1,5 @@
 /** Zip archives that admin calls take and give. */
-import { readZip, writeZip, type ZipEntry } from '../../hash/index.js';
+import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
 import type { AdminAnswer, AdminRequest } from '../context.js';
 import { AdminError } from '../errors.js';
 
@@ -15,7 +15,7 @@ export const archiveAnswer = (entries: readonly ZipEntry[]): AdminAnswer => ({
 export async function readArchiveBody(request: AdminRequest): Promise<readonly ZipEntry[]> {
   const bytes = await request.body(ARCHIVE_BYTES_MAX);
   try {
-    return readZip(bytes);
+    return await readZip(bytes);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new AdminError('XMinioAdminInvalidArgument', `The body cannot be read as a zip file: ${reason}.`);

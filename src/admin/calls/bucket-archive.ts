@@ -7,7 +7,7 @@ import {
 } from '../../bucket/index.js';
 import { isStorageError } from '../../base/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
-import type { ZipEntry } from '../../hash/index.js';
+import type { ZipEntry } from '../../zip/index.js';
 import {
   DOCUMENT_BYTES_MAX,
   S3Error,

@@ -1,5 +1,5 @@
 /** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets in clear. */
-import type { ZipEntry } from '../../hash/index.js';
+import type { ZipEntry } from '../../zip/index.js';
 import {
   ARCHIVE_KINDS,
   exportIdentities,

@@ -5,7 +5,8 @@
 import { isStorageError } from '../../base/index.js';
 import { allSets } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { sealChunks, writeZip } from '../../hash/index.js';
+import { sealChunks } from '../../wire/index.js';
+import { writeZip } from '../../zip/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 

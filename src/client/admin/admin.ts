@@ -221,7 +221,7 @@ export class Admin {
   /** Gives a bucket, or all where it is empty, the settings that such an archive has. Throws for what is no archive, unsent. */
   async importBuckets(archive: Buffer, bucket: string): Promise<Readonly<Record<string, BucketImport>>> {
     const { settingsOfBucket } = await import('./bucket-archive.js');
-    const body = settingsOfBucket(archive, bucket);
+    const body = await settingsOfBucket(archive, bucket);
     const answer = await this.#text(await this.#call('PUT', 'import-bucket-metadata', { query: { bucket }, body }));
     return (JSON.parse(answer) as { readonly buckets?: Readonly<Record<string, BucketImport>> }).buckets ?? {};
   }

@@ -1,10 +1,10 @@
 /** Archives with the settings of buckets: `BUCKET/policy.json` and so on. */
 import { UsageError } from '../../base/index.js';
-import { readZip, writeZip } from '../../hash/index.js';
+import { readZip, writeZip } from '../../zip/index.js';
 
 /** What the archive has of one bucket, or all where it is empty: MinIO takes in all that it is sent. Throws for what is no archive. */
-export function settingsOfBucket(archive: Buffer, bucket: string): Buffer {
-  const entries = readZip(archive);
+export async function settingsOfBucket(archive: Buffer, bucket: string): Promise<Buffer> {
+  const entries = await readZip(archive);
   if (bucket === '') return archive;
   const wanted = entries.filter(({ name }) => name.startsWith(`${bucket}/`));
   if (wanted.length > 0) return writeZip(wanted);

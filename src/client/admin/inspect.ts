@@ -1,15 +1,16 @@
 /** The answer of `inspect-data`: a byte 1, a key, a zip sealed with it. mts adds a manifest that says which file is whose. */
-import { openChunks, readZip } from '../../hash/index.js';
+import { openChunks } from '../../wire/index.js';
+import { readZip } from '../../zip/index.js';
 import type { InspectedFile } from './types.js';
 
 const KEY_SIZE = 32;
 
 /** Throws an Error where the answer is none, is sealed for somebody else, or is damaged. */
-export function readInspectAnswer(answer: Uint8Array): readonly InspectedFile[] {
+export async function readInspectAnswer(answer: Uint8Array): Promise<readonly InspectedFile[]> {
   if (answer[0] === 2) throw new Error('the server sealed its answer for the public key of a support service');
   if (answer[0] !== 1 || answer.length < 1 + KEY_SIZE)
     throw new Error('the server answered something else than files of its drives');
-  const entries = readZip(openChunks(answer.subarray(1, 1 + KEY_SIZE), answer.subarray(1 + KEY_SIZE)));
+  const entries = await readZip(openChunks(answer.subarray(1, 1 + KEY_SIZE), answer.subarray(1 + KEY_SIZE)));
   const manifest = entries.find(({ name }) => name === 'manifest.json');
   if (manifest === undefined)
     return entries

@@ -2,7 +2,6 @@
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
 
-export { readOldConfig, type OldConfig } from './old-config.js';
 export { readShown, type ShownTarget } from './shown.js';
 
 export interface SettingsHelp {

@@ -1,5 +1,5 @@
 /** Calls of the admin API about identities: bodies that hold secrets are sealed with the secret key of the caller. */
-import { sealPayload, unsealPayload } from '../../hash/index.js';
+import { sealPayload, unsealPayload } from '../../wire/index.js';
 import { answerBytes } from '../admin/answer.js';
 import type { S3 } from '../s3.js';
 import type { S3Answer } from '../s3-connection.js';

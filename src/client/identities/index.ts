@@ -1,5 +1,5 @@
 /** Who may use a server and what he may do, through its admin API; loaded only by the commands about that. */
-import { readZip } from '../../hash/index.js';
+import { readZip } from '../../zip/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { AccessKeys } from './access-keys.js';
@@ -11,7 +11,6 @@ import { Users } from './users.js';
 
 export { newCredentials } from './access-keys.js';
 export { ldapLogin } from './ldap-login.js';
-export { readPolicyFile } from './policy-file.js';
 export type * from './access-keys.js';
 export type * from './groups.js';
 export type * from './policies.js';
@@ -55,7 +54,7 @@ export class Identities {
 
   /** Adds what such an archive holds. Older servers do not say what they did: undefined. Throws for what is no archive, unsent. */
   async import(archive: Buffer): Promise<ImportReport | undefined> {
-    const disabled = disabledIn(archive);
+    const disabled = await disabledIn(archive);
     const report = await this.#send(archive);
     // MinIO enables all groups and access keys that it takes in.
     const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
@@ -88,8 +87,10 @@ const notDisabled =
   };
 
 /** Names of what an archive holds disabled. */
-function disabledIn(archive: Buffer): { readonly groups: readonly string[]; readonly accessKeys: readonly string[] } {
-  const files = new Map(readZip(archive).map(({ name, bytes }) => [name, bytes]));
+async function disabledIn(
+  archive: Buffer,
+): Promise<{ readonly groups: readonly string[]; readonly accessKeys: readonly string[] }> {
+  const files = new Map((await readZip(archive)).map(({ name, bytes }) => [name, bytes]));
   const withStatus = (file: string, status: string): string[] => {
     const text = Buffer.from(files.get(`iam-assets/${file}.json`) ?? '').toString('utf8') || '{}';
     const entries = Object.entries(

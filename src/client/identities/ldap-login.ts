@@ -2,7 +2,7 @@
 import { readText } from '../body.js';
 import type { S3 } from '../s3.js';
 import type { Credentials } from '../sign.js';
-import { child, parseXml, textOf } from '../xml.js';
+import { child, parseResponse, textOf } from '../xml.js';
 
 /** @param s3 a client without keys */
 export async function ldapLogin(s3: S3, username: string, password: string): Promise<Credentials> {
@@ -14,7 +14,7 @@ export async function ldapLogin(s3: S3, username: string, password: string): Pro
   });
   const headers = { 'content-type': 'application/x-www-form-urlencoded' };
   const answer = await s3.request({ method: 'POST', headers, body: Buffer.from(form.toString()) });
-  const result = child(parseXml(await readText(answer.body)), 'AssumeRoleWithLDAPIdentityResult');
+  const result = child(parseResponse(await readText(answer.body)), 'AssumeRoleWithLDAPIdentityResult');
   const credentials = child(result, 'Credentials');
   return {
     accessKey: textOf(credentials, 'AccessKeyId'),

@@ -2,7 +2,7 @@
 import { SystemClock, UsageError, type Log } from '../../base/index.js';
 import { bringIam } from './iam.js';
 import { openSource, openTarget, pathsOf } from './open-drives.js';
-import type { RemotePlace } from '../../client/index.js';
+import type { RemotePlace } from '../../operations/index.js';
 import type { KeysFor } from '../content/keys.js';
 import { driveAround } from '../drive-around.js';
 import { expandPlaces } from '../format/sighting.js';

@@ -8,14 +8,8 @@ import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import { StorageError } from '../../base/index.js';
-import {
-  isS3Error,
-  type ObjectHead,
-  type RemotePlace,
-  type S3,
-  type VersionEntry,
-  type Marker,
-} from '../../client/index.js';
+import { isS3Error, type Marker, type ObjectHead, type S3, type VersionEntry } from '../../client/index.js';
+import type { RemotePlace } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import type { ObjectInfo, VersionInfo } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';

@@ -1,5 +1,6 @@
 /** The format.json of all drives of a deployment, as the admin API of one of its servers tells them. */
-import { loadAdmin, type Alias, type InspectedFile, type Session, type WireDrive } from '../../client/index.js';
+import { loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
+import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveCondition } from './report.js';
 import { sightingOf, unseen, type Sighting } from './sighting.js';

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import { defaultParity } from '../../cluster/index.js';
-import { loadAdmin, type ClusterState, type DriveState, type DriveView } from '../../client/index.js';
+import { loadCluster, type ClusterState, type DriveState, type DriveView } from '../../operations/index.js';
 import { withLacks } from './local-lacks.js';
 import { inspectFormats, type DriveCondition, type FormatReport } from '../format/report.js';
 
@@ -11,7 +11,7 @@ import { inspectFormats, type DriveCondition, type FormatReport } from '../forma
  * default one: what a server was configured with is not on the drives. Throws a UsageError for a malformed range only.
  */
 export async function localCluster(paths: readonly string[]): Promise<ClusterState> {
-  const { setView, summarize } = await loadAdmin();
+  const { setView, summarize } = await loadCluster();
   const report = await inspectFormats(paths);
   const drives = await Promise.all(report.drives.map(viewOf));
   const [first] = report.pools;

@@ -1,7 +1,7 @@
 /** What drives of a stopped server lack, as far as the others tell without a look at each object: changes that were noted, folders of buckets. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DriveView } from '../../client/index.js';
+import type { DriveView } from '../../operations/index.js';
 import { isBucketName } from '../../store/index.js';
 
 /** The drives of one set, each with what it lacks. */

@@ -1,6 +1,7 @@
 /** What is saved goes to a server: with its metadata, and in the parts that it was uploaded in, so that its ETag stays. */
 import { Readable } from 'node:stream';
-import { isS3Error, type RemotePlace, type S3 } from '../../client/index.js';
+import { isS3Error, type S3 } from '../../client/index.js';
+import type { RemotePlace } from '../../operations/index.js';
 import { etagOf } from '../content/etag-check.js';
 import { clientBytes, readAround, readChecked, wrongBytes, type RescueRead } from './content.js';
 import type { CopyJob, CopySink } from './copy.js';

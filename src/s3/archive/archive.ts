@@ -4,7 +4,7 @@ import type { ByteRange, ObjectInfo } from '../../store/index.js';
 import { presented, readable, readBytes } from '../answer/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
-import { rangeOf, unpacked, zipFiles, type ZipFile } from './zip.js';
+import { extractFile, listZipFiles, rangeOf, ZipError, type ZipFile } from '../../zip/index.js';
 
 export interface ArchivePlace {
   readonly bucket: string;
@@ -46,6 +46,13 @@ export async function openArchive(context: S3Context, place: ArchivePlace): Prom
       object.close();
     }
   }
+  async function* extract(file: ZipFile): AsyncGenerator<Uint8Array> {
+    try {
+      yield* extractFile(read(rangeOf(file, size)), file);
+    } catch (error) {
+      asS3Error(error);
+    }
+  }
   const readAt = async (start: number, length: number): Promise<Buffer> => {
     const pieces: Buffer[] = [];
     if (length > 0) for await (const bytes of read({ start, length })) pieces.push(Buffer.from(bytes));
@@ -53,14 +60,20 @@ export async function openArchive(context: S3Context, place: ArchivePlace): Prom
   };
   return {
     info: await presented(context, bucket, info),
-    files: await zipFiles(readAt, size),
+    files: await listZipFiles(readAt, size).catch(asS3Error),
     read: (file) => {
       if (!file.isReadable)
         throw new S3Error(
           'NotImplemented',
-          'Files that an archive holds encrypted, or packed otherwise than deflated, are not read.',
+          'Zip entries that are encrypted, or compressed with a method other than deflate, are not supported.',
         );
-      return unpacked(read(rangeOf(file, size)), file);
+      return extract(file);
     },
   };
+}
+
+function asS3Error(error: unknown): never {
+  throw error instanceof ZipError
+    ? new S3Error('InvalidRequest', `Cannot extract the object: ${error.message}.`)
+    : error;
 }

@@ -2,7 +2,7 @@
 import { compareKeys, isStorageError } from '../../base/index.js';
 import { element, wrap } from '../../xml/index.js';
 import { openArchive, splitArchivePath, type Archive } from '../archive/archive.js';
-import type { ZipFile } from '../archive/zip.js';
+import type { ZipFile } from '../../zip/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import { failed, judgeRead } from '../parameters/conditions.js';

@@ -1,6 +1,6 @@
 /** SelectObjectContent: rows of an object by SQL, as a stream of events. */
 import { clientSize } from '../../content/index.js';
-import { eventMessage } from '../../hash/index.js';
+import { eventMessage } from '../../wire/index.js';
 import { selectFrom, type Input, type Output, type Source } from '../../select/index.js';
 import { child, childText, element, malformed, parseRoot, xmlDocument, type XmlElement } from '../../xml/index.js';
 import { readable, readBytes } from '../answer/presented.js';

@@ -2,7 +2,7 @@
 import { isStorageError } from '../../base/index.js';
 import { openDocument, sealDocument, sealOf, type DocumentKeys } from '../../content/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { sealPayload } from '../../hash/index.js';
+import { sealPayload } from '../../wire/index.js';
 import type { Store } from '../../store/index.js';
 
 const PAGE = 1000;

@@ -1,6 +1,6 @@
 /** Pools, sets and drives: a line or a cell of the map for each drive. */
 import { formatCallTime, formatPercent, formatSize, plural } from '../../view/index.js';
-import type { DriveView } from '../../client/index.js';
+import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
 import { DRIVE_MARKS, HEALTH_TONES, HEALTH_WORDS } from '../drive-letters.js';

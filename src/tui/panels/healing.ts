@@ -1,6 +1,6 @@
 /** Drives that are being filled, heals that were started here, what was healed in passing, and the scanner. */
 import { formatRemaining, formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
-import type { DriveView } from '../../client/index.js';
+import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import type { Place } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';

@@ -1,5 +1,5 @@
 import { formatRoughDuration } from '../../view/index.js';
-import type { NodeView } from '../../client/index.js';
+import type { NodeView } from '../../operations/index.js';
 import { NODE_MARKS } from '../drive-letters.js';
 import type { Place } from '../layout.js';
 import { span, type Line } from '../line.js';

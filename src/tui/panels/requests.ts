@@ -1,6 +1,6 @@
 /** Recent errors and slow requests, and the lines of a live trace: rows of the same kind. */
 import { formatCallTime } from '../../view/index.js';
-import type { SeenRequest } from '../../client/index.js';
+import type { SeenRequest } from '../../operations/index.js';
 import type { Place } from '../layout.js';
 import { line, span, type Line, type Tone } from '../line.js';
 import { chosenId, requestItems, traceItems, type RequestItem } from '../lists.js';

@@ -1,5 +1,5 @@
 import { formatCallTime, formatTightSize } from '../../view/index.js';
-import type { TrafficRates } from '../../client/index.js';
+import type { TrafficRates } from '../../operations/index.js';
 import { sparkline } from '../bars.js';
 import type { Place } from '../layout.js';
 import { fit, line, span, type Line, type Tone } from '../line.js';

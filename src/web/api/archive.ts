@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import type { RequestHandler } from '../../net/index.js';
 import { encodePath } from '../../s3/index.js';
 import { OwnConnection } from './own-connection.js';
-import { ZipStream } from './zip-stream.js';
+import { ZipStream } from '../../zip/index.js';
 
 export interface ArchiveWish {
   readonly bucket: string;

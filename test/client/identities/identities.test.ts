@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Identities, ldapLogin } from '../../../src/client/identities/index.js';
-import { sealPayload, unsealPayload, writeZip } from '../../../src/hash/index.js';
+import { sealPayload, unsealPayload } from '../../../src/wire/index.js';
+import { writeZip } from '../../../src/zip/index.js';
 import { answer, withServer, type Asked, type Reply } from '../fake-server.js';
 
 /** What the client of `withServer` signs with. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { writeZip } from '../../../src/hash/index.js';
+import { writeZip } from '../../../src/zip/index.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request, type RawAnswer } from '../requester.js';
 import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Session, type S3 } from '../../../src/client/index.js';
+import type { S3 } from '../../../src/client/index.js';
+import { Session } from '../../../src/operations/index.js';
 import { startServer } from '../../../src/index.js';
 
 let server: Awaited<ReturnType<typeof startServer>>;

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { saveArchive } from '../../../../src/client/index.js';
+import { saveArchive } from '../../../../src/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
 
 export default class AdminClusterIamExport extends AdminCommand<typeof AdminClusterIamExport> {

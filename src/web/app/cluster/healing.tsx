@@ -1,7 +1,7 @@
 /** What is being healed, what could not be, and what lies in the quarantine. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { DriveView } from '../../../client/admin/cluster-state.js';
+import type { DriveView } from '../../../operations/cluster/cluster-state.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
 import { ask, listBuckets, tell } from '../base/admin.js';
 import { count, duration, rate, size, time } from '../base/format.js';

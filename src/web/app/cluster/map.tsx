@@ -1,6 +1,6 @@
 /** The cluster at a glance: what it still bears, what wants somebody's hands, and every drive in its place. */
 import type { JSX } from 'preact';
-import type { ClusterState, DriveView, NodeView, SetView } from '../../../client/admin/cluster-state.js';
+import type { ClusterState, DriveView, NodeView, SetView } from '../../../operations/cluster/cluster-state.js';
 import { count, duration, latency, percent, size } from '../base/format.js';
 import type { Loaded } from '../base/load.js';
 import { t } from '../base/text.js';

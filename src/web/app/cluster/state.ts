@@ -4,7 +4,7 @@ import {
   type ClusterState,
   type DriveState,
   type SetHealth,
-} from '../../../client/admin/cluster-state.js';
+} from '../../../operations/cluster/cluster-state.js';
 import type { BackgroundHeal, ServerInfo, StorageInfo } from '../../../client/admin/types.js';
 import { ask, tell } from '../base/admin.js';
 import { CallError } from '../base/http.js';

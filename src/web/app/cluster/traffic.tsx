@@ -1,7 +1,7 @@
 /** What is asked of the cluster, while somebody looks: requests, errors, bytes and times to the first byte. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { trafficRates, type TrafficRates, type TrafficSample } from '../../../client/admin/prometheus.js';
+import { trafficRates, type TrafficRates, type TrafficSample } from '../../../operations/cluster/prometheus.js';
 import { ask } from '../base/admin.js';
 import { count, latency, rate, size } from '../base/format.js';
 import { useLoad } from '../base/load.js';

@@ -1,0 +1,58 @@
+/** The CORS rules of a bucket: which pages of other origins may use it. */
+import { text } from 'node:stream/consumers';
+import { UsageError } from '../../base/index.js';
+import { childrenOf, isS3Error, md5Header, parseResponse, readText, textOf, type S3 } from '../../client/index.js';
+import { readSettings } from '../input/settings-file.js';
+
+/** The document; undefined where the bucket has none. */
+export async function getBucketCors(s3: S3, bucket: string): Promise<string | undefined> {
+  try {
+    return await readText((await s3.request({ method: 'GET', bucket, query: { cors: '' } })).body);
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchCORSConfiguration')) return undefined;
+    throw error;
+  }
+}
+
+/** An empty text removes it. */
+export async function putBucketCors(s3: S3, bucket: string, document: string): Promise<void> {
+  const [query, body] = [{ cors: '' }, Buffer.from(document)];
+  const answer = await s3.request(
+    document === ''
+      ? { method: 'DELETE', bucket, query }
+      : { method: 'PUT', bucket, query, body, headers: { ...md5Header(body), 'content-type': 'application/xml' } },
+  );
+  answer.body.resume();
+}
+
+/** The text of a file, or of standard input for `-`. Throws a UsageError for what is no CORS configuration. */
+export async function readCorsFile(file: string): Promise<string> {
+  const document = file === '-' ? await text(process.stdin) : readSettings(file);
+  if (document === undefined) throw new UsageError(`There is no file ${file}.`);
+  if (parseResponse(document)?.name !== 'CORSConfiguration')
+    throw new UsageError(`${file} is no CORS configuration: it must be XML that begins with <CORSConfiguration>.`);
+  return document;
+}
+
+/** As mc shows it. */
+export function corsObject(document: string): object {
+  const [Space, Local] = ['http://s3.amazonaws.com/doc/2006-03-01/', 'CORSConfiguration'];
+  return {
+    XMLNS: Space,
+    XMLName: { Space, Local },
+    CORSRules: childrenOf(parseResponse(document), 'CORSRule').map((rule) => {
+      const texts = (name: string): string[] | null => {
+        const found = childrenOf(rule, name).map((one) => one.text);
+        return found.length === 0 ? null : found;
+      };
+      return {
+        AllowedHeader: texts('AllowedHeader'),
+        AllowedMethod: texts('AllowedMethod'),
+        AllowedOrigin: texts('AllowedOrigin'),
+        ExposeHeader: texts('ExposeHeader'),
+        ID: textOf(rule, 'ID'),
+        MaxAgeSeconds: Number(textOf(rule, 'MaxAgeSeconds')),
+      };
+    }),
+  };
+}

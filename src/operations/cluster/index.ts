@@ -1,0 +1,24 @@
+/** What the admin commands and the dashboard compute from admin API responses. */
+export {
+  clusterState,
+  setView,
+  summarize,
+  type ClusterState,
+  type DriveHealing,
+  type DriveState,
+  type DriveView,
+  type NodeView,
+  type SetHealth,
+  type SetView,
+} from './cluster-state.js';
+export {
+  DashboardFeed,
+  seenRequest,
+  type BucketSize,
+  type DashboardValue,
+  type FeedOptions,
+  type SeenRequest,
+} from './dashboard-feed.js';
+export { runHeal, type HealEnd, type HealRun } from './heal-run.js';
+export { parseMetrics, type MetricFamily, type TrafficRates } from './prometheus.js';
+export { isWanted, type TraceFilter } from './trace-filter.js';

@@ -1,0 +1,143 @@
+/** Events as they happen, from MinIO's notification stream. */
+import { isS3Error, type S3 } from '../../client/index.js';
+
+export interface ListenWish {
+  /** Empty: all. */
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly suffix: string;
+  readonly events: readonly string[];
+}
+
+/** What commands use of an event's record. */
+export interface RemoteEvent {
+  readonly name: string;
+  readonly time: string;
+  readonly bucket: string;
+  readonly key: string;
+  readonly sizeBytes: number;
+  readonly source: { readonly host?: string; readonly port?: string; readonly userAgent?: string };
+}
+
+/** The server writes something at least this often. MinIO holds back what it writes, headers too, until it has some kilobytes: so they come sooner. */
+const PING_SECONDS = 1;
+const LINE_LENGTH_MAX = 1024 * 1024;
+
+/** An open notification stream. */
+export class EventStream {
+  private constructor(
+    private readonly body: AsyncIterable<Buffer>,
+    private readonly stop: AbortController,
+  ) {}
+
+  /**
+   * Resolves when the server begins to answer, or to undefined when it has no such thing.
+   *
+   * @param patienceMs a server that is silent for so long counts as having no such thing either; some are for good
+   */
+  static async open(
+    s3: S3,
+    wish: ListenWish,
+    { signal, patienceMs }: { readonly signal: AbortSignal; readonly patienceMs?: number },
+  ): Promise<EventStream | undefined> {
+    const stop = new AbortController();
+    const patience = patienceMs === undefined ? undefined : setTimeout(() => stop.abort(), patienceMs);
+    const { bucket, ...query } = wish;
+    try {
+      const { headers, body } = await s3.request({
+        method: 'GET',
+        bucket,
+        query: { ...query, ping: String(PING_SECONDS) },
+        signal: AbortSignal.any([signal, stop.signal]),
+        attempts: 1,
+      });
+      // Servers that do not know the query list the bucket instead.
+      if (/event-stream|json/.test(headers['content-type'] ?? '')) return new EventStream(body, stop);
+      stop.abort();
+      return undefined;
+    } catch (error) {
+      signal.throwIfAborted();
+      const isSilent = stop.signal.aborted;
+      stop.abort();
+      if (isSilent || isS3Error(error, 'NotImplemented')) return undefined;
+      throw error;
+    } finally {
+      clearTimeout(patience);
+    }
+  }
+
+  close(): void {
+    this.stop.abort();
+  }
+
+  /** Calls `onEvent` for each; resolves when the stream ends, rejects when it breaks. */
+  async run(onEvent: (event: RemoteEvent) => void): Promise<void> {
+    try {
+      await readEvents(this.body, onEvent);
+    } finally {
+      this.close();
+    }
+  }
+}
+
+/** The stream is JSON lines `{"Records":[...]}` and, as pings, blanks or `{"Records":null}`. */
+async function readEvents(body: AsyncIterable<Buffer>, onEvent: (event: RemoteEvent) => void): Promise<void> {
+  let held = '';
+  const decoder = new TextDecoder();
+  for await (const chunk of body) {
+    held += decoder.decode(chunk, { stream: true });
+    const lines = held.split('\n');
+    held = lines.pop() ?? '';
+    if (held.length > LINE_LENGTH_MAX) throw new Error('The notification stream sent a line longer than 1 MiB.');
+    for (const line of lines) parseEvents(line).forEach(onEvent);
+  }
+}
+
+interface WireRecord {
+  readonly eventName?: unknown;
+  readonly eventTime?: unknown;
+  readonly s3?: {
+    readonly bucket?: { readonly name?: unknown };
+    readonly object?: { readonly key?: unknown; readonly size?: unknown };
+  };
+  readonly source?: RemoteEvent['source'];
+}
+
+/** The events that one line tells; none for pings and for lines of another kind. */
+export function parseEvents(line: string): RemoteEvent[] {
+  if (line.trim() === '') return [];
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(line);
+  } catch {
+    return [];
+  }
+  const records = (parsed as { Records?: unknown } | null)?.Records;
+  if (!Array.isArray(records)) return [];
+  return (records as readonly WireRecord[]).flatMap(({ eventName, eventTime, s3, source }) => {
+    const key = s3?.object?.key;
+    if (typeof eventName !== 'string' || typeof key !== 'string') return [];
+    return [
+      {
+        name: eventName,
+        time: textOf(eventTime),
+        bucket: textOf(s3?.bucket?.name),
+        key: plainKey(key),
+        sizeBytes: Number(s3?.object?.size ?? 0),
+        source: source ?? {},
+      },
+    ];
+  });
+}
+
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+
+/** Only older servers write it as in a form; of theirs, those with a slash can be told. */
+function plainKey(key: string): string {
+  if (!key.includes('%2F') || key.includes('/')) return key;
+  try {
+    return decodeURIComponent(key.replaceAll('+', ' '));
+  } catch {
+    return key;
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * operations: the logic of the commands that work against a server: aliases, listings, transfers, mirroring, bucket
+ * configuration and cluster status. It reaches servers only through `client` and prints nothing. Large parts are loaded
+ * on demand, so that small commands start quickly.
+ */
+export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
+export { emptyBucket } from './buckets/empty-bucket.js';
+export { FirstLines } from './objects/first-lines.js';
+export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
+export { chooseVersion, openObject, type ReadChoice } from './objects/open-object.js';
+export type { PlaceUse } from './session/place-guard.js';
+export { Session, type SessionOptions } from './session/session.js';
+export { readSettings } from './input/settings-file.js';
+export { parseAgeMs, parseDurationMs, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
+export type { LocalPlace, Place, RemotePlace } from './transfer/place.js';
+export type {
+  CopyItem,
+  RemovalOptions,
+  RemovalResult,
+  RunOptions,
+  TransferContext,
+  TransferListener,
+  TransferTotals,
+} from './transfer/index.js';
+export type { MirrorListener, MirrorRunOptions } from './mirror/index.js';
+export {
+  PERF_OPS,
+  runPerf,
+  type PerfEndpoint,
+  type PerfOp,
+  type PerfOptions,
+  type PerfResult,
+  type PerfRow,
+} from './perf/start.js';
+/** What moves many bytes. */
+export const loadTransfers = () => import('./transfer/index.js');
+export const loadMirror = () => import('./mirror/index.js');
+/** What only one command needs. */
+export const loadDiskUsage = () => import('./objects/disk-usage.js');
+export type { Usage } from './objects/disk-usage.js';
+export const loadProbe = () => import('./session/probe.js');
+export const loadFind = () => import('./objects/find.js');
+export type { Found } from './objects/find.js';
+export { parseSize } from './transfer/parts.js';
+export const loadShare = () => import('./objects/share.js');
+export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';
+export const loadStat = () => import('./objects/stat.js');
+export type { ObjectStat } from './objects/stat.js';
+/** Loads the AWS SDK. */
+export const loadBucketFacts = () => import('./buckets/bucket-facts.js');
+export type { BucketFacts } from './buckets/bucket-facts.js';
+export { saveArchive } from './cluster/archive-file.js';
+export {
+  accessOf,
+  accessRules,
+  getBucketPolicy,
+  putBucketPolicy,
+  SETTABLE_ACCESS,
+  withAccess,
+  type Access,
+  type BucketPolicy,
+  type SettableAccess,
+} from './buckets/anonymous.js';
+/** Rows of objects by SQL. */
+export const loadSelect = () => import('./objects/select.js');
+export type { SelectOptions } from './objects/select.js';
+/** Retention and legal hold. */
+export const loadObjectLock = () => import('./object-lock/index.js');
+export type * from './object-lock/index.js';
+/** What expires in a bucket, and when. */
+export const loadLifecycle = () => import('./lifecycle/index.js');
+export type * from './lifecycle/index.js';
+/** Tags of buckets and objects. */
+export const loadTags = () => import('./objects/tags.js');
+export type { Taggable } from './objects/tags.js';
+/** The CORS rules of buckets. */
+export const loadCors = () => import('./buckets/cors.js');
+/** Events: who is told of them, and what happens at the moment. */
+export const loadEvents = () => import('./events/index.js');
+export type * from './events/index.js';
+export const loadUndo = () => import('./objects/undo.js');
+/** Files of other machines, over SSH. */
+export const loadSsh = () => import('./ssh/index.js');
+export type * from './ssh/index.js';
+export { completePlace } from './session/complete-place.js';
+/** Cluster status, heal runs, traces, metrics and the dashboard's data. */
+export const loadCluster = () => import('./cluster/index.js');
+export type * from './cluster/index.js';
+export const loadPolicyFile = () => import('./input/policy-file.js');
+/** The `config.json` of old MinIO releases. */
+export const loadOldConfig = () => import('./input/old-config.js');
+export type { OldConfig } from './input/old-config.js';

@@ -1,0 +1,29 @@
+/** A `config.json` of 2015 to 2019, as lines for today's servers. */
+import { join } from 'node:path';
+import { statSync } from 'node:fs';
+import { UsageError } from '../../base/index.js';
+import { exportedTarget, placeNamed, readConfigJson, Settings, type ConfigJson } from '../../config/index.js';
+import { readSettings } from './settings-file.js';
+
+export interface OldConfig extends ConfigJson {
+  readonly file: string;
+  /** Those that it sets, a line for each target. */
+  readonly lines: readonly string[];
+}
+
+/** @param place the file, or the folder that it is in. Throws a UsageError. */
+export function readOldConfig(place: string): OldConfig {
+  const isFolder = statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
+  const file = isFolder ? join(place, 'config.json') : place;
+  const text = readSettings(file);
+  if (text === undefined) throw new UsageError(`There is no file ${file}.`, 'Name a config.json, or its folder.');
+  const read = readConfigJson(text, file);
+  return { ...read, file, lines: setLinesOf(read) };
+}
+
+function setLinesOf({ stored }: ConfigJson): string[] {
+  const settings = new Settings({}, stored);
+  return Object.entries(stored).flatMap(([name, targets]) =>
+    Object.keys(targets).map((target) => exportedTarget(settings, placeNamed(`${name}:${target}`)).trimEnd()),
+  );
+}

@@ -1,0 +1,113 @@
+/** Times as people type them: `7d10h31s` back from now, a date, or a time as mts prints it. */
+import { UsageError } from '../../base/index.js';
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  µs: 1e-3,
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+  y: 31_536_000_000,
+};
+
+/** A count with a unit of mc's, or one spelled out, as results show it: `7 days`, `5 minutes`. */
+const PIECE =
+  /(\d+(?:\.\d+)?) ?(?:(ns|us|µs|ms|s|m|h|d|w|y)(?![a-z])|(sec|min|second|minute|hour|day|week|year)s?(?![a-z]))/y;
+
+/**
+ * Reads `7d10h31s` and `7 days 10 hours`; units ns, us, ms, s, m, h, d, w (7 days), y (365 days).
+ * @returns milliseconds, or undefined when the text is no such duration.
+ */
+export function parseDurationMs(text: string): number | undefined {
+  let [sum, at] = [0, 0];
+  while (at < text.length) {
+    PIECE.lastIndex = at;
+    const match = PIECE.exec(text);
+    if (match === null) return undefined;
+    const [piece, count = '0', unit, word = ''] = match;
+    sum += Number(count) * (UNIT_MS[unit ?? word.charAt(0)] ?? 0);
+    at += piece.length;
+    // Pieces may stand apart.
+    if (at < text.length - 1 && text[at] === ' ') at += 1;
+  }
+  return text === '' ? undefined : sum;
+}
+
+/** Date, time of day and zone, as far as they are there: `2006.01.02`, `2006-01-02T15:04:05Z`, `2006-01-02 15:04:05 CET`. */
+const TIME = /^(\d{4})([-.])(\d{2})\2(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(\.\d+)?)?(?: ?(\S+))?)?$/;
+/** `Z`, `+01:00`, `UTC`, and `GMT+5:30`, as names of zones without letters of their own are shown. */
+const OFFSET = /^(?:Z|UTC|GMT)?(?:([+-])(\d{1,2}):?(\d{2})?)?$/;
+const HOW_TO_WRITE = 'Write 7d10h, 2006-01-02, 2006-01-02T15:04:05, or the time as a listing shows it.';
+
+/**
+ * Reads the time of `--rewind`: a duration back from now, a day, a time of a day, RFC 3339, or a listing's
+ * `2006-01-02 15:04:05 UTC`; without a zone it is local time. Throws UsageError.
+ */
+export function parseRewind(given: string, nowMs: number): Date {
+  const text = given.trim().replace(/^\[(.*)\]$/, '$1');
+  const duration = parseDurationMs(text);
+  return duration === undefined ? parseMoment(text, given) : new Date(nowMs - duration);
+}
+
+/** Reads the time when something ends: a duration from now, or any that `parseRewind` takes. Throws UsageError for one that is over. */
+export function parseEnd(given: string, nowMs: number): Date {
+  const text = given.trim();
+  const duration = parseDurationMs(text);
+  const end = duration === undefined ? parseMoment(text, given) : new Date(nowMs + duration);
+  if (end.getTime() <= nowMs) throw new UsageError(`\`${given}\` is over already.`, 'Write a time to come, or 7d.');
+  return end;
+}
+
+function parseMoment(text: string, given: string): Date {
+  const match = TIME.exec(text);
+  if (match === null) throw new UsageError(`Unable to parse the time \`${given}\`: unknown format.`, HOW_TO_WRITE);
+  const [, year = '', , month = '', day = '', hour = '00', minute = '00', second = '00', fraction = '', zone] = match;
+  const asUtc = new Date(`${year}-${month}-${day}T${hour}:${minute}:${second}${fraction}Z`);
+  // 30 February would be taken for 2 March.
+  if (Number.isNaN(asUtc.getTime()) || asUtc.getUTCDate() !== Number(day))
+    throw new UsageError(`Unable to parse the time \`${given}\`: there is no such day or hour.`, HOW_TO_WRITE);
+  return new Date(asUtc.getTime() - offsetMinutes(zone, asUtc, given) * 60_000);
+}
+
+/** How far the zone is ahead of UTC at this time of its clock. */
+function offsetMinutes(zone: string | undefined, clock: Date, given: string): number {
+  const local = new Date(
+    clock.getUTCFullYear(),
+    clock.getUTCMonth(),
+    clock.getUTCDate(),
+    clock.getUTCHours(),
+    clock.getUTCMinutes(),
+  );
+  if (zone === undefined) return -local.getTimezoneOffset();
+  const match = OFFSET.exec(zone);
+  if (match !== null) {
+    const [, sign = '+', hours = '0', minutes = '0'] = match;
+    return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes));
+  }
+  // Letters such as CST name several zones: those of this machine are known, in summer and in winter.
+  const year = local.getFullYear();
+  const named = [local, new Date(year, 0), new Date(year, 6)].find((date) => zoneName(date) === zone);
+  if (named !== undefined) return -named.getTimezoneOffset();
+  throw new UsageError(
+    `Unable to parse the time \`${given}\`: ${zone} is not this machine's time zone.`,
+    'Write the offset instead: 2006-01-02T15:04:05+01:00.',
+  );
+}
+
+/** The short name of the local zone at that time, as listings show it. */
+export const zoneName = (date: Date): string =>
+  new Intl.DateTimeFormat('en-US', { timeZoneName: 'short' })
+    .formatToParts(date)
+    .find(({ type }) => type === 'timeZoneName')?.value ?? 'UTC';
+
+/** Reads `--older-than`, `--newer-than` and `--expire`; `flag` names it in the message. Throws UsageError. */
+export function parseAgeMs(text: string, flag: string): number {
+  const duration = parseDurationMs(text.trim());
+  if (duration === undefined)
+    throw new UsageError(`Unable to parse ${flag}=\`${text}\`.`, 'Write a duration such as 7d10h31s.');
+  return duration;
+}

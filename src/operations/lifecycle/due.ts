@@ -1,0 +1,76 @@
+/** What the rules of a bucket let go next, foreseen from its listing; any S3 server will do. */
+import { expiries, type DatedVersion, type Expiry, type LifecycleRule } from '../../bucket/index.js';
+import { list, type Listed } from '../objects/list.js';
+import type { RemotePlace } from '../transfer/place.js';
+
+export interface Due {
+  readonly key: string;
+  readonly versionId: string | undefined;
+  readonly dueAt: Date;
+  readonly ruleId: string;
+  readonly takes: Expiry['takes'];
+}
+
+export interface DueList {
+  /** Soonest first. */
+  readonly first: readonly Due[];
+  /** Of all versions that will go. */
+  readonly count: number;
+}
+
+const SHOWN_MAX = 100;
+
+interface ListedVersion extends DatedVersion {
+  readonly versionId: string | undefined;
+}
+
+export async function whatIsDue(
+  place: RemotePlace,
+  rules: readonly LifecycleRule[],
+  signal: AbortSignal,
+): Promise<DueList> {
+  let first: Due[] = [];
+  let count = 0;
+  const add = async (key: string, listed: readonly Listed[]): Promise<void> => {
+    const versions = await Promise.all(listed.map((one) => datedVersion(place, rules, one)));
+    const soonest = new Map<ListedVersion, Due>();
+    for (const { version, dueMs, ruleId, takes } of expiries(rules, key, versions))
+      if (!soonest.has(version))
+        soonest.set(version, { key, versionId: version.versionId, dueAt: new Date(dueMs), ruleId, takes });
+    count += soonest.size;
+    first.push(...soonest.values());
+    if (first.length > 2 * SHOWN_MAX) first = earliest(first);
+  };
+  let versions: Listed[] = [];
+  for await (const one of list(place, { isRecursive: true, withVersions: true, signal })) {
+    if (versions[0] !== undefined && versions[0].key !== one.key) {
+      await add(versions[0].key, versions);
+      versions = [];
+    }
+    versions.push(one);
+  }
+  if (versions[0] !== undefined) await add(versions[0].key, versions);
+  return { first: earliest(first), count };
+}
+
+const earliest = (due: readonly Due[]): Due[] =>
+  due.toSorted((a, b) => a.dueAt.getTime() - b.dueAt.getTime()).slice(0, SHOWN_MAX);
+
+/** Listings show no tags: they are asked for only where a rule wants some. */
+async function datedVersion(
+  { s3, bucket }: RemotePlace,
+  rules: readonly LifecycleRule[],
+  { key, versionId, modifiedAt, isDeleteMarker = false, sizeBytes }: Listed,
+): Promise<ListedVersion> {
+  const wantsTags = rules.some(
+    ({ isEnabled, filter }) => isEnabled && filter.tags.length > 0 && key.startsWith(filter.prefix ?? ''),
+  );
+  const tags = wantsTags && !isDeleteMarker ? await s3.tagsOf(bucket, key, versionId) : {};
+  return {
+    versionId,
+    modTimeMs: modifiedAt?.getTime() ?? 0,
+    isDeleteMarker,
+    size: sizeBytes,
+    tags: new Map(Object.entries(tags)),
+  };
+}

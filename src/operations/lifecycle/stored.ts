@@ -1,0 +1,42 @@
+/** The document on its server. */
+import { lifecycleDocument, parseLifecycle, type Lifecycle } from '../../bucket/index.js';
+import { isS3Error, md5Header, readText, type S3 } from '../../client/index.js';
+
+export interface BucketRules extends Lifecycle {
+  /** Known of mts and MinIO. */
+  readonly updatedAt: string | undefined;
+}
+
+/** No rules where none were ever set. */
+export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules> {
+  try {
+    const query = { lifecycle: '', withUpdatedAt: 'true' };
+    const { body, headers } = await s3.request({ method: 'GET', bucket, query });
+    const updatedAt = String(headers['x-minio-lifecycleconfig-updatedat'] ?? '').replace(
+      /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,
+      '$1-$2-$3:$4:$5',
+    );
+    return { ...parseLifecycle(Buffer.from(await readText(body))), updatedAt: updatedAt || undefined };
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchLifecycleConfiguration')) return { rules: [], updatedAt: undefined };
+    throw error;
+  }
+}
+
+/** Without rules the document is removed. */
+export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle): Promise<void> {
+  const query = { lifecycle: '' };
+  const document = Buffer.from(lifecycleDocument(lifecycle));
+  const { body } = await s3.request(
+    lifecycle.rules.length === 0
+      ? { method: 'DELETE', bucket, query }
+      : {
+          method: 'PUT',
+          bucket,
+          query,
+          body: document,
+          headers: md5Header(document),
+        },
+  );
+  body.resume();
+}

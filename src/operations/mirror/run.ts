@@ -1,0 +1,153 @@
+/**
+ * A mirror run: the planned copies carried out, several at a time, then the removals.
+ */
+import { Readable } from 'node:stream';
+import { ConnectionError, isS3Error } from '../../client/index.js';
+import type { CopyItem } from '../transfer/copy-plan.js';
+import type { Place } from '../transfer/place.js';
+import {
+  emptyTotals,
+  runTransfers,
+  type RunOptions,
+  type TransferListener,
+  type TransferTotals,
+} from '../transfer/run.js';
+import type { TransferContext } from '../transfer/send.js';
+import { NoFile } from '../transfer/walk.js';
+import { KnownPairs } from './known-pairs.js';
+import type { MirrorEntry } from './listing.js';
+import { planMirror, type MirrorOptions } from './plan.js';
+import { removeExtras } from './removals.js';
+import { ContentComparison } from './same-content.js';
+
+export interface MirrorRunOptions extends MirrorOptions {
+  readonly transfer: RunOptions;
+  readonly isDryRun: boolean;
+  /** Go on with the other objects even after a failure that will meet them too. */
+  readonly isSkippingErrors: boolean;
+  /** Where it is remembered what was found equal. */
+  readonly memoryDir?: string | undefined;
+}
+
+export interface MirrorListener extends TransferListener {
+  onRemove(target: Place, totals: TransferTotals): void;
+  onRemoveFailed(target: Place, error: unknown): void;
+  /** Differs, but overwriting was not asked for. */
+  onConflict(target: Place, reason: 'size' | 'content'): void;
+  /** Cannot be read (or is no file, if `reason` is a NoFile), and was passed over. */
+  onObstacle(place: Place, reason: Error): void;
+}
+
+/**
+ * Makes the target like the source once. Failures of items go to the listener; a listing that fails is thrown.
+ */
+export async function runMirror(
+  source: Place,
+  target: Place,
+  options: MirrorRunOptions,
+  context: Omit<TransferContext, 'onBytes'>,
+  listener: MirrorListener,
+): Promise<TransferTotals> {
+  const { signal, isDryRun, memoryDir } = options;
+  const totals = emptyTotals();
+  const known = await KnownPairs.open(memoryDir, source, target);
+  const comparison = new ContentComparison(source, target, known, signal);
+  const entries = new WeakMap<CopyItem, MirrorEntry>();
+  const extras: string[] = [];
+  const blocked: CopyItem[] = [];
+  let doubt: Error | undefined;
+  let isStopped = false;
+
+  /** The copies of the plan, for the transfers to pull; all else is noted on the way. */
+  async function* copies(): AsyncGenerator<CopyItem> {
+    for await (const action of planMirror(source, target, options, comparison)) {
+      if (isStopped) return;
+      if (action.kind === 'copy') {
+        entries.set(action.item, action.entry);
+        if (isDryRun) pretend(action.item, totals, listener);
+        else yield action.item;
+      } else if (action.kind === 'remove') extras.push(action.name);
+      else if (action.kind === 'conflict') listener.onConflict(action.target, action.reason);
+      else {
+        listener.onObstacle(action.place, action.reason);
+        if (!(action.reason instanceof NoFile)) doubt ??= action.reason;
+      }
+    }
+  }
+  const watched: TransferListener = {
+    onStart: (item, all) => listener.onStart(item, all),
+    onBytes: (all) => listener.onBytes(all),
+    onDone: (item, state) => {
+      const entry = entries.get(item);
+      if (entry !== undefined) comparison.remember(entry, state);
+    },
+    onFailed: (item, error) => {
+      if (options.isRemoving && IN_THE_WAY.has((error as NodeJS.ErrnoException).code ?? '')) {
+        totals.failedCount -= 1;
+        blocked.push(item);
+        return;
+      }
+      const isOneBucket = target.kind === 'local' || target.bucket !== '';
+      isStopped ||= !options.isSkippingErrors && (isForAll(error) || (isOneBucket && isS3Error(error, 'NoSuchBucket')));
+      listener.onFailed(item, error);
+    },
+  };
+  let isWhole = false;
+  try {
+    await runTransfers(copies(), options.transfer, context, watched, totals);
+    isWhole = !isStopped;
+  } finally {
+    if (!isDryRun) await known.save(isWhole);
+  }
+  const remove = async (): Promise<void> => {
+    const failed = (place: Place, error: unknown): void => {
+      totals.failedCount += 1;
+      listener.onRemoveFailed(place, error);
+    };
+    try {
+      if (doubt !== undefined)
+        throw new Error(`Not everything could be listed, so nothing is removed: ${doubt.message}`);
+      await removeExtras(extras, source, target, isDryRun, signal, {
+        onRemove: (place) => listener.onRemove(place, totals),
+        onRemoveFailed: failed,
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      failed(target, error);
+    }
+  };
+  if (extras.length > 0 && !isStopped) await remove();
+  if (blocked.length > 0) {
+    const { itemCount, sizeBytes } = totals;
+    await runTransfers(Readable.from(blocked), options.transfer, context, listener, totals);
+    Object.assign(totals, { itemCount, sizeBytes });
+  }
+  return totals;
+}
+
+/** A file has the name of a folder that is to come, or the other way round: removals may make room. */
+const IN_THE_WAY = new Set(['EISDIR', 'ENOTDIR', 'EEXIST']);
+const FOR_ALL = new Set([
+  ...['ENOSPC', 'EDQUOT', 'EROFS'],
+  ...['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'RequestTimeTooSkewed', 'XMinioStorageFull'],
+]);
+
+/** True for what will meet the other items too: one odd item stops nobody. */
+function isForAll(error: unknown): boolean {
+  if (error instanceof ConnectionError) return true;
+  return isS3Error(error, ...FOR_ALL) || FOR_ALL.has((error as NodeJS.ErrnoException).code ?? '');
+}
+
+/** The totals of a dry run are those that the real one would have. */
+function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
+  totals.itemCount += 1;
+  if (item.refusal !== undefined) {
+    totals.failedCount += 1;
+    listener.onFailed(item, item.refusal);
+    return;
+  }
+  totals.doneCount += 1;
+  totals.sizeBytes += item.sizeBytes;
+  totals.movedBytes += item.sizeBytes;
+  listener.onStart(item, totals);
+}

@@ -1,0 +1,34 @@
+/** The versions of objects that a target and its flags mean. */
+import { list } from '../objects/list.js';
+import { namedKeys, type RemotePlace } from '../transfer/place.js';
+
+export interface VersionsWanted {
+  readonly isRecursive: boolean;
+  readonly withVersions: boolean;
+  readonly versionId: string | undefined;
+  readonly rewindTo: Date | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface NamedVersion {
+  readonly key: string;
+  /** Undefined for the latest. */
+  readonly versionId: string | undefined;
+}
+
+/** Without delete markers, which cannot be locked. */
+export async function* versionsMeant(place: RemotePlace, wanted: VersionsWanted): AsyncGenerator<NamedVersion> {
+  const { isRecursive, withVersions, versionId, rewindTo, signal } = wanted;
+  if (versionId !== undefined || (!isRecursive && !withVersions && rewindTo === undefined)) {
+    yield { key: place.key, versionId };
+    return;
+  }
+  const isNamed = isRecursive
+    ? await namedKeys(place, signal, withVersions || rewindTo !== undefined)
+    : (key: string) => key === place.key;
+  for await (const entry of list(place, { isRecursive: true, withVersions, rewindTo, signal })) {
+    // A key comes before all that begin like it.
+    if (!isRecursive && !isNamed(entry.key)) return;
+    if (entry.isDeleteMarker !== true && isNamed(entry.key)) yield { key: entry.key, versionId: entry.versionId };
+  }
+}

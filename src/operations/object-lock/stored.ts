@@ -1,0 +1,77 @@
+/** The documents of object lock on their server. */
+import { createHash } from 'node:crypto';
+import {
+  legalHoldDocument,
+  objectLockDocument,
+  parseLegalHold,
+  parseObjectLock,
+  parseRetention,
+  retentionDocument,
+  type DefaultRetention,
+  type LegalHold,
+  type Retention,
+} from '../../bucket/index.js';
+import { isS3Error, readText, type S3 } from '../../client/index.js';
+
+interface Place {
+  readonly s3: S3;
+  readonly bucket: string;
+  readonly key: string;
+  readonly versionId?: string | undefined;
+}
+
+/** The retention of new objects; `none` where they get none, undefined for a bucket without object lock. */
+export async function getObjectLock(s3: S3, bucket: string): Promise<DefaultRetention | 'none' | undefined> {
+  try {
+    return parseObjectLock(await read({ s3, bucket, key: '' }, 'object-lock')) ?? 'none';
+  } catch (error) {
+    if (isS3Error(error, 'ObjectLockConfigurationNotFoundError')) return undefined;
+    throw error;
+  }
+}
+
+export function putObjectLock(s3: S3, bucket: string, retention: DefaultRetention | undefined): Promise<void> {
+  return write({ s3, bucket, key: '' }, 'object-lock', objectLockDocument(retention));
+}
+
+export function getRetention(place: Place): Promise<Retention | undefined> {
+  return read(place, 'retention').then(parseRetention, ifUnlocked);
+}
+
+/** Undefined takes it away. `bypass` asks to go past governance. */
+export function putRetention(place: Place, retention: Retention | undefined, bypass: boolean): Promise<void> {
+  return write(place, 'retention', retentionDocument(retention), {
+    ...(bypass && { 'x-amz-bypass-governance-retention': 'true' }),
+  });
+}
+
+export function getLegalHold(place: Place): Promise<LegalHold | undefined> {
+  return read(place, 'legal-hold').then(parseLegalHold, ifUnlocked);
+}
+
+export function putLegalHold(place: Place, hold: LegalHold): Promise<void> {
+  return write(place, 'legal-hold', legalHoldDocument(hold));
+}
+
+function ifUnlocked(error: unknown): undefined {
+  if (isS3Error(error, 'NoSuchObjectLockConfiguration')) return undefined;
+  throw error;
+}
+
+async function read({ s3, bucket, key, versionId }: Place, resource: string): Promise<Uint8Array> {
+  const { body } = await s3.request({ method: 'GET', bucket, key, query: { [resource]: '', versionId } });
+  return Buffer.from(await readText(body));
+}
+
+async function write(
+  { s3, bucket, key, versionId }: Place,
+  resource: string,
+  document: string,
+  more: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const bytes = Buffer.from(document);
+  const headers = { ...more, 'content-md5': createHash('md5').update(bytes).digest('base64') };
+  const query = { [resource]: '', versionId };
+  const { body } = await s3.request({ method: 'PUT', bucket, key, query, headers, body: bytes });
+  body.resume();
+}

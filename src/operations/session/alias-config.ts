@@ -1,0 +1,148 @@
+/**
+ * Aliases: names of servers with their keys. They live in mc's config.json, version 10, in the folder of `--config-dir`;
+ * `MC_HOST_<alias>` variables (and `MTS_HOST_<alias>`) come before the file. Where our own folder has no config.json, the
+ * aliases of mc's folder are read, never written.
+ */
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { UsageError } from '../../base/index.js';
+import { ALIAS_NAME, parseAlias, type Alias } from '../../client/index.js';
+import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
+import { readSettings } from '../input/settings-file.js';
+
+/** The oldest version whose file names each server with its keys. */
+const OLDEST_VERSION = 7;
+
+interface StoredConfig {
+  readonly version: string;
+  /** As they are in the file, with what only mc knows. */
+  readonly aliases: Record<string, unknown>;
+}
+
+/** `~/.mts`, or what MTS_CONFIG_DIR or MC_CONFIG_DIR says. */
+export function defaultConfigDir(): string {
+  return process.env['MTS_CONFIG_DIR'] || process.env['MC_CONFIG_DIR'] || join(homedir(), '.mts');
+}
+
+/** Where settings are looked for: our own default folder is followed by mc's, which is never written. */
+export function settingsFolders(dir: string): string[] {
+  return dir === join(homedir(), '.mts') ? [dir, join(homedir(), '.mc')] : [dir];
+}
+
+/** A new installation knows the server that `mts server` starts with nothing configured. */
+const FIRST_CONFIG: StoredConfig = {
+  version: '10',
+  aliases: { local: { url: 'http://localhost:9000', accessKey: '', secretKey: '', api: 'S3v4', path: 'auto' } },
+};
+
+/** The aliases of one config folder. Reads when asked; writes replace the file as a whole and keep the one before as config.json.old. */
+export class AliasConfig {
+  readonly file: string;
+
+  constructor(readonly dir: string) {
+    this.file = join(dir, 'config.json');
+  }
+
+  /** All aliases by name; those of the environment hide those of the file. Throws UsageError for a file that is none. */
+  list(): Alias[] {
+    const byName = new Map<string, Alias>();
+    const { config, file } = this.#read();
+    for (const [name, stored] of Object.entries(config.aliases)) byName.set(name, fromStored(name, stored, file));
+    for (const alias of aliasesFromEnvironment()) byName.set(alias.name, alias);
+    return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  find(name: string): Alias | undefined {
+    if (!ALIAS_NAME.test(name)) return undefined;
+    const fromEnvironment = aliasFromEnvironment(name);
+    if (fromEnvironment !== undefined) return fromEnvironment;
+    const { config, file } = this.#read();
+    const stored = Object.hasOwn(config.aliases, name) ? config.aliases[name] : undefined;
+    return stored === undefined ? undefined : fromStored(name, stored, file);
+  }
+
+  set(alias: Omit<Alias, 'source'>): void {
+    const { config } = this.#read();
+    const { name, url, accessKey, secretKey, sessionToken, api, path } = alias;
+    config.aliases[name] = {
+      url,
+      accessKey,
+      secretKey,
+      ...(sessionToken === undefined ? {} : { sessionToken }),
+      api,
+      path,
+    };
+    this.#write(config);
+  }
+
+  /** False when the file has no such alias. */
+  remove(name: string): boolean {
+    const { config } = this.#read();
+    if (!Object.hasOwn(config.aliases, name)) return false;
+    delete config.aliases[name];
+    this.#write(config);
+    return true;
+  }
+
+  #read(): { config: StoredConfig; file: string } {
+    for (const folder of settingsFolders(this.dir)) {
+      const file = join(folder, 'config.json');
+      const text = readSettings(file);
+      if (text !== undefined) return { config: parseConfig(text, file), file };
+    }
+    return { config: structuredClone(FIRST_CONFIG), file: this.file };
+  }
+
+  #write(config: StoredConfig): void {
+    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
+    const fresh = `${this.file}.${process.pid}.new`;
+    writeFileSync(fresh, JSON.stringify(config, undefined, '\t'), { mode: 0o600 });
+    if (existsSync(this.file)) renameSync(this.file, `${this.file}.old`);
+    renameSync(fresh, this.file);
+  }
+}
+
+function parseConfig(text: string, file: string): StoredConfig {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(text);
+  } catch (error) {
+    const isEmpty = text.trim() === '';
+    throw new UsageError(
+      isEmpty
+        ? `The configuration ${file} is empty.`
+        : `The configuration ${file} is not JSON: ${(error as Error).message}.`,
+      existsSync(`${file}.old`)
+        ? `Repair it, or put ${file}.old in its place.`
+        : 'Repair it, or remove it and set the aliases again.',
+    );
+  }
+  const {
+    version: given,
+    aliases,
+    hosts,
+  } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown };
+  const version = typeof given === 'number' ? String(given) : given;
+  // Until 2020 aliases were called hosts; until 2016 keys belonged to patterns of host names.
+  const table = aliases ?? hosts;
+  if (typeof version === 'string' && Number.parseFloat(version) < OLDEST_VERSION)
+    throw new UsageError(
+      `The configuration ${file} has version ${version}, which was in use until 2016.`,
+      'Set its aliases again (`mts alias set`) after moving it away, or start a current mc once, which renews it.',
+    );
+  if (typeof version !== 'string' || typeof table !== 'object' || table === null || Array.isArray(table)) {
+    throw new UsageError(
+      `The configuration ${file} is not one of mc's or mts's: it needs "version" and "aliases"${
+        typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)
+          ? ''
+          : `, and holds ${text.trim().slice(0, 20)}`
+      }.`,
+      'Remove it and set the aliases again, or put the right file in its place.',
+    );
+  }
+  return { version: '10', aliases: table as Record<string, unknown> };
+}
+
+const fromStored = (name: string, stored: unknown, file: string): Alias =>
+  parseAlias(name, stored, file, `The alias \`${name}\` in ${file}`);

@@ -1,0 +1,57 @@
+/** Aliases of the environment: `MC_HOST_<alias>` variables, and the file of such lines that MC_CONFIG_ENV_FILE names. Ours begin with MTS. */
+import { UsageError } from '../../base/index.js';
+import { ALIAS_NAME, parseAliasUrl, type Alias } from '../../client/index.js';
+import { readSettings } from '../input/settings-file.js';
+
+const VARIABLE = /^(MTS|MC)_HOST_(.+)$/;
+
+/** The alias of that name. What is wrong with others is no matter. */
+export function aliasFromEnvironment(name: string): Alias | undefined {
+  refuseTokenService(name);
+  for (const variable of [`MTS_HOST_${name}`, `MC_HOST_${name}`]) {
+    const value = process.env[variable];
+    if (value !== undefined && value !== '') return parseAliasUrl(name, value, 'env', variable);
+  }
+  return aliasesFromFile().get(name)?.();
+}
+
+/** All of them. */
+export function aliasesFromEnvironment(): Alias[] {
+  const variables = Object.keys(process.env).flatMap((variable) => VARIABLE.exec(variable)?.[2] ?? []);
+  const names = new Set([...variables, ...aliasesFromFile().keys()]);
+  return [...names].filter((name) => ALIAS_NAME.test(name)).flatMap((name) => aliasFromEnvironment(name) ?? []);
+}
+
+/** Lines are read when their alias is asked for. */
+function aliasesFromFile(): ReadonlyMap<string, () => Alias> {
+  const file = process.env['MTS_CONFIG_ENV_FILE'] || process.env['MC_CONFIG_ENV_FILE'];
+  if (file === undefined || file === '') return new Map();
+  const text = readSettings(file);
+  if (text === undefined)
+    throw new UsageError(`MC_CONFIG_ENV_FILE names ${file}, which does not exist.`, 'Correct the path, or unset it.');
+  const found = new Map<string, () => Alias>();
+  for (const [index, line] of text.split(/\r?\n/).entries()) {
+    const match = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line);
+    if (match === null) {
+      if (/^\s*(#|$)/.test(line)) continue;
+      throw new UsageError(`Line ${index + 1} of ${file} is not MC_HOST_alias=https://ACCESSKEY:SECRETKEY@host:port.`);
+    }
+    const [, variable = '', quoted = ''] = match;
+    const name = VARIABLE.exec(variable)?.[2];
+    const value = quoted.replace(/^(["'])(.*)\1$/, '$2');
+    // mc takes the alias alone, too. Other variables may stand beside them.
+    if (name === undefined && !/^https?:\/\//i.test(value)) continue;
+    const alias = name ?? variable;
+    found.set(alias, () => parseAliasUrl(alias, value, file, `${variable} in line ${index + 1} of ${file}`));
+  }
+  return found;
+}
+
+function refuseTokenService(name: string): void {
+  const variable = `MC_STS_ENDPOINT_${name}`;
+  if (process.env[variable])
+    throw new UsageError(
+      `${variable} is set, but mts does not fetch keys from a token service.`,
+      `Fetch them, set MC_HOST_${name}=https://ACCESSKEY:SECRETKEY:SESSIONTOKEN@host, and unset ${variable}.`,
+    );
+}

@@ -1,0 +1,62 @@
+/**
+ * Refuses places that nobody can mean, before a command changes anything. In scripts an empty variable makes `S//site` of `S/$B/site`
+ * and `/` of `$DIR/`; a mistyped alias makes a folder here.
+ */
+import { existsSync } from 'node:fs';
+import { parse, resolve } from 'node:path';
+import { UsageError } from '../../base/index.js';
+import type { LocalPlace, Place, RemotePlace } from '../transfer/place.js';
+
+/**
+ * What a command does with a place: only looks at it; reads it to write elsewhere (`source`); writes there (`target`); removes one thing
+ * (`remove`), or all that is in it (`clear`).
+ */
+export type PlaceUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
+
+/**
+ * Throws a UsageError that says what is wrong and how to say what was meant.
+ * @param isDangerous a whole server may be cleared
+ */
+export function refuseSlips(place: Place, use: PlaceUse, isDangerous = false): void {
+  if (place.text === '') throw new UsageError('An argument is empty: it names nothing.', EMPTY_VARIABLE);
+  if (place.kind === 'local') refuseLocal(place, use);
+  else if (use !== 'look') refuseRemote(place, use, isDangerous);
+}
+
+const EMPTY_VARIABLE = 'Is a variable empty?';
+
+function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, isDangerous: boolean): void {
+  // A single key may have an empty part on other servers than MinIO; whether it does is looked at before anything is done with it.
+  const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
+  if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
+    throw new UsageError(`\`${text}\` has an empty part, between two slashes.`, EMPTY_VARIABLE);
+  }
+  if (bucket === '' && (use === 'remove' || use === 'clear') && !isDangerous) {
+    throw new UsageError(
+      `\`${text}\` is a whole server: this operation results in site-wide removal.`,
+      'If you are really sure, retry this command with ‘--dangerous’ (rm and rb want ‘--force’ too).',
+    );
+  }
+}
+
+function refuseLocal({ text }: LocalPlace, use: PlaceUse): void {
+  const first = /^([\w-]+)\//.exec(text)?.[1];
+  if (first !== undefined && !existsSync(first)) {
+    throw new UsageError(
+      `\`${first}\` is neither an alias nor a folder here.`,
+      `\`mts alias set ${first} URL\` makes it an alias; \`./${text}\` is the path.`,
+    );
+  }
+  if (use === 'look') return;
+  const path = resolve(text);
+  const isRoot = path === parse(path).root;
+  if (isRoot && (use === 'remove' || use === 'clear')) {
+    throw new UsageError(`\`${text}\` is this whole machine, which mts does not remove.`, EMPTY_VARIABLE);
+  }
+  if (isRoot && /^[/\\]+$/.test(text)) {
+    throw new UsageError(`\`${text}\` is this whole machine.`, `${EMPTY_VARIABLE} If it is meant, write \`/.\`.`);
+  }
+  if (use === 'clear' && /[/\\]{2}/.test(text)) {
+    throw new UsageError(`\`${text}\` has an empty part, between two slashes.`, EMPTY_VARIABLE);
+  }
+}

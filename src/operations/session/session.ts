@@ -1,0 +1,62 @@
+/** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
+import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
+import { AliasConfig, settingsFolders } from './alias-config.js';
+import { refuseSlips, type PlaceUse } from './place-guard.js';
+import type { Place } from '../transfer/place.js';
+
+export interface SessionOptions extends S3Options {
+  readonly configDir: string;
+}
+
+export class Session {
+  readonly aliases: AliasConfig;
+  readonly #options: SessionOptions;
+  readonly #transport: Transport;
+  readonly #clients = new Map<string, S3>();
+
+  constructor(options: SessionOptions) {
+    this.#options = { ...options, settingsFolders: settingsFolders(options.configDir) };
+    this.aliases = new AliasConfig(options.configDir);
+    this.#transport = new Transport(this.#options);
+  }
+
+  /** The client of an alias; the same one for the same alias. */
+  s3(alias: Alias): S3 {
+    const known = this.#clients.get(alias.name);
+    if (known !== undefined) return known;
+    const made = new S3(alias, this.#options, this.#transport);
+    this.#clients.set(alias.name, made);
+    return made;
+  }
+
+  /** A client for credentials that are no alias (yet). */
+  s3Of(alias: Alias): S3 {
+    return new S3(alias, this.#options, this.#transport);
+  }
+
+  /**
+   * `ALIAS/BUCKET/PREFIX` when the first element is a known alias, a local path otherwise. On Windows `\` is a slash too.
+   * Throws a UsageError where `use` needs to be surer of the place than the text is.
+   */
+  place(text: string, use: PlaceUse, isDangerous = false): Place {
+    const place = this.#parse(text, use);
+    refuseSlips(place, use, isDangerous);
+    return place;
+  }
+
+  #parse(text: string, use: PlaceUse): Place {
+    const slashed = process.platform === 'win32' ? text.replaceAll('\\', '/') : text;
+    const [name = '', ...rest] = slashed.split('/');
+    const alias = this.aliases.find(name);
+    if (alias === undefined) return { kind: 'local', text };
+    // `S//b` from S=s/ is `s/b` to mc. Where nothing is at risk it is here too.
+    if (use === 'look' && rest[0] === '' && rest.length > 1)
+      return this.#parse([name, ...rest.slice(1)].join('/'), use);
+    const [bucket = '', ...key] = rest;
+    return { kind: 'remote', text: slashed, alias: name, s3: this.s3(alias), bucket, key: key.join('/') };
+  }
+
+  close(): void {
+    this.#transport.close();
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Where bytes come from: a local file or an object, both readable by range and able to tell whether they changed.
+ */
+import { createReadStream, type BigIntStats } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { crc32 } from 'node:zlib';
+import { isEtagMd5, type S3 } from '../../client/index.js';
+import type { ByteRange } from './parts.js';
+
+export interface ByteSource {
+  /** Absolute path, or URL with version id: what a session is found by. */
+  readonly identity: string;
+  /** Differs when the content may differ. */
+  readonly stamp: string;
+  readonly sizeBytes: number;
+  open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+  /** The ETag of the content, once something was read, if it is known to be made of MD5s. */
+  md5Etag(): string | undefined;
+  /** Rejects when the source is no longer what it was when the transfer began. */
+  confirmUnchanged(): Promise<void>;
+}
+
+const READ_CHUNK_BYTES = 512 * 1024;
+
+/** The file is no longer what it was when its copy began: what was read may be half old, half new. */
+export class FileChanged extends Error {
+  override readonly name = 'FileChanged';
+
+  constructor(path: string) {
+    super(
+      `\`${path}\` was changed while it was being read; nothing was stored of it. Run the command again when it is at rest.`,
+    );
+  }
+}
+
+/** A local file as it was when `stats` were taken. */
+export function fileSource(path: string, stats: BigIntStats): ByteSource {
+  return new FileSource(path, stats);
+}
+
+class FileSource implements ByteSource {
+  readonly identity: string;
+  readonly stamp: string;
+  readonly sizeBytes: number;
+  /** CRC-32 of the ranges that were read, by their first byte. */
+  readonly #read = new Map<number, { readonly last: number; readonly crc: number }>();
+
+  constructor(
+    private readonly path: string,
+    stats: BigIntStats,
+  ) {
+    this.identity = path;
+    this.stamp = stateOf(stats);
+    this.sizeBytes = Number(stats.size);
+  }
+
+  open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    return Promise.resolve(this.#steadily(range, signal));
+  }
+
+  /** The last bytes of a whole file are given only when it was found unchanged: a request that lacks them stores nothing. */
+  async *#steadily(range: ByteRange, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const isWhole = range.first === 0 && range.last === this.sizeBytes - 1;
+    let crc = 0;
+    let held: Uint8Array | undefined;
+    for await (const chunk of this.#chunks(range, signal)) {
+      if (held !== undefined) yield held;
+      held = chunk;
+      crc = crc32(chunk, crc);
+    }
+    this.#read.set(range.first, { last: range.last, crc });
+    if (isWhole) await this.confirmUnchanged();
+    if (held !== undefined) yield held;
+  }
+
+  md5Etag(): undefined {
+    return undefined;
+  }
+
+  /** A file that only grew, as logs do, is as good as unchanged: read again, its first bytes are still those that were read. */
+  async confirmUnchanged(): Promise<void> {
+    const now = await stat(this.path, { bigint: true });
+    if (stateOf(now) === this.stamp) return;
+    let position = 0;
+    for (let range = this.#read.get(0); range !== undefined; range = this.#read.get(position)) {
+      let crc = 0;
+      for await (const chunk of this.#chunks({ first: position, last: range.last })) crc = crc32(chunk, crc);
+      if (crc !== range.crc) break;
+      position = range.last + 1;
+      if (position >= this.sizeBytes) return;
+    }
+    throw new FileChanged(this.path);
+  }
+
+  async *#chunks({ first, last }: ByteRange, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    if (last < first) return;
+    let position = first;
+    const stream = createReadStream(this.path, {
+      start: first,
+      end: last,
+      highWaterMark: READ_CHUNK_BYTES,
+      ...(signal === undefined ? {} : { signal }),
+    });
+    for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+      position += chunk.length;
+      yield chunk;
+    }
+    if (position <= last) throw new FileChanged(this.path);
+  }
+}
+
+/** Differs when anything was done to the file since: nobody can set the time of its last change. */
+export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string =>
+  [size, mtimeNs, ctimeNs, ino].join('-');
+
+/** Where an object is. */
+export interface ObjectPlace {
+  readonly s3: S3;
+  readonly bucket: string;
+  readonly key: string;
+  readonly versionId?: string | undefined;
+}
+
+/** What must be known of an object before its bytes are asked for; a listing's row or a HEAD tells it. */
+export interface ObjectFacts {
+  readonly sizeBytes: number;
+  /** Without quotes. */
+  readonly etag: string;
+}
+
+/** An object; every range is asked for on condition that the ETag is still the same. */
+export function objectSource(place: ObjectPlace, facts: ObjectFacts): ByteSource {
+  const { s3, bucket, key, versionId } = place;
+  let canVerify = false;
+  return {
+    identity: `${s3.plainUrl(bucket, key)}${versionId === undefined ? '' : `?versionId=${versionId}`}`,
+    stamp: facts.etag,
+    sizeBytes: facts.sizeBytes,
+    open: async (range, signal) => {
+      const headers = { 'if-match': `"${facts.etag}"` };
+      const isWhole = range.first === 0 && range.last === facts.sizeBytes - 1;
+      const answer = await s3.get(bucket, key, { versionId, headers, signal, ...(isWhole ? {} : { range }) });
+      canVerify = isEtagMd5(answer.headers);
+      return answer.body;
+    },
+    md5Etag: () => (canVerify ? facts.etag : undefined),
+    confirmUnchanged: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,155 @@
+/**
+ * `pipe`: bytes of unknown length from standard input into an object, part by part, without ever holding more than the
+ * parts in flight; or into a local file, which gets its name when the input has ended.
+ */
+import { createHash } from 'node:crypto';
+import { open, rm } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import type { Readable } from 'node:stream';
+import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
+import type { CompletedPart } from '../../client/index.js';
+import type { ObjectPlace } from './byte-source.js';
+import { openStream, openTarget, partialPath, publish, writeFully } from './local-target.js';
+import { forEachParallel } from './parallel.js';
+import { withRetry } from './retry.js';
+import type { TransferContext } from './send.js';
+
+/** Parts grow by this factor every so many parts, so that 10,000 of them reach 5 TiB while a short input stays light. */
+const PART_GROWTH_EVERY = 1_000;
+const PART_GROWTH = 2;
+
+interface PipeOptions {
+  /** Size of the parts, of the first thousand when `isGrowing`. */
+  readonly partSizeBytes: number;
+  readonly isGrowing: boolean;
+  /** Parts in memory and in flight at once. */
+  readonly parallel: number;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Stores all of `input`; resolves to its length. When the input or the upload fails, the upload is aborted. */
+export async function pipeToObject(
+  input: Readable,
+  target: ObjectPlace,
+  options: PipeOptions,
+  context: TransferContext,
+): Promise<number> {
+  const { s3, bucket, key } = target;
+  const { signal } = context;
+  const uploadId = await withRetry(
+    () => s3.createUpload(bucket, key, { headers: { ...options.headers, ...context.checksum?.uploadHeaders }, signal }),
+    signal,
+    context.retry,
+  );
+  try {
+    const parts: CompletedPart[] = [];
+    let total = 0;
+    await forEachParallel(cutParts(input, options, signal), options.parallel, async ({ number, data }) => {
+      total += data.length;
+      parts.push(await sendBuffer(target, uploadId, number, data, context));
+    });
+    parts.sort((a, b) => a.partNumber - b.partNumber);
+    await withRetry(
+      () =>
+        s3.completeUpload(bucket, key, uploadId, parts, {
+          headers: context.checksum?.completeHeaders,
+          sizeBytes: total,
+          signal,
+        }),
+      signal,
+      context.retry,
+    );
+    return total;
+  } catch (error) {
+    input.destroy();
+    await s3.dropUpload(bucket, key, uploadId);
+    throw error;
+  }
+}
+
+interface Part {
+  readonly number: number;
+  readonly data: Buffer;
+}
+
+/** Cuts a stream into parts; an empty stream is one empty part. */
+async function* cutParts(input: Readable, options: PipeOptions, signal: AbortSignal): AsyncGenerator<Part> {
+  let number = 1;
+  let size = options.partSizeBytes;
+  let held: Buffer[] = [];
+  let heldBytes = 0;
+  for await (const chunk of input as AsyncIterable<Buffer>) {
+    signal.throwIfAborted();
+    held.push(chunk);
+    heldBytes += chunk.length;
+    while (heldBytes >= size) {
+      const all = Buffer.concat(held);
+      yield { number, data: all.subarray(0, size) };
+      held = [all.subarray(size)];
+      heldBytes -= size;
+      number += 1;
+      if (number > PART_NUMBER_MAX) {
+        throw new UsageError('The input is too long for 10,000 parts of this size.', 'Use a larger --part-size.');
+      }
+      if (options.isGrowing && number % PART_GROWTH_EVERY === 0) size *= PART_GROWTH;
+    }
+  }
+  if (heldBytes > 0 || number === 1) yield { number, data: Buffer.concat(held) };
+}
+
+async function sendBuffer(
+  target: ObjectPlace,
+  uploadId: string,
+  number: number,
+  data: Buffer,
+  context: TransferContext,
+): Promise<CompletedPart> {
+  const { s3, bucket, key } = target;
+  const { signal } = context;
+  const checksum = await context.checksum?.compute(oneChunk(data));
+  await context.uploadLimit?.take(data.length, signal);
+  // The server refuses what has another MD5 when it arrives.
+  const headers = { ...checksum?.headers, 'content-md5': createHash('md5').update(data).digest('base64') };
+  const written = await withRetry(
+    () => s3.uploadPart(bucket, key, uploadId, number, data, { headers, signal }),
+    signal,
+    context.retry,
+  );
+  context.onBytes(data.length);
+  return { partNumber: number, etag: written.etag, checksum: checksum?.element };
+}
+
+// eslint-disable-next-line @typescript-eslint/require-await
+async function* oneChunk(data: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield data;
+}
+
+/** Stores all of `input` in a file, or writes it into a device or pipe; resolves to its length. */
+export async function pipeToFile(input: Readable, path: string, context: TransferContext): Promise<number> {
+  const target = await openTarget(resolve(path));
+  let total = 0;
+  const drainInto = async (write: (chunk: Buffer) => Promise<void>): Promise<void> => {
+    for await (const chunk of input as AsyncIterable<Buffer>) {
+      context.signal.throwIfAborted();
+      await write(chunk);
+      total += chunk.length;
+      context.onBytes(chunk.length);
+    }
+  };
+  if (target.kind === 'stream') {
+    const stream = await openStream(target.path, context.signal);
+    await drainInto((chunk) => stream.write(chunk)).finally(() => stream.close());
+    return total;
+  }
+  const partial = partialPath(target.path, process.pid);
+  const file = await open(partial, 'w');
+  try {
+    await drainInto((chunk) => writeFully(file, chunk));
+    await publish(file, partial, target, () => Promise.resolve());
+    return total;
+  } catch (error) {
+    await file.close();
+    await rm(partial, { force: true });
+    throw error;
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Both ends of a transfer as values: a local path, or a bucket and key on a server.
+ */
+import { stat } from 'node:fs/promises';
+import { join, normalize, resolve } from 'node:path';
+import { UsageError } from '../../base/index.js';
+import { isS3Error, type S3 } from '../../client/index.js';
+
+export interface LocalPlace {
+  readonly kind: 'local';
+  /** As it was typed. */
+  readonly text: string;
+}
+
+export interface RemotePlace {
+  readonly kind: 'remote';
+  readonly text: string;
+  readonly alias: string;
+  readonly s3: S3;
+  /** Empty for the alias alone. */
+  readonly bucket: string;
+  /** Empty for the bucket alone; may end with a slash. */
+  readonly key: string;
+}
+
+export type Place = LocalPlace | RemotePlace;
+
+/** How a place is shown in results: `alias/bucket/key`; a local path without `./`. */
+export function placeName(place: Place): string {
+  if (place.kind === 'local') return normalize(place.text);
+  return [place.alias, place.bucket, place.key].filter((part) => part !== '').join('/');
+}
+
+/** Local sources are shown as absolute paths. */
+export function sourceName(place: Place): string {
+  return place.kind === 'local' ? resolve(place.text) : placeName(place);
+}
+
+/** The place called `name` inside a folder. `name` may contain slashes. */
+export function placeInside(folder: Place, name: string): Place {
+  if (folder.kind === 'local') return { kind: 'local', text: join(folder.text, name) };
+  if (folder.bucket === '') {
+    const at = name.indexOf('/');
+    const [bucket, key] = at < 0 ? [name, ''] : [name.slice(0, at), name.slice(at + 1)];
+    return remoteAt(folder, bucket, key);
+  }
+  const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
+  return remoteAt(folder, folder.bucket, prefix + name);
+}
+
+export function remoteAt(place: RemotePlace, bucket: string, key: string): RemotePlace {
+  return { ...place, bucket, key, text: `${place.alias}/${bucket}/${key}` };
+}
+
+/** The name after the last slash. */
+export function baseName(place: Place): string {
+  const path =
+    place.kind === 'local' ? resolve(place.text) : place.key === '' ? place.bucket : place.key.replace(/\/+$/, '');
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+/**
+ * True when things copied there keep their names: a trailing slash, a bucket, an alias, an existing directory, or a
+ * prefix that already has something under it.
+ */
+export async function isFolder(place: Place, signal: AbortSignal): Promise<boolean> {
+  if (place.text.endsWith('/')) return true;
+  if (place.kind === 'local') return (await stat(place.text).catch(() => undefined))?.isDirectory() ?? false;
+  return place.key === '' || (await hasPrefix(place, `${place.key}/`, signal));
+}
+
+/**
+ * Which keys a name means to what is done recursively: `live-1` is the object of that name and all that is in the folder, and
+ * never `live-10`. Where nothing is called so it is a beginning of names, as to mc; a number is none of a longer number.
+ */
+export async function namedKeys(
+  place: RemotePlace,
+  signal: AbortSignal,
+  withVersions = false,
+): Promise<(key: string) => boolean> {
+  const { s3, bucket, key: name } = place;
+  const hasVersions = async (prefix: string, isIt: (key: string) => boolean): Promise<boolean> =>
+    (await s3.listVersions(bucket, { prefix, maxKeys: 1, signal })).entries.some(({ key }) => isIt(key));
+  if (name === '' || name.endsWith('/')) return () => true;
+  const isNamed = withVersions
+    ? (await hasVersions(name, (key) => key === name)) || (await hasVersions(`${name}/`, () => true))
+    : (await isObject(place, signal)) || (await hasPrefix(place, `${name}/`, signal));
+  if (isNamed) return (key) => key === name || key.startsWith(`${name}/`);
+  return (key) => !/\p{N}{2}/u.test(key.slice(name.length - 1, name.length + 1));
+}
+
+/** Throws a UsageError for `/a` where no key begins with a slash: MinIO would answer for `a`. */
+export async function refuseOtherKey(place: RemotePlace, signal: AbortSignal): Promise<void> {
+  if (place.key.startsWith('/') && !(await hasPrefix(place, '/', signal)))
+    throw new UsageError('Object does not exist.');
+}
+
+/** True when there is an object of exactly this key. */
+export async function isObject({ s3, bucket, key }: RemotePlace, signal: AbortSignal): Promise<boolean> {
+  const page = await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal });
+  return page.entries[0]?.key === key;
+}
+
+/** What is said where nothing is called so, but names begin so. */
+export const onlyBeginnings = (place: RemotePlace, example: string): UsageError =>
+  new UsageError(
+    `Nothing is called \`${placeName(place)}\`; names that begin so, like \`${example}\`, are others.`,
+    `\`mts find ${place.alias}/${place.bucket} --path '${placeName(place)}*'\` lists them, for --exec or \`rm --stdin\`.`,
+  );
+
+/** True when at least one key starts with `prefix`. A missing bucket has none. */
+export async function hasPrefix(place: RemotePlace, prefix: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    const page = await place.s3.listObjects(place.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+    return page.entries.length > 0 || page.prefixes.length > 0;
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchBucket', 'AccessDenied')) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,293 @@
+/**
+ * Sending bytes to an object, from a file or from another server: one PUT, or parts in parallel that a later run can
+ * go on with.
+ */
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { PUT_SIZE_MAX, UsageError } from '../../base/index.js';
+import {
+  compositeEtag,
+  isS3Error,
+  md5OfEtag,
+  type CompletedPart,
+  type S3,
+  type S3Body,
+  type Written,
+} from '../../client/index.js';
+import type { ByteSource, ObjectPlace } from './byte-source.js';
+import type { Checksum } from './checksum.js';
+import { BodyMd5 } from './body-md5.js';
+import { Meter } from './metered.js';
+import { forEachParallel, type Slots } from './parallel.js';
+import { choosePartSize, OBJECT_SIZE_MAX, partSize, planParts, type ByteRange, type PartRange } from './parts.js';
+import type { RateLimit } from './rate-limit.js';
+import { isTransient, withRetry, type RetryPolicy } from './retry.js';
+import type { Session, SessionStore } from './sessions.js';
+
+/** What all transfers of one command share. */
+export interface TransferContext {
+  readonly signal: AbortSignal;
+  readonly sessions: SessionStore;
+  /** Parts in flight over all objects. */
+  readonly slots: Slots;
+  readonly partSizeBytes: number;
+  readonly partParallel: number;
+  readonly isMultipartDisabled: boolean;
+  readonly uploadLimit?: RateLimit | undefined;
+  readonly downloadLimit?: RateLimit | undefined;
+  readonly checksum?: Checksum | undefined;
+  readonly retry: RetryPolicy;
+  /** Bytes that moved (negative: that must move again). */
+  readonly onBytes: (count: number) => void;
+}
+
+const SEND_BUFFER_BYTES = 1024 * 1024;
+const EMPTY_MD5 = createHash('md5').digest('hex');
+
+/**
+ * Stores all of `source` as `target` with the given headers. Verifies length, and the MD5 where the ETag is one.
+ * When the signal fires, the upload is aborted on the server; when the network or the server fails for good, the upload
+ * and its session stay for the next run. Resolves to the ETag of what was stored.
+ */
+export async function sendObject(
+  source: ByteSource,
+  target: ObjectPlace,
+  headers: Readonly<Record<string, string>>,
+  context: TransferContext,
+): Promise<string> {
+  if (source.sizeBytes > OBJECT_SIZE_MAX) {
+    throw new UsageError(`${source.identity} is larger than 5 TiB, the most that an S3 object can hold.`);
+  }
+  if (source.sizeBytes <= context.partSizeBytes || context.isMultipartDisabled) {
+    return context.slots.run(() => sendWhole(source, target, headers, context));
+  }
+  return new MultipartSend(source, target, headers, context).run();
+}
+
+async function sendWhole(
+  source: ByteSource,
+  target: ObjectPlace,
+  headers: Readonly<Record<string, string>>,
+  context: TransferContext,
+): Promise<string> {
+  if (source.sizeBytes > PUT_SIZE_MAX) {
+    throw new UsageError(
+      `${source.identity} is larger than 5 GiB, the most that one PUT can carry.`,
+      'Leave out --disable-multipart.',
+    );
+  }
+  const range = { first: 0, last: source.sizeBytes - 1 };
+  return withRetry(
+    async () => {
+      const checksum = await context.checksum?.compute(await openRange(source, range, context.signal));
+      const { written } = await attemptSend(target.s3, source, range, context, (body, proof) =>
+        target.s3.put(target.bucket, target.key, body, {
+          headers: { ...headers, ...checksum?.headers, ...proof },
+          signal: context.signal,
+        }),
+      );
+      return written.etag;
+    },
+    context.signal,
+    context.retry,
+  );
+}
+
+/** Those that took bytes with the right MD5 and gave another ETag: theirs tell nothing. */
+const SERVERS_WITH_OTHER_ETAGS = new WeakSet<S3>();
+
+/**
+ * One request with a range as its body; what is stored must have the MD5 of what was sent. Resolves to that MD5.
+ * The S3 client may open the body several times: each opening starts the count and the hash anew.
+ */
+async function attemptSend(
+  s3: S3,
+  source: ByteSource,
+  range: ByteRange,
+  context: TransferContext,
+  send: (body: S3Body, proof: Readonly<Record<string, string>>) => Promise<Written>,
+): Promise<{ readonly md5: string; readonly written: Written }> {
+  const sizeBytes = range.last - range.first + 1;
+  const limits = [context.uploadLimit].filter((limit) => limit !== undefined);
+  let sent: { readonly meter: Meter; readonly md5: BodyMd5 } | undefined;
+  const open = (): Readable => {
+    sent?.meter.undo();
+    sent?.md5.close();
+    const md5 = new BodyMd5(sizeBytes);
+    const meter = new Meter({ sizeBytes, limits, onBytes: context.onBytes, signal: context.signal });
+    sent = { meter, md5 };
+    const chunks = meter.chunks(lazily(() => openRange(source, range, context.signal)));
+    return Readable.from(hashed(chunks, md5), {
+      objectMode: false,
+      highWaterMark: SEND_BUFFER_BYTES,
+    });
+  };
+  try {
+    const body = sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open };
+    const written = await send(body, {});
+    const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
+    const stored = md5OfEtag(written.etag, written.headers);
+    if (stored === undefined || stored === md5 || SERVERS_WITH_OTHER_ETAGS.has(s3)) return { md5, written };
+    // Damaged on the way, or an ETag that is no MD5. With the MD5 in hand the server decides: it refuses bytes that have another.
+    const checked = await send(body, { 'content-md5': Buffer.from(md5, 'hex').toString('base64') });
+    if (checked.etag !== md5) SERVERS_WITH_OTHER_ETAGS.add(s3);
+    return { md5, written: checked };
+  } catch (error) {
+    sent?.meter.undo();
+    throw error;
+  } finally {
+    sent?.md5.close();
+  }
+}
+
+async function* hashed(chunks: AsyncIterable<Uint8Array>, md5: BodyMd5): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    await md5.update(chunk);
+    yield chunk;
+  }
+}
+
+async function* lazily(open: () => Promise<AsyncIterable<Uint8Array>>): AsyncGenerator<Uint8Array> {
+  yield* await open();
+}
+
+async function openRange(
+  source: ByteSource,
+  range: ByteRange,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
+  return range.last < range.first ? Readable.from([]) : source.open(range, signal);
+}
+
+class MultipartSend {
+  readonly #parts: PartRange[];
+  readonly #partSizeBytes: number;
+  readonly #finished = new Map<number, CompletedPart>();
+
+  constructor(
+    private readonly source: ByteSource,
+    private readonly target: ObjectPlace,
+    private readonly headers: Readonly<Record<string, string>>,
+    private readonly context: TransferContext,
+  ) {
+    this.#partSizeBytes = choosePartSize(source.sizeBytes, context.partSizeBytes);
+    this.#parts = planParts(source.sizeBytes, this.#partSizeBytes);
+  }
+
+  async run(): Promise<string> {
+    const { signal } = this.context;
+    const { session, uploadId } = await this.#open();
+    try {
+      const missing = this.#parts.filter((part) => !this.#finished.has(part.number));
+      await forEachParallel(missing, this.context.partParallel, (part) =>
+        this.context.slots.run(() => this.#sendPart(uploadId, part, session)),
+      );
+      await this.source.confirmUnchanged();
+      const etag = await this.#complete(uploadId);
+      session?.remove();
+      return etag;
+    } catch (error) {
+      if (signal.aborted || !isTransient(error) || session === undefined) {
+        await this.target.s3.dropUpload(this.target.bucket, this.target.key, uploadId);
+        session?.remove();
+      }
+      throw error;
+    }
+  }
+
+  /** The upload to fill: one that an earlier run began and the server still has, or a new one. */
+  async #open(): Promise<{ session: Session | undefined; uploadId: string }> {
+    const { source, target, context } = this;
+    const key = {
+      kind: 'upload' as const,
+      source: source.identity,
+      target: target.s3.plainUrl(target.bucket, target.key),
+      sizeBytes: source.sizeBytes,
+      stamp:
+        source.stamp +
+        (context.checksum?.name ?? '') +
+        JSON.stringify(this.headers) +
+        target.s3.encryptionStamp(target.bucket, target.key),
+      partSizeBytes: this.#partSizeBytes,
+    };
+    const kept = context.sessions.resume(key);
+    if (kept !== undefined && kept !== 'busy' && (await this.#adopt(kept)))
+      return { session: kept, uploadId: kept.uploadId };
+    const uploadId = await withRetry(
+      () =>
+        target.s3.createUpload(target.bucket, target.key, {
+          headers: { ...this.headers, ...context.checksum?.uploadHeaders },
+          signal: context.signal,
+        }),
+      context.signal,
+      context.retry,
+    );
+    return { session: kept === 'busy' ? undefined : context.sessions.create(key, uploadId), uploadId };
+  }
+
+  /** Takes over the parts that are on the server exactly as they were sent. False when the upload is gone. */
+  async #adopt(session: Session): Promise<boolean> {
+    const { target, context } = this;
+    let present;
+    try {
+      present = await withRetry(
+        () => target.s3.listParts(target.bucket, target.key, session.uploadId, context.signal),
+        context.signal,
+        context.retry,
+      );
+    } catch (error) {
+      if (isS3Error(error, 'NoSuchUpload')) return false;
+      throw error;
+    }
+    const stored = new Map(present.map((part) => [part.partNumber, part]));
+    for (const range of this.#parts) {
+      const part = stored.get(range.number);
+      const sent = session.parts.get(range.number);
+      if (!part || !sent || part.etag !== sent.etag || part.sizeBytes !== partSize(range)) continue;
+      this.#finished.set(range.number, { partNumber: range.number, etag: part.etag, checksum: sent.checksum });
+      context.onBytes(part.sizeBytes);
+    }
+    return true;
+  }
+
+  async #sendPart(uploadId: string, range: PartRange, session: Session | undefined): Promise<void> {
+    const { source, target, context } = this;
+    await withRetry(
+      async () => {
+        const checksum = await context.checksum?.compute(await openRange(source, range, context.signal));
+        const { md5, written } = await attemptSend(target.s3, source, range, context, (body, proof) =>
+          target.s3.uploadPart(target.bucket, target.key, uploadId, range.number, body, {
+            headers: { ...checksum?.headers, ...proof },
+            signal: context.signal,
+          }),
+        );
+        const part = { etag: written.etag, checksum: checksum?.element ?? {} };
+        this.#finished.set(range.number, { partNumber: range.number, ...part });
+        session?.add({ number: range.number, md5, ...part });
+      },
+      context.signal,
+      context.retry,
+    );
+  }
+
+  async #complete(uploadId: string): Promise<string> {
+    const { source, target, context } = this;
+    const parts = [...this.#finished.values()].sort((a, b) => a.partNumber - b.partNumber);
+    const { signal } = context;
+    const options = { headers: context.checksum?.completeHeaders, sizeBytes: source.sizeBytes, signal };
+    const written = await withRetry(
+      () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, options),
+      signal,
+      context.retry,
+    );
+    if (written.etag === compositeEtag(parts.map((part) => part.etag))) return written.etag;
+    // How the ETag of several parts is made is up to the server; their length is not.
+    const { versionId } = written;
+    const { sizeBytes } = await target.s3.head(target.bucket, target.key, { versionId, signal });
+    if (sizeBytes !== source.sizeBytes) {
+      const url = target.s3.plainUrl(target.bucket, target.key);
+      throw new Error(`${url} was stored with ${sizeBytes} bytes instead of the ${source.sizeBytes} that were sent.`);
+    }
+    return written.etag;
+  }
+}

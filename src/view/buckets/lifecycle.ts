@@ -1,0 +1,170 @@
+/** Lifecycle rules: how they are asked for, and how they are shown. */
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import {
+  parseSize,
+  type Due,
+  type DueList,
+  type Lifecycle,
+  type LifecycleRule,
+  type RuleWishes,
+} from '../../operations/index.js';
+import type { FlagValues } from '../cli/command.js';
+import { renderTable } from '../output/table.js';
+import { formatTime } from '../output/time.js';
+
+/** Names as mc has them; the aliases are those of its older releases. */
+export const ruleFlags = {
+  prefix: Flags.string({ description: 'keys that begin so' }),
+  tags: Flags.string({ description: 'objects with all of these tags: key=value&key2=value2' }),
+  'size-gt': Flags.string({ description: 'objects greater than this, e.g. 1MiB' }),
+  'size-lt': Flags.string({ description: 'objects less than this' }),
+  'expire-days': Flags.integer({ min: 1, aliases: ['expiry-days'], description: 'days until an object expires' }),
+  'expire-date': Flags.string({
+    aliases: ['expiry-date'],
+    description: 'the day from which on objects expire: 2030-01-31',
+  }),
+  'expire-delete-marker': Flags.boolean({
+    aliases: ['expired-object-delete-marker'],
+    description: 'remove delete markers that have no version below them',
+  }),
+  'expire-all-object-versions': Flags.boolean({ description: 'with --expire-days: older versions go with the object' }),
+  'noncurrent-expire-days': Flags.integer({
+    min: 1,
+    aliases: ['noncurrentversion-expiration-days'],
+    description: 'days until a replaced version expires',
+  }),
+  'noncurrent-expire-newer': Flags.integer({
+    min: 0,
+    aliases: ['newer-noncurrentversions-expiration'],
+    description: 'replaced versions that stay, the newest of them',
+  }),
+  'transition-days': Flags.integer({ min: 0, description: 'days until an object is moved to a tier' }),
+  'transition-tier': Flags.string({ aliases: ['tier', 'storage-class'], description: 'the tier' }),
+  'noncurrent-transition-days': Flags.integer({
+    min: 0,
+    aliases: ['noncurrentversion-transition-days'],
+    description: 'days until a replaced version is moved to a tier',
+  }),
+  'noncurrent-transition-tier': Flags.string({
+    aliases: ['noncurrentversion-tier', 'noncurrentversion-transition-storage-class'],
+    description: 'the tier',
+  }),
+};
+
+/** @param prefix of the place that was typed: older scripts write it there */
+export function ruleWishes(flags: FlagValues<typeof ruleFlags>, prefix: string): RuleWishes {
+  const { 'expire-days': expireDays, 'expire-date': expireDate, 'expire-delete-marker': expireDeleteMarker } = flags;
+  if ([expireDays, expireDate, expireDeleteMarker || undefined].filter((one) => one !== undefined).length > 1)
+    throw new UsageError(
+      'Only one of --expire-days, --expire-date and --expire-delete-marker fits into a rule.',
+      'Add a rule for each.',
+    );
+  const size = (name: 'size-gt' | 'size-lt'): number | undefined => {
+    const text = flags[name];
+    return text === undefined ? undefined : parseSize(text, `--${name}`);
+  };
+  return {
+    prefix: flags.prefix ?? (prefix === '' ? undefined : prefix),
+    tags: flags.tags,
+    sizeAbove: size('size-gt'),
+    sizeBelow: size('size-lt'),
+    expireDays,
+    expireDate: expireDate === undefined ? undefined : dayOf(expireDate),
+    expireDeleteMarker: expireDeleteMarker || undefined,
+    expireAllVersions: flags['expire-all-object-versions'] || undefined,
+    noncurrentDays: flags['noncurrent-expire-days'],
+    noncurrentNewer: flags['noncurrent-expire-newer'],
+    transitionDays: flags['transition-days'],
+    transitionTier: flags['transition-tier'],
+    noncurrentTransitionDays: flags['noncurrent-transition-days'],
+    noncurrentTransitionTier: flags['noncurrent-transition-tier'],
+  };
+}
+
+function dayOf(text: string): Date {
+  const day = new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : NaN);
+  if (Number.isNaN(day.getTime())) throw new UsageError(`\`${text}\` is no day.`, 'Write it as 2030-01-31.');
+  return day;
+}
+
+const DAY_MS = 24 * 3_600_000;
+type Row = readonly (string | number | boolean)[];
+
+/** Up to four tables: what is moved and what expires, each of the latest versions and of older ones. */
+export function ruleTables({ rules }: Lifecycle, nowMs: number): string {
+  const rowsOf = (cells: (rule: LifecycleRule) => readonly Row[]): Row[] =>
+    rules.flatMap((rule) => cells(rule).map((row) => [...whichObjects(rule), ...row]));
+  const days = (term: { readonly days?: number | undefined; readonly dateMs?: number | undefined }): number =>
+    term.dateMs === undefined ? (term.days ?? 0) : Math.trunc((term.dateMs - nowMs) / DAY_MS);
+  return [
+    ruleTable(
+      'Transition for latest version (Transition)',
+      ['DAYS TO TIER', 'TIER'],
+      rowsOf(({ transitions }) => transitions.map((one) => [days(one), one.tier])),
+    ),
+    ruleTable(
+      'Transition for older versions (NoncurrentVersionTransition)',
+      ['DAYS TO TIER', 'TIER'],
+      rowsOf(({ noncurrentTransitions }) => noncurrentTransitions.map((one) => [days(one), one.tier])),
+    ),
+    ruleTable(
+      'Expiration for latest version (Expiration)',
+      ['DAYS TO EXPIRE', 'EXPIRE DELETEMARKER'],
+      rowsOf(({ expiration }) => (expiration ? [[days(expiration), expiration.deleteMarker ?? false]] : [])),
+    ),
+    ruleTable(
+      'Expiration for older versions (NoncurrentVersionExpiration)',
+      ['DAYS TO EXPIRE', 'KEEP VERSIONS'],
+      rowsOf(({ noncurrent }) => (noncurrent ? [[noncurrent.days ?? 0, noncurrent.newerVersions ?? 0]] : [])),
+    ),
+  ]
+    .filter((table) => table !== '')
+    .join('\n');
+}
+
+function whichObjects({ id, isEnabled, filter }: LifecycleRule): string[] {
+  const tags = filter.tags.map(([key, value]) => `${key}=${value}`).join('&');
+  return [id, isEnabled ? 'Enabled' : 'Disabled', filter.prefix || '-', tags || '-'];
+}
+
+/** Drawn with a title over all columns; empty without rows. */
+function ruleTable(title: string, more: readonly string[], rows: readonly Row[]): string {
+  if (rows.length === 0) return '';
+  const head = ['ID', 'STATUS', 'PREFIX', 'TAGS', ...more];
+  const widths = head.map((name, column) => Math.max(name.length, ...rows.map((row) => String(row[column]).length)));
+  const rule = (left: string, middle: string, right: string): string =>
+    left + widths.map((width) => '─'.repeat(width + 2)).join(middle) + right;
+  const line = (cells: Row): string =>
+    `│ ${cells.map((cell, column) => (typeof cell === 'number' ? String(cell).padStart(widths[column] ?? 0) : String(cell).padEnd(widths[column] ?? 0))).join(' │ ')} │`;
+  return [
+    rule('┌', '─', '┐'),
+    `│ ${title.padEnd(rule('', '─', '').length - 2)} │`,
+    rule('├', '┬', '┤'),
+    line(head),
+    rule('├', '┼', '┤'),
+    ...rows.map(line),
+    rule('└', '┴', '┘'),
+  ].join('\n');
+}
+
+export const dueObject = ({ key, versionId, dueAt, ruleId, takes }: Due): object => ({
+  status: 'success',
+  key,
+  versionId: versionId ?? '',
+  due: dueAt.toISOString(),
+  ruleId,
+  takes,
+});
+
+export async function dueText({ first, count }: DueList): Promise<string> {
+  if (count === 0) return 'Nothing will expire.';
+  const rows = first.map(({ key, versionId = '', dueAt, ruleId, takes }) => [
+    formatTime(dueAt),
+    ruleId,
+    key,
+    takes === 'version' ? versionId : takes,
+  ]);
+  const table = await renderTable(['DUE', 'RULE', 'OBJECT', 'TAKES'], rows);
+  return count > first.length ? `${table}\nand ${count - first.length} more` : table;
+}

@@ -1,0 +1,91 @@
+/** What the commands about retention and legal hold share: which versions they mean, and how locks look. */
+import { Flags, type Command } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import {
+  loadObjectLock,
+  parseRewind,
+  type NamedVersion,
+  type Place,
+  type RemotePlace,
+} from '../../operations/index.js';
+import { asBucket } from './anonymous.js';
+import { argument, MtsCommand } from '../cli/command.js';
+
+export const versionFlags = {
+  recursive: Flags.boolean({ char: 'r', description: 'all under a prefix' }),
+  'version-id': Flags.string({ aliases: ['vid'], description: 'this version of the object' }),
+  rewind: Flags.string({
+    description: 'the versions that were current at that time; with --versions, those not younger',
+  }),
+  versions: Flags.boolean({ description: 'all versions' }),
+};
+
+export const bypassFlag = Flags.boolean({ description: 'also where governance retention stands against it' });
+export const objectArgument = argument('ALIAS/BUCKET/OBJECT');
+
+export interface VersionFlags {
+  readonly recursive: boolean;
+  readonly 'version-id'?: string | undefined;
+  readonly rewind?: string | undefined;
+  readonly versions: boolean;
+}
+
+export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T> {
+  /** Runs `work` for each version meant. One that fails is told, and the others come all the same. */
+  protected async forEachVersion(
+    named: Place,
+    flags: VersionFlags,
+    failure: string,
+    work: (place: RemotePlace, version: NamedVersion) => Promise<void>,
+  ): Promise<void> {
+    const place = asBucket(named);
+    const { recursive: isRecursive, versions: withVersions, rewind } = flags;
+    const versionId = flags['version-id'];
+    if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
+      throw new UsageError('--version-id names one version: leave out --versions, --recursive and --rewind.');
+    if (place.key === '' && !isRecursive)
+      throw new UsageError(`\`${place.text}\` is a bucket.`, 'Name an object, or add --recursive for all in it.');
+    const { getObjectLock, versionsMeant } = await loadObjectLock();
+    if ((await getObjectLock(place.s3, place.bucket)) === undefined)
+      throw new UsageError(
+        `The bucket \`${place.alias}/${place.bucket}\` does not support locking.`,
+        'Only a new bucket can: `mts mb --with-lock`.',
+      );
+    const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+    let count = 0;
+    for await (const version of versionsMeant(place, {
+      isRecursive,
+      withVersions,
+      versionId,
+      rewindTo,
+      signal: this.signal,
+    })) {
+      count++;
+      try {
+        await work(place, version);
+      } catch (error) {
+        this.signal.throwIfAborted();
+        this.itemFailed(`${failure} \`${nameOf(place, version)}\`.`, error);
+      }
+    }
+    if (count === 0) this.itemFailed(`There is no object \`${place.text}\`.`);
+  }
+}
+
+/** Throws a UsageError where flags that name versions come with `--default`, which is about a bucket. */
+export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': versionId }: VersionFlags): void {
+  if (recursive || versions || rewind !== undefined || versionId !== undefined)
+    throw new UsageError('--default is about a bucket: leave out --version-id, --rewind, --versions and --recursive.');
+}
+
+export const nameOf = ({ alias, bucket }: RemotePlace, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;
+
+/** ` (version-id=...)` where one is named. */
+export const versionNote = ({ versionId }: NamedVersion): string =>
+  versionId === undefined ? '' : ` (version-id=${versionId})`;
+
+/** Text in the middle of so many characters; what is odd comes before it. */
+export function centered(text: string, width: number): string {
+  const padding = Math.max(0, width - text.length) / 2;
+  return ' '.repeat(Math.ceil(padding)) + text + ' '.repeat(Math.floor(padding));
+}

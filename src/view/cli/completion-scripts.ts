@@ -1,0 +1,54 @@
+/** What shells run at TAB: they ask the program itself, by the line up to the cursor. The first line of its answer says what the others are. */
+import { join } from 'node:path';
+import { UsageError } from '../../base/index.js';
+
+export const SHELLS = ['bash', 'zsh', 'powershell'] as const;
+export type Shell = (typeof SHELLS)[number];
+
+export const completionScripts: Readonly<Record<Shell, string>> = {
+  // Bash adds blanks, quotes and slashes to what are files to it; words it leaves alone.
+  bash: `_mts() {
+  local kind= line
+  COMPREPLY=()
+  while IFS= read -r line; do
+    if [ -z "$kind" ]; then kind=$line; else COMPREPLY+=("$line"); fi
+  done < <("\${COMP_WORDS[0]}" autocomplete words bash -- "\${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
+  [ "$kind" != places ] || compopt -o filenames 2>/dev/null
+  [[ \${#COMPREPLY[@]} -ne 1 || \${COMPREPLY[0]} != */ ]] || compopt -o nospace 2>/dev/null
+}
+complete -o default -F _mts mts
+`,
+  zsh: `autoload -Uz compinit && (( $+functions[compdef] )) || compinit
+_mts() {
+  local -a found folders others
+  found=("\${(@f)$("\${words[1]}" autocomplete words zsh -- "$LBUFFER" 2>/dev/null)}")
+  shift found
+  folders=(\${(M)found:#*/}) others=(\${found:#*/})
+  (( $#found )) || { _files; return }
+  compadd -S '' -a folders
+  compadd -a others
+}
+compdef _mts mts
+`,
+  powershell: `Register-ArgumentCompleter -Native -CommandName mts -ScriptBlock {
+  param($word, $line, $point)
+  $typed = $line.ToString().PadRight($point).Substring(0, $point)
+  mts autocomplete words powershell -- "$typed" | Select-Object -Skip 1 | ForEach-Object { [System.Management.Automation.CompletionResult]::new($_) }
+}
+`,
+};
+
+/** Where shells were told to look by every release. */
+export const completionFile = (cacheDir: string, shell: Shell): string =>
+  shell === 'powershell'
+    ? join(cacheDir, 'autocomplete', 'functions', 'powershell', 'mts.ps1')
+    : join(cacheDir, 'autocomplete', `${shell}_setup`);
+
+/** @param own the shell that this runs in, as its path */
+export function shellOf(given: string | undefined, own: string): Shell {
+  const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '');
+  const shell = SHELLS.find((known) => known === name);
+  if (shell === undefined)
+    throw new UsageError(`There is no completion for the shell \`${name}\`.`, `Name one of ${SHELLS.join(', ')}.`);
+  return shell;
+}

@@ -1,0 +1,102 @@
+/** How failures look: one sentence on stderr, or mc's error object on stdout. */
+import { UsageError } from '../../base/index.js';
+import { S3Error } from '../../client/index.js';
+
+/** What failed, as a sentence, and why. Commands throw it, or report it and go on with the next item. */
+export class Failure extends Error {
+  override readonly name = 'Failure';
+  constructor(message: string, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause });
+  }
+}
+
+/** For the end of a call: `await call().catch(failWith('Unable to do it.'))`. */
+export const failWith =
+  (what: string) =>
+  (error: unknown): never => {
+    throw new Failure(what, error);
+  };
+
+/** Server answers that people know under other words. */
+function reasonOf(error: S3Error): { readonly message: string; readonly fields: object } {
+  // Admin calls name no bucket beside their sentence.
+  if (error.code === 'NoSuchBucket' && error.fields.BucketName) {
+    return {
+      message: `Bucket \`${error.fields.BucketName}\` does not exist.`,
+      fields: { Bucket: error.fields.BucketName },
+    };
+  }
+  if (error.code === 'NoSuchKey' || (error.status === 404 && error.code === 'MethodNotAllowed'))
+    return { message: 'Object does not exist', fields: {} };
+  return { message: error.message, fields: error.fields };
+}
+
+interface Described {
+  readonly what: string;
+  readonly why: string;
+  readonly fields: object;
+}
+
+function describe(error: unknown): Described {
+  const [what, cause] = error instanceof Failure ? [error.message, error.cause] : ['', error];
+  if (cause === undefined) return { what, why: '', fields: {} };
+  if (cause instanceof S3Error) {
+    const { message, fields } = reasonOf(cause);
+    return { what, why: message, fields };
+  }
+  if (cause instanceof UsageError) {
+    return what === ''
+      ? { what: cause.message, why: cause.hint ?? '', fields: {} }
+      : { what, why: [cause.message, cause.hint].filter(Boolean).join(' '), fields: {} };
+  }
+  return {
+    what,
+    why: fileReason(cause) ?? (cause instanceof Error ? plainWords(cause) : 'unknown reason'),
+    fields: {},
+  };
+}
+
+/** Node's word for an answer whose end never came says little. */
+const plainWords = ({ message }: Error): string =>
+  message === 'aborted' ? 'the server closed the connection before the end' : message;
+
+/** System errors of files, in words. */
+function fileReason(error: unknown): string | undefined {
+  const { code, path } = error as { code?: unknown; path?: unknown };
+  // Writing goes by a descriptor, so that the error knows no path.
+  if (code === 'ENOSPC') return 'The disk is full: free some space or inodes';
+  if (code === 'EDQUOT') return "The user's share of the disk is used up: free some space, or have the quota raised";
+  if (typeof path !== 'string') return undefined;
+  switch (code) {
+    case 'EROFS':
+      return `The file system of \`${path}\` can only be read: mount it writable, or write elsewhere`;
+    case 'ENOENT':
+      if (path.includes('\uFFFD')) return `The name of \`${path}\` is not UTF-8, as names of objects must be`;
+      return `Requested path \`${path}\` not found`;
+    case 'EACCES':
+    case 'EPERM':
+      return `Insufficient permissions to access this path \`${path}\``;
+    default:
+      return undefined;
+  }
+}
+
+/** What oclif says of a command line, on one line and without its pointer to the help. */
+export const parserComplaint = (error: Error): string =>
+  error.message
+    .replace(/\nSee more help with.*$/s, '')
+    .replace(/\s*\n\s*(.)/g, (_all, first: string) => `: ${first.toLowerCase()}`);
+
+const dotted = (text: string): string => (text === '' || /[.!?]$/.test(text) ? text : `${text}.`);
+
+/** `Unable to list folder. Bucket `x` does not exist.` */
+export function failureSentence(error: unknown): string {
+  const { what, why } = describe(error);
+  return [dotted(what), dotted(why)].filter((text) => text !== '').join(' ');
+}
+
+/** mc's error object. `fatal` ends the command; `error` is one item. */
+export function failureObject(error: unknown, type: 'fatal' | 'error'): object {
+  const { what, why, fields } = describe(error);
+  return { status: 'error', error: { message: what, cause: { message: why, error: fields }, type } };
+}

@@ -1,0 +1,44 @@
+/** Secrets for commands: asked for, or read from a file or standard input, so that they stand neither in `ps` nor in the history of a shell. */
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import { readSettings } from '../../operations/index.js';
+import type { FlagValues } from './command.js';
+
+/** `password` is typed unseen. */
+export interface Question {
+  readonly type: 'input' | 'password';
+  readonly message: string;
+}
+
+export const ACCESS_KEY_QUESTION: Question = { type: 'input', message: 'Enter Access Key:' };
+export const SECRET_KEY_QUESTION: Question = { type: 'password', message: 'Enter Secret Key:' };
+
+/** The answers of who sits at the terminal; without one the lines of standard input. */
+export async function ask(questions: readonly Question[]): Promise<string[]> {
+  const answers: string[] = [];
+  if (questions.length === 0) return answers;
+  if (process.stdin.isTTY) {
+    const prompts = await import('@inquirer/prompts');
+    for (const { type, message } of questions) answers.push(await prompts[type]({ message }));
+    return answers;
+  }
+  const { createInterface } = await import('node:readline');
+  for await (const line of createInterface({ input: process.stdin })) answers.push(line.trim());
+  return answers;
+}
+
+export const secretFlags = {
+  'secret-key': Flags.string({ description: 'the secret; seen by all who list the processes of this machine' }),
+  'secret-key-file': Flags.string({ description: 'file with the secret; - asks for it, or reads standard input' }),
+};
+
+/** The secret that the flags give; undefined for none. */
+export async function givenSecret(flags: FlagValues<typeof secretFlags>): Promise<string | undefined> {
+  const { 'secret-key': secret, 'secret-key-file': file } = flags;
+  if (file === undefined) return secret;
+  if (secret !== undefined) throw new UsageError('The secret is given twice.', 'Leave out --secret-key.');
+  const text = file === '-' ? (await ask([SECRET_KEY_QUESTION]))[0] : readSettings(file)?.split(/\r?\n/)[0];
+  if (text === undefined || text === '')
+    throw new UsageError(`There is no secret in ${file === '-' ? 'standard input' : file}.`);
+  return text;
+}

@@ -1,0 +1,44 @@
+/** How `format inspect` shows drives and what is missing. */
+import type { DriveSlot, FormatReport } from '../../offline/index.js';
+import { renderTable } from '../output/table.js';
+import type { Palette } from '../output/terminal.js';
+
+const COLUMNS = ['Drive', 'State', 'Position', 'Drive id', 'Deployment', 'Format', 'Remark'];
+
+/** The table of drives, those that are not there at its end, and the sentence below. */
+export async function formatReportText(
+  { drives, missing, summary, isWhole }: FormatReport,
+  paint: Palette,
+): Promise<string> {
+  const rows = drives.map((drive) => [
+    drive.path,
+    drive.condition === 'ok' ? paint.good('ok') : paint.bad(drive.condition),
+    positionText(drive),
+    drive.driveId ?? '',
+    drive.deploymentId ?? '',
+    drive.generation ?? '',
+    drive.remark,
+  ]);
+  const absent = missing.map((slot) => [
+    '-',
+    paint.bad('absent'),
+    positionText(slot),
+    slot.driveId,
+    '',
+    '',
+    'not among the folders given',
+  ]);
+  const table = await renderTable(COLUMNS, [...rows, ...absent]);
+  return `${table}\n${isWhole ? paint.good(summary) : paint.bad(summary)}`;
+}
+
+/** Pools, sets and slots count from 0. */
+export function formatReportObject({ drives, deploymentId, pools, missing, isWhole, summary }: FormatReport): object {
+  return { status: isWhole ? 'success' : 'error', isWhole, summary, deploymentId, pools, drives, missing };
+}
+
+/** Of a drive, or of a slot that no drive has. */
+function positionText({ pool, set, slot }: Partial<DriveSlot>): string {
+  if (pool === undefined || set === undefined || slot === undefined) return '';
+  return `pool ${pool + 1}, set ${set + 1}, drive ${slot + 1}`;
+}

@@ -1,0 +1,106 @@
+/** What the commands about OpenID and LDAP share. Of LDAP there is one configuration, without a name; of OpenID there may be several. */
+import type { Command } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import type { ProviderInfo, ProviderType } from '../../client/index.js';
+import { AdminCommand } from '../admin/admin-command.js';
+import { argument } from '../cli/command.js';
+import { failWith } from '../cli/failure.js';
+import { linesOf, settingsFileFlags } from '../admin/settings-lines.js';
+import { renderTable } from '../output/table.js';
+
+const WORDS: Readonly<Record<ProviderType, string>> = { openid: 'OpenID', ldap: 'LDAP' };
+
+const target = argument('ALIAS');
+const settings = argument('KEY=VALUE, as many as are needed');
+const name = argument('which configuration; the one without a name when left out');
+
+export const providerArguments = { ldap: { target }, openid: { target, name } };
+export const providerSettings = { ldap: { target, settings }, openid: { target, name, settings } };
+
+export const providerFlags = settingsFileFlags;
+
+export abstract class ProviderCommand<T extends typeof Command> extends AdminCommand<T> {
+  protected async apply(type: ProviderType, verb: 'add' | 'update', file: string | undefined): Promise<void> {
+    const [alias = '', ...rest] = await this.given(file === undefined ? 2 : 1);
+    const isNamed = rest[0]?.includes('=') === false;
+    if (isNamed && type === 'ldap')
+      throw new UsageError('The configuration of LDAP has no name.', 'Write settings as KEY=VALUE.');
+    const { providers } = await this.identities(alias);
+    const all = [...(isNamed ? rest.slice(1) : rest), ...(file === undefined ? [] : linesOf(file))].join(' ');
+    const isApplied = await providers[verb](type, isNamed ? (rest[0] ?? '') : '', all).catch(
+      failWith(`Unable to ${verb} the ${WORDS[type]} configuration.`),
+    );
+    this.#sayApplied(alias, isApplied);
+  }
+
+  protected async enable(type: ProviderType, isOn: boolean): Promise<void> {
+    const [alias, configuration] = await this.#named(type);
+    const { providers } = await this.identities(alias);
+    const isApplied = await providers
+      .update(type, configuration, isOn ? 'enable=on' : 'enable=off')
+      .catch(failWith(`Unable to ${isOn ? 'enable' : 'disable'} the ${WORDS[type]} configuration.`));
+    this.#sayApplied(alias, isApplied);
+  }
+
+  protected async removeProvider(type: ProviderType): Promise<void> {
+    const [alias, configuration] = await this.#named(type);
+    const { providers } = await this.identities(alias);
+    const isApplied = await providers
+      .remove(type, configuration)
+      .catch(failWith(`Unable to remove the ${WORDS[type]} configuration.`));
+    this.#sayApplied(alias, isApplied);
+  }
+
+  protected async listProviders(type: ProviderType): Promise<void> {
+    const [alias = ''] = await this.given(1, 1);
+    const { providers } = await this.identities(alias);
+    const all = await providers.list(type).catch(failWith(`Unable to list the ${WORDS[type]} configurations.`));
+    if (this.flags.json) this.document(all);
+    else
+      this.print(
+        await renderTable(
+          ['On?', 'Name', 'RoleARN'],
+          all.map(({ enabled, name: own, roleARN = '' }) => [
+            enabled ? 'on' : 'off',
+            own === '_' ? '(default)' : own,
+            roleARN,
+          ]),
+        ),
+      );
+  }
+
+  protected async showProvider(type: ProviderType): Promise<void> {
+    const [alias, configuration] = await this.#named(type);
+    const { providers } = await this.identities(alias);
+    const info = await providers
+      .info(type, configuration)
+      .catch(failWith(`Unable to get the ${WORDS[type]} configuration.`));
+    if (this.flags.json) this.document(info);
+    else this.print(providerText(info));
+  }
+
+  async #named(type: ProviderType): Promise<[alias: string, configuration: string]> {
+    const [alias = '', configuration = ''] = await this.given(1, type === 'ldap' ? 1 : 2);
+    return [alias, configuration];
+  }
+
+  #sayApplied(alias: string, isApplied: boolean): void {
+    const restart = isApplied ? '' : `\nPlease restart your server 'mts admin service restart ${alias}'.`;
+    this.say({ status: 'success' }, `Successfully applied new settings.${restart}`);
+  }
+}
+
+export function providerText({ info }: ProviderInfo): string {
+  if (info.length === 0) return 'Not configured.';
+  const enable = info.find(({ key }) => key === 'enable')?.value ?? 'on';
+  const width = Math.max(...info.map(({ key }) => key.length)) + 1;
+  return [
+    `${'enable:'.padStart(width)} ${enable}`,
+    ...info
+      .filter(({ key }) => key !== 'enable')
+      .map(
+        ({ key, value, isCfg, isEnv }) =>
+          `${`${key}:`.padStart(width)} ${value}${isCfg && isEnv ? ' (environment)' : ''}`,
+      ),
+  ].join('\n');
+}

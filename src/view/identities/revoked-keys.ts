@@ -1,0 +1,29 @@
+/** Which temporary keys are revoked, and how that is told. */
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import type { FlagValues } from '../cli/command.js';
+
+export const revokeFlags = {
+  all: Flags.boolean({ description: 'all of them' }),
+  'token-type': Flags.string({ description: 'only those that were made with this type' }),
+  self: Flags.boolean({ description: 'your own' }),
+};
+
+/** The type of the keys that are meant; undefined for all. Throws a UsageError for flags that do not say whose or which. */
+export function revokedType(
+  user: string | undefined,
+  { all, self, 'token-type': type }: FlagValues<typeof revokeFlags>,
+): string | undefined {
+  if (self === (user !== undefined)) throw new UsageError('Name a user, or give --self.');
+  if (all === (type !== undefined)) throw new UsageError('Exactly one of --all and --token-type is needed.');
+  return type;
+}
+
+export const revokedObject = (user: string | undefined, type: string | undefined): object => ({
+  status: 'success',
+  user: user ?? '',
+  tokenRevokeType: type,
+});
+
+export const revokedText = (user: string | undefined, type: string | undefined): string =>
+  `Successfully revoked all STS accounts${type === undefined ? '' : ` of type ${type}`} for ${user === undefined ? 'authenticated user' : `user ${user}`}`;

@@ -1,0 +1,56 @@
+/** What the commands about tags share. */
+import { Flags } from '@oclif/core';
+import type { Command } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
+import { loadTags, parseRewind, type Taggable } from '../../operations/index.js';
+import { asBucket } from '../buckets/anonymous.js';
+import { argument, MtsCommand } from '../cli/command.js';
+import { failWith } from '../cli/failure.js';
+
+export const taggableArgument = argument('ALIAS/BUCKET or ALIAS/BUCKET/KEY');
+
+export const tagFlags = {
+  recursive: Flags.boolean({ char: 'r', description: 'all objects of a bucket or below a prefix' }),
+  versions: Flags.boolean({ description: 'all versions' }),
+  'version-id': Flags.string({ aliases: ['vid'], description: 'this version' }),
+  rewind: Flags.string({ description: 'the versions that were current at that time: 7d10h, 2026.01.31' }),
+};
+
+export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T> {
+  /** Does the work for all that `target` and the flags name, one after the other. */
+  protected async each(
+    target: string,
+    { isChange, failure }: { readonly isChange: boolean; readonly failure: string },
+    work: (item: Taggable, url: string) => Promise<void>,
+  ): Promise<void> {
+    const {
+      recursive: isRecursive,
+      versions: withVersions,
+      'version-id': versionId,
+      'exclude-folders': excludesFolders = false,
+      rewind,
+    } = this.flags as {
+      recursive: boolean;
+      versions: boolean;
+      'version-id'?: string;
+      'exclude-folders'?: boolean;
+      rewind?: string;
+    };
+    if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
+      throw new UsageError('--version-id names one version.', 'Leave out --recursive, --versions and --rewind.');
+    if (excludesFolders && !isRecursive)
+      throw new UsageError('--exclude-folders says what --recursive leaves out.', 'Give both.');
+    const place = asBucket(this.place(target, isChange ? 'target' : 'look'));
+    const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+    const { taggables } = await loadTags();
+    const choice = { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal: this.signal };
+    try {
+      for await (const item of taggables(place, choice)) {
+        await work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
+        await this.outputReady();
+      }
+    } catch (error) {
+      failWith(`${failure} ${target}.`)(error);
+    }
+  }
+}

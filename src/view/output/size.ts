@@ -1,0 +1,14 @@
+/** Byte counts as mc shows them. */
+import { sizeWords } from '../../base/index.js';
+
+export { formatPreciseSize, formatSize } from '../../base/index.js';
+
+/** Right-aligned in six columns, without a blank: ` 19MiB`. */
+export function formatListingSize(bytes: number): string {
+  return formatTightSize(bytes).padStart(6);
+}
+
+/** `19MiB`: for `du`. */
+export function formatTightSize(bytes: number): string {
+  return sizeWords(bytes).join('');
+}

@@ -1,0 +1,305 @@
+import { execFileSync } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import {
+  compareFolders,
+  mirrorBuckets,
+  runMirror,
+  type MirrorRunOptions,
+} from '../../../src/operations/mirror/index.js';
+import { S3 } from '../../../src/client/s3.js';
+import { transferContext } from '../../../src/operations/transfer/index.js';
+import type { Place } from '../../../src/operations/transfer/place.js';
+import { startServer, type RunningServer } from '../../../src/server/index.js';
+
+const MIB = 1024 * 1024;
+const HOUR_S = 3600;
+
+let server: RunningServer;
+let s3: S3;
+let root: string;
+let count = 0;
+let bucket: string;
+
+beforeAll(async () => {
+  server = await startServer();
+  const { url, accessKey, secretKey } = server;
+  s3 = new S3({ name: 'loc', url, accessKey, secretKey, api: 's3v4', path: 'on', source: '' });
+  root = mkdtempSync(join(tmpdir(), 'mts-test-mirror-'));
+});
+afterAll(async () => {
+  s3.transport.close();
+  await server.close();
+  rmSync(root, { recursive: true, force: true });
+});
+beforeEach(async () => {
+  count += 1;
+  bucket = `bucket-${count}`;
+  await s3.createBucket(bucket);
+});
+
+const path = (name: string): string => join(root, String(count), name);
+function file(name: string, content: string | Buffer): void {
+  mkdirSync(dirname(path(name)), { recursive: true });
+  writeFileSync(path(name), content);
+}
+const folder = (name: string): Place => {
+  mkdirSync(path(name), { recursive: true });
+  return { kind: 'local', text: `${path(name)}/` };
+};
+const remote = (name = bucket): Place => ({
+  kind: 'remote',
+  text: `loc/${name}/`,
+  alias: 'loc',
+  s3,
+  bucket: name,
+  key: '',
+});
+
+/** What a run did and said. */
+async function mirror(source: Place, target: Place, own: Partial<MirrorRunOptions> = {}) {
+  const { signal } = new AbortController();
+  setMaxListeners(0, signal);
+  const told = { copied: [] as string[], removed: [] as string[], failed: [] as string[], passed: [] as string[] };
+  const options: MirrorRunOptions = {
+    transfer: { metadata: {}, isPreserving: false, isMove: false },
+    isOverwriting: true,
+    isRemoving: false,
+    isDryRun: false,
+    isSkippingErrors: false,
+    exclude: [],
+    excludeBuckets: [],
+    excludeStorageClasses: [],
+    memoryDir: path('memory'),
+    signal,
+    ...own,
+  };
+  const nameOf = (place: Place): string => (place.kind === 'local' ? place.text : place.key);
+  await runMirror(source, target, options, transferContext(path('config'), signal), {
+    onStart: (item) => told.copied.push(nameOf(item.source)),
+    onBytes: () => {},
+    onFailed: (_item, error) => told.failed.push(String(error)),
+    onRemove: (place) => told.removed.push(nameOf(place)),
+    onRemoveFailed: (_place, error) => told.failed.push(String(error)),
+    onConflict: (_place, reason) => told.passed.push(reason),
+    onObstacle: (_place, reason) => told.passed.push(String(reason)),
+  });
+  return told;
+}
+
+async function text(key: string): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of (await s3.get(bucket, key)).body as AsyncIterable<Buffer>) chunks.push(chunk);
+  return Buffer.concat(chunks).toString();
+}
+const keys = async (): Promise<string[]> => (await s3.listObjects(bucket)).entries.map(({ key }) => key);
+
+describe('contents are compared, not clocks', () => {
+  it.each([-30 * HOUR_S, -HOUR_S, 0, HOUR_S, 30 * HOUR_S])(
+    'a file of the same size is mirrored again when its clock is %d s off, both ways',
+    async (skewS) => {
+      const at = Date.now() / 1000 + skewS;
+      file('src/f', 'old');
+      await mirror(folder('src'), remote());
+      file('src/f', 'new');
+      utimesSync(path('src/f'), at, at);
+      expect((await mirror(folder('src'), remote())).copied).toHaveLength(1);
+      expect(await text('f')).toBe('new');
+      expect((await mirror(folder('src'), remote())).copied).toEqual([]);
+      await mirror(remote(), folder('down'));
+      file('down/f', 'bad');
+      utimesSync(path('down/f'), at, at);
+      await mirror(remote(), folder('down'));
+      expect(readFileSync(path('down/f'), 'utf8')).toBe('new');
+      expect((await mirror(remote(), folder('down'))).copied).toEqual([]);
+    },
+  );
+
+  it('an object in parts is known by them, whatever their size, without what was remembered', async () => {
+    const bytes = Buffer.alloc(12 * MIB, 'x');
+    file('src/big', bytes);
+    const id = await s3.createUpload(bucket, 'big');
+    const parts = [];
+    for (const [index, first] of [0, 5 * MIB, 10 * MIB].entries()) {
+      const { etag } = await s3.uploadPart(bucket, 'big', id, index + 1, bytes.subarray(first, first + 5 * MIB));
+      parts.push({ partNumber: index + 1, etag });
+    }
+    await s3.completeUpload(bucket, 'big', id, parts);
+    expect((await mirror(folder('src'), remote())).copied).toEqual([]);
+    expect((await mirror(remote(), folder('src'))).copied).toEqual([]);
+    bytes[11 * MIB] = 1;
+    file('src/big', bytes);
+    expect((await mirror(folder('src'), remote(), { memoryDir: undefined })).copied).toHaveLength(1);
+  });
+
+  it('diff tells other contents of one size', async () => {
+    file('a/same', '1');
+    file('a/f', 'old');
+    file('b/same', '1');
+    file('b/f', 'new');
+    const found = [];
+    for await (const { first, second, code } of compareFolders(
+      folder('a'),
+      folder('b'),
+      path('memory'),
+      new AbortController().signal,
+    ))
+      found.push([first?.name, second?.name, code]);
+    expect(found).toEqual([['f', 'f', 7]]);
+  });
+});
+
+describe('there and back', () => {
+  it('any tree is the same tree', async () => {
+    const name = fc.string({
+      minLength: 1,
+      maxLength: 6,
+      unit: fc.constantFrom('a', 'B', '-', '.', ' ', '+', '%', '&', '*', 'é', 'e\u0301', '日', '😀'),
+    });
+    const named = name.filter((each) => !/^\.+$/.test(each));
+    const tree = fc.letrec((tie) => ({
+      tree: fc.dictionary(named, fc.oneof({ maxDepth: 3 }, fc.string({ maxLength: 5 }), tie('tree')), { maxKeys: 4 }),
+    })).tree;
+    const write = (at: string, value: unknown): void => {
+      if (typeof value === 'string') writeFileSync(at, value);
+      else {
+        mkdirSync(at, { recursive: true });
+        for (const [each, inside] of Object.entries(value as object)) write(join(at, each), inside);
+      }
+    };
+    const read = (at: string): unknown =>
+      statSync(at).isFile()
+        ? readFileSync(at, 'utf8')
+        : Object.fromEntries(
+            readdirSync(at)
+              .sort()
+              .map((each) => [each, read(join(at, each))]),
+          );
+    await fc.assert(
+      fc.asyncProperty(tree, async (value) => {
+        for (const each of ['up', 'down']) rmSync(path(each), { recursive: true, force: true });
+        write(path('up'), value);
+        for (const key of await keys()) await s3.delete(bucket, key);
+        expect((await mirror(folder('up'), remote())).failed).toEqual([]);
+        expect((await mirror(remote(), folder('down'))).failed).toEqual([]);
+        expect(read(path('down'))).toEqual(read(path('up')));
+        expect((await mirror(remote(), folder('down'), { isRemoving: true })).removed).toEqual([]);
+      }),
+      { seed: 7, numRuns: 10 },
+    );
+  });
+
+  it('a whole server comes back from a folder, with its buckets', async () => {
+    const name = `n${'é'.repeat(127)}`;
+    file(`saved/fresh-one/${name}`, 'long');
+    mkdirSync(path('saved/fresh-empty'));
+    file('saved/No Bucket/f', '1');
+    const alias = { ...remote(''), text: 'loc/' } as Place & { kind: 'remote' };
+    const options = { exclude: [], excludeBuckets: [], signal: new AbortController().signal } as never;
+    const made: unknown[] = [];
+    for await (const each of mirrorBuckets(folder('saved'), alias, options, 'us-east-1'))
+      made.push([each.name, each.error === undefined]);
+    expect(made).toEqual([
+      ['No Bucket', false],
+      ['fresh-empty', true],
+      ['fresh-one', true],
+    ]);
+    expect((await mirror(folder('saved'), alias)).failed).toHaveLength(1);
+    await mirror(alias, folder('back'), { excludeBuckets: ['bucket-*'] });
+    expect([readdirSync(path('back')).sort(), readFileSync(path(`back/fresh-one/${name}`), 'utf8')]).toEqual([
+      ['fresh-empty', 'fresh-one'],
+      'long',
+    ]);
+  });
+
+  it('what cannot be a file is named, and the others are copied', async () => {
+    for (const key of ['a', 'a/b', 'c/', 'z']) await s3.put(bucket, key, Buffer.from('x'));
+    const { failed } = await mirror(remote(), folder('down'));
+    expect(failed).toHaveLength(2);
+    expect(readFileSync(path('down/z'), 'utf8')).toBe('x');
+  });
+
+  it('nothing is written through a link that leads out of the target', async () => {
+    for (const key of ['dir/f', 'file', 'ok']) await s3.put(bucket, key, Buffer.from('new'));
+    file('outside/f', 'old');
+    folder('down');
+    symlinkSync(path('outside'), path('down/dir'));
+    symlinkSync(path('outside/f'), path('down/file'));
+    symlinkSync(path('outside/none'), path('down/ok'));
+    const { failed } = await mirror(remote(), folder('down'));
+    expect(failed).toHaveLength(3);
+    expect([readFileSync(path('outside/f'), 'utf8'), readdirSync(path('outside'))]).toEqual(['old', ['f']]);
+  });
+
+  it('pipes and dead links in a folder are told and passed over', async () => {
+    file('src/f', '1');
+    execFileSync('mkfifo', [path('src/pipe')]);
+    symlinkSync('nowhere', path('src/link'));
+    expect(await mirror(folder('src'), remote())).toMatchObject({
+      failed: [],
+      passed: [expect.stringMatching(/link to nothing/), expect.stringMatching(/named pipe/)],
+    });
+    expect(await keys()).toEqual(['f']);
+  });
+});
+
+describe('removal', () => {
+  it('takes what the source lacks, folders too, and makes room for what has its name', async () => {
+    await s3.put(bucket, 'a/b', Buffer.from('1'));
+    file('down/a', 'in the way');
+    file('down/old/deep/f', '1');
+    const told = await mirror(remote(), folder('down'), { isRemoving: true });
+    expect([told.failed, readdirSync(path('down'), { recursive: true }).sort()]).toEqual([[], ['a', 'a/b']]);
+  });
+
+  it('waits for the whole listing: nothing goes when the source is empty or left something out', async () => {
+    file('down/f', '1');
+    file('down/g', '1');
+    const empty = await mirror(remote(), folder('down'), { isRemoving: true });
+    expect(empty).toMatchObject({ removed: [], failed: [expect.stringMatching(/is empty/)] });
+    await s3.put(bucket, 'f', Buffer.from('1'));
+    await s3.put(bucket, 'g', Buffer.from('1'));
+    const cut = Object.create(s3, {
+      listObjects: {
+        value: async (...given: Parameters<S3['listObjects']>) => {
+          const page = await s3.listObjects(...given);
+          return { ...page, entries: page.entries.slice(0, 1), next: undefined };
+        },
+      },
+      head: { value: s3.head.bind(s3) },
+      get: { value: s3.get.bind(s3) },
+    }) as S3;
+    const told = await mirror({ ...remote(), s3: cut } as Place, folder('down'), { isRemoving: true });
+    expect(told).toMatchObject({ removed: [], failed: [expect.stringMatching(/listing was not complete/)] });
+    expect(existsSync(path('down/g'))).toBe(true);
+  });
+
+  it.skipIf(process.getuid?.() === 0)('stops for a folder that cannot be read', async () => {
+    file('src/locked/f', '1');
+    file('src/g', '1');
+    await mirror(folder('src'), remote());
+    rmSync(path('src/g'));
+    file('src/h', '1');
+    chmodSync(path('src/locked'), 0);
+    const told = await mirror(folder('src'), remote(), { isRemoving: true });
+    chmodSync(path('src/locked'), 0o755);
+    expect(told.removed).toEqual([]);
+    expect(await keys()).toEqual(['g', 'h', 'locked/f']);
+  });
+});

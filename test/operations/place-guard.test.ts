@@ -1,0 +1,67 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Session } from '../../src/operations/session/session.js';
+import type { PlaceUse } from '../../src/operations/session/place-guard.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'mts-test-places-'));
+const session = new Session({ configDir: folder });
+const here = process.cwd();
+beforeAll(() => {
+  process.env['MC_HOST_S'] = 'http://127.0.0.1:9';
+  process.chdir(folder);
+  mkdirSync('site');
+});
+afterAll(() => {
+  session.close();
+  delete process.env['MC_HOST_S'];
+  process.chdir(here);
+  rmSync(folder, { recursive: true });
+});
+
+const CHANGES: readonly PlaceUse[] = ['source', 'target', 'remove', 'clear'];
+const REMOVALS: readonly PlaceUse[] = ['remove', 'clear'];
+
+test.each<[slip: string, uses: readonly PlaceUse[], said: RegExp]>([
+  ['', ['look', ...CHANGES], /argument is empty/],
+  ['S//site', CHANGES, /empty part/],
+  ['S//', CHANGES, /empty part/],
+  ['S/bkt//', CHANGES, /empty part/],
+  ['S/bkt//site', ['target', 'clear'], /empty part/],
+  ['S/bkt/a//b', ['target', 'clear'], /empty part/],
+  ['S', REMOVALS, /whole server.*site-wide removal/],
+  ['S/', REMOVALS, /whole server.*site-wide removal/],
+  ['/', CHANGES, /whole machine/],
+  ['//', CHANGES, /whole machine/],
+  ['/.', REMOVALS, /whole machine/],
+  ['site//', ['clear'], /empty part/],
+  ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a folder/],
+])('`%s` is a slip for %j', (slip, uses, said) => {
+  for (const use of uses) expect(() => session.place(slip, use), use).toThrow(said);
+});
+
+test.each<[text: string, uses: readonly PlaceUse[]]>([
+  ['S/bkt', CHANGES],
+  ['S/bkt/', CHANGES],
+  ['S/bkt/a/b/', CHANGES],
+  ['S', ['look', 'source', 'target']],
+  ['new.bin', CHANGES],
+  ['./nosuch/bkt/', CHANGES],
+  ['../nosuch', CHANGES],
+  ['site/new/one', CHANGES],
+  [join(folder, 'new', 'one'), CHANGES],
+  [`${folder}//site/one`, ['source', 'target', 'remove']],
+  ['/.', ['source', 'target']],
+])('`%s` is meant, for %j', (text, uses) => {
+  for (const use of uses) expect(session.place(text, use).text).toBe(text);
+});
+
+test('a whole server is cleared by who says that it is dangerous, but never by an empty part', () => {
+  expect(session.place('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
+  expect(() => session.place('S//', 'clear', true)).toThrow(/empty part/);
+});
+
+test('who only looks may write a slash too many before the bucket, as with mc', () => {
+  expect(session.place('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
+});
