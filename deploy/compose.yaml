@@ -8,6 +8,7 @@ x-node: &node
     MINIO_VOLUMES: http://node{1...3}:9000/data{1...2}
     MINIO_ROOT_USER: ${MINIO_ROOT_USER:?choose at least 3 characters}
     MINIO_ROOT_PASSWORD: ${MINIO_ROOT_PASSWORD:?choose at least 8 characters}
+    MTS_TRUSTED_PROXIES: 172.29.90.2
   networks:
     - mts
   restart: unless-stopped
@@ -34,7 +35,9 @@ services:
     ports:
       - '0.0.0.0:9000:80'
     networks:
-      - mts
+      mts:
+        # A fixed address, so that the nodes can trust the forwarded headers of this container only.
+        ipv4_address: 172.29.90.2
     restart: unless-stopped
     healthcheck:
       test: [CMD, wget, -qO/dev/null, http://127.0.0.1/minio/health/live]
@@ -66,6 +69,10 @@ services:
 
 networks:
   mts:
+    ipam:
+      config:
+        - subnet: 172.29.90.0/24
+          ip_range: 172.29.90.128/25
 
 volumes:
   node1-config:

@@ -6,7 +6,7 @@ import type { StoredSettings } from '../config/index.js';
 import type { Kms } from '../content/index.js';
 import type { EventDesk } from '../events/index.js';
 import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
-import type { Query } from '../s3/index.js';
+import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { KeptLog } from './kept-log.js';
@@ -69,8 +69,8 @@ export interface AdminRoom {
 
 export interface DemandOptions {
   readonly unlessDenied?: boolean;
-  /** Condition keys that only the call knows. */
-  readonly said?: Readonly<Record<string, string>>;
+  /** Values for condition keys that the call has parsed from its body. */
+  readonly details?: RequestDetails;
 }
 
 export interface AdminRequest {

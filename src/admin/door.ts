@@ -7,6 +7,7 @@ import { gzip } from 'node:zlib';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isStorageError } from '../base/index.js';
 import { requestRecord } from '../events/index.js';
+import { clientOf } from '../net/index.js';
 import { createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from './context.js';
 import { AdminError, describeError } from './errors.js';
@@ -110,7 +111,7 @@ class AdminDoor {
       id: String(response.getHeader('x-amz-request-id') ?? ''),
       url: message.url ?? '',
       headers: message.headers,
-      address: message.socket.remoteAddress ?? '',
+      address: clientOf(message).address,
       status: response.statusCode,
       answerHeaders: {},
       receivedBytes: Number(message.headers['content-length'] ?? 0),
@@ -144,9 +145,9 @@ class AdminDoor {
         const { room } = this.#options;
         // Policies about keys name them where others name buckets.
         const key = isAboutKey === true ? target.query.get('key-id') || room.kms?.defaultKey : undefined;
-        const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, said } = {}) => {
+        const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, details } = {}) => {
           const decisions = actions.map((action) =>
-            signed.decide(`${version.family}:${action}`, { said, ...(key !== undefined && { bucket: key }) }),
+            signed.decide(`${version.family}:${action}`, { details, ...(key !== undefined && { bucket: key }) }),
           );
           const isGranted = unlessDenied ? !decisions.includes('denied') : decisions.includes('allowed');
           if (!isGranted) throw new S3Error('AccessDenied');
@@ -174,7 +175,7 @@ class AdminDoor {
     const kind = METRIC_KINDS.find((candidate) => candidate === name);
     if (kind === undefined) throw unknownCall(name);
     if (message.method !== 'GET') throw new S3Error('MethodNotAllowed');
-    if (!arePublicMetrics) await checkMetricsToken(message.headers.authorization, room.authority, room.clock.now());
+    if (!arePublicMetrics) await checkMetricsToken(message, room.authority, room.clock);
     return {
       bytes: Buffer.from(await metricsText(room, kind)),
       contentType: 'text/plain; version=0.0.4; charset=utf-8',

@@ -5,6 +5,8 @@
 import { isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
 import { Directory } from './accounts/directory.js';
 import { parseDocument, pathOf, type Document } from './accounts/documents.js';
+import { sessionPolicyOf } from './accounts/session-token.js';
+import type { PolicyListener } from './policy/source-ip-warning.js';
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {
@@ -48,6 +50,7 @@ export class Identities {
   constructor(
     private readonly documents: IamDocuments,
     private readonly log: Log,
+    private readonly onPolicy?: PolicyListener,
   ) {}
 
   /** Throws not-initialized until it is known what policies and groups say. Accounts may still be missing: `look` finds them. */
@@ -188,7 +191,9 @@ export class Identities {
       .catch(() => false)
       .then(async () => {
         const bytes = await this.documents.read(path);
-        return this.#directory.learn(path, bytes === undefined ? undefined : parseDocument(bytes));
+        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocument(bytes));
+        if (isUsable) this.#reportPolicy(path);
+        return isUsable;
       });
     this.#readings.set(path, reading);
     const done = (): void => {
@@ -196,6 +201,18 @@ export class Identities {
     };
     reading.then(done, done);
     return reading;
+  }
+
+  #reportPolicy(path: string): void {
+    if (this.onPolicy === undefined) return;
+    const name = path.slice(path.indexOf('/') + 1, path.lastIndexOf('/'));
+    if (path === pathOf.policy(name))
+      this.onPolicy(`policy ${JSON.stringify(name)}`, this.#directory.policy(name)?.document);
+    else if (path === pathOf.accessKey(name) || path === pathOf.temporary(name))
+      this.onPolicy(
+        `the policy of access key ${JSON.stringify(name)}`,
+        sessionPolicyOf(this.#directory.account(name)?.sessionToken ?? ''),
+      );
   }
 }
 

@@ -11,6 +11,7 @@ export {
   requireCertificate,
   type Certificate,
 } from './certificates.js';
+export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
 export type { ListenerLimits } from './limits.js';
 export { listen, type Listener, type RequestHandler, type UpgradeHandler } from './listener.js';
 export { openAgent } from './outgoing.js';

@@ -11,6 +11,7 @@ import type { SecureContextOptions } from 'node:tls';
 import { UsageError } from '../base/index.js';
 import type { ListenAddress } from './address.js';
 import { contextsByHost, type Certificate } from './certificates.js';
+import { TrustedProxies, trustProxies } from './client.js';
 import { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 
 /** Called for plain requests and for those with `Expect: 100-continue`, which it must answer with writeContinue if it wants the body. */
@@ -30,6 +31,8 @@ interface ListenerOptions {
    * the same: a handler sees it at the socket.
    */
   readonly clientAuthorities?: readonly string[] | undefined;
+  /** Addresses and CIDR ranges whose forwarded headers are believed; undefined if none are configured. */
+  readonly trustedProxies?: readonly string[] | undefined;
   readonly handler: RequestHandler;
   /** Upgrade requests that are not for it are served as if they had asked for none, which is what HTTP wants. */
   readonly upgrades?: UpgradeHandler | undefined;
@@ -70,6 +73,7 @@ class HttpListener implements Listener {
   readonly #limits: ListenerLimits;
   readonly #server: Server | TlsServer;
   readonly #tls: SecureContextOptions;
+  readonly #proxies: TrustedProxies | undefined;
   /** Request in progress on each connection. */
   readonly #exchanges = new Map<Socket, Exchange>();
   /** Connections that are no longer HTTP. */
@@ -79,6 +83,7 @@ class HttpListener implements Listener {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
+    this.#proxies = options.trustedProxies && new TrustedProxies(options.trustedProxies);
     this.#limits = { ...LISTENER_LIMITS, ...options.limits };
     const limits = this.#limits;
     const settings = {
@@ -200,6 +205,7 @@ class HttpListener implements Listener {
       );
       return;
     }
+    if (this.#proxies !== undefined) trustProxies(socket, this.#proxies);
     request.url = originForm(request.url ?? '/');
     this.#options.handler(request, response);
   }

@@ -8,11 +8,11 @@ import { isStorageError, type Clock, type Log, type Random, type Tracer } from '
 import type { EventName } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { Cause, EventDesk } from '../events/index.js';
-import type { Authority, Requester } from '../iam/index.js';
+import type { Authority, PolicyListener, Requester } from '../iam/index.js';
+import { clientOf } from '../net/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access, demand, neededFor, OWNER, type Permission } from './access/access.js';
-import { sourceAddress } from './access/facts.js';
 import { bucketCorsHeaders, corsHeaders, corsRulesOf, isPreflight, preflight } from './answer/cors.js';
 import { errorResponse } from './answer/error-response.js';
 import { announce, type Concerned } from './answer/events.js';
@@ -50,6 +50,7 @@ interface S3HandlerOptions {
   readonly events?: EventDesk | undefined;
   /** Tells who asks, and what he may do. */
   readonly authority: Authority;
+  readonly onPolicy?: PolicyListener | undefined;
   /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
   readonly region: string;
   /** Hosts below these are buckets: MINIO_DOMAIN. */
@@ -115,7 +116,7 @@ class Door {
   constructor(options: S3HandlerOptions) {
     this.#options = options;
     const { store, kms, encryptsAll = false, compression = () => undefined, events, clock, region } = options;
-    this.#context = { store, kms, encryptsAll, compression, events, clock, region };
+    this.#context = { store, kms, encryptsAll, compression, events, clock, region, onPolicy: options.onPolicy };
     this.#access = new Access(options.authority, options.store, options.clock);
     this.#accessLog = new AccessLog(this.#context, options);
     options.defer(() => this.#accessLog.close());
@@ -178,7 +179,7 @@ class Door {
     if (target.bucket !== '') checkBucketName(target.bucket);
     const who = this.#requesterOf(raw, verified?.identity);
     exchange.requester = who;
-    const permission = this.#access.of(raw, who);
+    const permission = this.#access.of(raw, operation, who);
     const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
     const body = new RequestBody(message, response, payload);
     const request = new DoorRequest(raw, body, permission, response, this.#teller(raw, who, exchange));
@@ -204,7 +205,7 @@ class Door {
     const { message, requestId } = exchange;
     const cause: Cause = {
       principal: who?.user ?? '',
-      address: sourceAddress(exchange),
+      address: clientOf(message).reportedAddress,
       userAgent: message.headers['user-agent'] ?? '',
       range: message.headers.range,
       requestId,
@@ -231,7 +232,7 @@ class Door {
       exchange.begin('PostObject', this.#options.traffic);
       const who = this.#requesterOf(upload.raw, upload.identity);
       exchange.requester = who;
-      const permission = this.#access.of(upload.raw, who);
+      const permission = this.#access.of(upload.raw, 'PostObject', who);
       await demand(permission, neededFor(upload.raw, 'PostObject'));
       const teller = this.#teller(upload.raw, who, exchange);
       const request = new DoorRequest(upload.raw, upload.body, permission, response, teller);

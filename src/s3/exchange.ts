@@ -4,7 +4,7 @@ import type { Clock, Tracer } from '../base/index.js';
 import type { CorsRule } from '../bucket/index.js';
 import { requestRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
-import { sourceAddress } from './access/facts.js';
+import { clientOf } from '../net/index.js';
 import { S3Error } from './errors.js';
 import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
@@ -104,7 +104,7 @@ export class Exchange {
       id: requestId,
       url: message.url ?? '',
       headers: message.headers,
-      address: sourceAddress(this),
+      address: clientOf(message).reportedAddress,
       parentUser: requester?.user === requester?.accessKey ? undefined : requester?.user,
       status: this.status,
       answerHeaders: this.#headers,
@@ -137,7 +137,7 @@ export class Exchange {
         rawQuery: target.rawQuery,
         protocol: `HTTP/${message.httpVersion}`,
         requestHeaders: { ...message.headers },
-        client: message.socket.remoteAddress ?? '',
+        client: clientOf(message).address,
         status: this.status,
         responseHeaders: this.#headers,
         receivedBytes,

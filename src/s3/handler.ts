@@ -3,6 +3,7 @@ import type { Clock } from '../base/index.js';
 import type { EventName } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventDesk } from '../events/index.js';
+import type { PolicyListener } from '../iam/index.js';
 import type { ObjectStore } from '../store/index.js';
 import type { Permission } from './access/access.js';
 import type { Concerned } from './answer/events.js';
@@ -19,6 +20,8 @@ export interface S3Context {
   readonly compression: () => CompressionRules | undefined;
   /** undefined: nobody hears of events. */
   readonly events: EventDesk | undefined;
+  /** Called for each bucket policy that is stored. */
+  readonly onPolicy?: PolicyListener | undefined;
   readonly clock: Clock;
   /** Answered by GetBucketLocation and demanded in signatures; empty accepts any. */
   readonly region: string;

@@ -3,6 +3,8 @@
  * requests into calls of the store; it knows no drives, listens on no port and keeps no state but a cache of signing keys
  * and the counts of what it served. Doors beside it use its signature check and its table of errors.
  */
+export { AuthorizationContext } from './access/context.js';
+export type { RequestDetails } from './access/request-keys.js';
 export { createAuthenticator, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './answer/cors.js';
 export { createS3Handler } from './door.js';

@@ -113,7 +113,6 @@ const table = [
     method: 'PUT',
     query: ['legal-hold'],
     operation: 'PutObjectLegalHold',
-    actions: ['PutObjectLegalHold'],
   },
   { level: 'object', method: 'PUT', header: 'x-amz-copy-source', operation: 'CopyObject', actions: ['PutObject'] },
   { level: 'object', method: 'GET', operation: 'GetObject', actions: ['GetObject'] },
@@ -333,7 +332,7 @@ const table = [
   { level: 'bucket', method: 'HEAD', operation: 'HeadBucket', actions: ['HeadBucket'] },
   { level: 'bucket', method: 'POST', query: ['delete'], operation: 'DeleteObjects' },
   { level: 'bucket', method: 'POST', operation: 'PostObject', actions: ['PutObject'] },
-  { level: 'bucket', method: 'PUT', operation: 'CreateBucket', actions: ['CreateBucket'] },
+  { level: 'bucket', method: 'PUT', operation: 'CreateBucket' },
   { level: 'bucket', method: 'DELETE', operation: 'DeleteBucket', actions: ['DeleteBucket'] },
 ] as const satisfies readonly Row[];
 

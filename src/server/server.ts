@@ -54,6 +54,7 @@ import {
   regionIn,
   scannerCycleMs,
   sharesPublicOrigin,
+  trustedProxies,
   type Environment,
   type OldConfig,
 } from './settings/index.js';
@@ -129,6 +130,7 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
     kms: kmsSettings(environment, authorities),
     encryptsAll: encryptsAll(environment),
     domains: domains(environment),
+    trustedProxies: trustedProxies(environment),
     environment: configured(environment),
     hasConsole: hasConsole(environment),
     isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
@@ -154,6 +156,7 @@ async function startListening(
       address,
       certificate,
       clientAuthorities: authorities,
+      trustedProxies: settings.trustedProxies,
       handler,
       upgrades: peers?.server,
     });
@@ -244,7 +247,7 @@ async function openServices(
     { opened, drives, locker, store, announceBucket, eventTargets },
   );
 
-  const { close, ...identities } = openNodeIdentities(s3, { ...own, store });
+  const { close, onPolicy, ...identities } = openNodeIdentities(s3, { ...own, store });
   services.defer(close);
   await served.loadedSoon();
   const targets = await eventTargets.open(served.atStart, {
@@ -296,7 +299,7 @@ async function openServices(
     notice: fsDrive && fsNotice(fsDrive),
     ...web,
     sayWhatIsUnserved: async (options) => {
-      if (fsDrive === undefined) await sayWhatIsUnserved(store, documents, log, { ...options, targets: targets.names });
+      if (!fsDrive) await sayWhatIsUnserved(store, documents, log, { ...options, targets: targets.names, onPolicy });
     },
   };
 }
@@ -338,7 +341,10 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
   return { store, announceBucket };
 }
 
-interface Doors extends Omit<ConsoleSettings, 'address' | 'certificate' | 'region' | 's3' | 's3Port'> {
+interface Doors extends Omit<
+  ConsoleSettings,
+  'address' | 'certificate' | 'trustedProxies' | 'region' | 's3' | 's3Port'
+> {
   readonly config: ServerConfig;
   readonly served: ServedSettings;
   readonly s3: S3Settings;
@@ -368,6 +374,7 @@ async function letIn(
           ...publicUrls(environment),
           address: consoleAddress(environment),
           certificate,
+          trustedProxies: doors.s3.trustedProxies,
           region,
           s3,
           s3Port: listener.port,

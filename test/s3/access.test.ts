@@ -14,11 +14,7 @@ import {
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import type { Clock } from '../../src/base/index.js';
-import { Directory, type Requester } from '../../src/iam/index.js';
-import { factsOf } from '../../src/s3/access/facts.js';
-import { parseQuery } from '../../src/s3/request/query.js';
-import type { RawRequest } from '../../src/s3/request/request.js';
+import { Directory } from '../../src/iam/index.js';
 import { openDoor, type DoorFixture } from './door-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 
@@ -50,23 +46,8 @@ const CAREFUL = {
       Condition: { StringEquals: { 's3:ExistingObjectTag/level': 'open' } },
     },
     { ...statement('Allow', 's3:GetObject', '*'), Condition: { NumericLessThan: { 's3:signatureAge': '60000' } } },
-    {
-      ...statement('Allow', 's3:PutObject', '*'),
-      Condition: { IpAddress: { 'aws:SourceIp': ['10.0.0.0/8', 'fe80::/10'] } },
-    },
   ],
 };
-
-it('conditions tell forms from links and from what is signed in a header', () => {
-  const who = { user: 'ada', groups: [], claims: {} } as unknown as Requester;
-  const placeOf = (method: string, query: string, headers = {}): unknown => {
-    const raw = { method, message: { headers }, target: { query: parseQuery(query) } } as unknown as RawRequest;
-    return factsOf(raw, who, { now: () => 0 } as Clock, { known: undefined, isAsked: false })('authType');
-  };
-  expect(placeOf('POST', '')).toEqual(['POST']);
-  expect(placeOf('POST', 'uploads=&X-Amz-Signature=1')).toEqual(['REST-QUERY-STRING']);
-  expect(placeOf('POST', 'delete=', { authorization: 'AWS4-HMAC-SHA256' })).toEqual(['REST-HEADER']);
-});
 
 describe('a user with some rights', () => {
   let door: DoorFixture;
@@ -214,23 +195,6 @@ describe('a user with some rights', () => {
     const ask = (target: string) => rawRequest(door.port, { method: 'GET', target, headers: { host: '127.0.0.1' } });
     expect(await ask(link(1000))).toMatchObject({ status: 200, body: 'hidden' });
     expect(await ask(link(61_000))).toMatchObject({ status: 403, code: 'AccessDenied' });
-  });
-
-  it('comes from where a proxy says, which may tell the port too', async () => {
-    const keys = { accessKey: Buffer.from('名前').toString('latin1'), secretKey: 'secret-of-名前', timeMs: Date.now() };
-    const put = async (from: string): Promise<number> =>
-      (
-        await request(door.port, {
-          method: 'PUT',
-          target: '/photos/far',
-          body: 'x',
-          headers: { 'x-forwarded-for': from },
-          ...keys,
-        })
-      ).status;
-    for (const from of ['10.1.1.1', '10.1.1.1:4711, 192.0.2.1', 'fe80::1', '[fe80::1]:4711'])
-      expect(await put(from), from).toBe(200);
-    for (const from of ['192.0.2.1:10', '::1']) expect(await put(from), from).toBe(403);
   });
 
   it('is let in without a signature where the policy of a bucket says so', async () => {

@@ -14,6 +14,7 @@ import {
   type Directory,
   type NewAccessKey,
 } from '../../iam/index.js';
+import type { RequestDetails } from '../../s3/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, wanted, type Members } from '../sealed.js';
@@ -45,7 +46,7 @@ export async function makeAccessKey(
     description: 'description',
     expires: 'expiration',
   });
-  request.demand(['CreateServiceAccount'], { unlessDenied: isOwn, said: lastingSeconds(expires?.ms, clock.now()) });
+  request.demand(['CreateServiceAccount'], { unlessDenied: isOwn, details: lastingSeconds(expires?.ms, clock.now()) });
   const { exp: _, accessKey: __, sessionPolicy: ___, ...claims } = who.claims;
   const owner = isOwn ? { user: who.user, groups: who.groups, claims } : await find(target);
   if (owner === undefined) throw new StorageError('user-not-found', `There is no user ${JSON.stringify(target)}`);
@@ -73,7 +74,7 @@ export async function editAccessKey({ changes, clock }: AdminRoom, request: Admi
     expires: 'newExpiration',
   });
   const status = textIn(wish, 'newStatus');
-  request.demand(['UpdateServiceAccount'], { said: lastingSeconds(facts.expires?.ms, clock.now()) });
+  request.demand(['UpdateServiceAccount'], { details: lastingSeconds(facts.expires?.ms, clock.now()) });
   await changes.make((draft) =>
     updateAccessKey(draft, accessKey, { ...facts, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) }),
   );
@@ -285,8 +286,8 @@ function factsIn(
 }
 
 /** Policies may limit for how long access keys are made. */
-const lastingSeconds = (ms: number | undefined, nowMs: number): Readonly<Record<string, string>> =>
-  ms === undefined ? {} : { DurationSeconds: String(Math.floor((ms - nowMs) / 1000)) };
+const lastingSeconds = (ms: number | undefined, nowMs: number): RequestDetails =>
+  ms === undefined ? {} : { durationSeconds: Math.floor((ms - nowMs) / 1000) };
 
 function isGranted(request: AdminRequest, action: string): boolean {
   try {

@@ -1,5 +1,6 @@
 /** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
 import type { HealDriveState, HealTarget } from '../../store/index.js';
+import { clientOf } from '../../net/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import type { HealSequences, NumberedItem, SequenceOptions, SequenceStart, SequenceStatus } from '../heal-sequences.js';
@@ -106,7 +107,7 @@ function optionsOf({ recursive, dryRun, remove, scanMode }: Settings): SequenceO
 function wireStart({ token, startedMs }: SequenceStart, request: AdminRequest): object {
   return {
     clientToken: token,
-    clientAddress: request.message.socket.remoteAddress ?? '',
+    clientAddress: clientOf(request.message).address,
     startTime: wireTime(startedMs),
   };
 }

@@ -1,17 +1,15 @@
 /** Who may read the metrics: a JSON Web Token signed with an identity's secret key, as `mc admin prometheus generate` makes. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { Clock } from '../../base/index.js';
 import type { Authority } from '../../iam/index.js';
-import { S3Error } from '../../s3/index.js';
+import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
 
 const ISSUER = 'prometheus';
 
 /** @throws S3Error AccessDenied */
-export async function checkMetricsToken(
-  authorization: string | undefined,
-  authority: Authority,
-  nowMs: number,
-): Promise<void> {
-  const token = /^Bearer ([\w-]+)\.([\w-]+)\.([\w-]+)$/.exec(authorization ?? '');
+export async function checkMetricsToken(message: IncomingMessage, authority: Authority, clock: Clock): Promise<void> {
+  const token = /^Bearer ([\w-]+)\.([\w-]+)\.([\w-]+)$/.exec(message.headers.authorization ?? '');
   const [, head = '', claims = '', signature = ''] = token ?? [];
   const { alg } = parse(head);
   const { iss, sub, exp } = parse(claims);
@@ -23,14 +21,18 @@ export async function checkMetricsToken(
     alg !== 'HS512' ||
     iss !== ISSUER ||
     typeof exp !== 'number' ||
-    exp * 1000 < nowMs
+    exp * 1000 < clock.now()
   )
     throw refused();
   const expected = createHmac('sha512', secretKey).update(`${head}.${claims}`).digest();
   const given = Buffer.from(signature, 'base64url');
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) throw refused();
-  const wish = { action: 'admin:Prometheus', bucket: '', key: '', facts: () => undefined };
-  if (authority.decide(authority.requester(sub, ''), wish) !== 'allowed') throw refused();
+  const who = authority.requester(sub, '');
+  const request = { message, method: message.method ?? '', target: parseTarget(message.url ?? '/') };
+  const decision = new AuthorizationContext(request, who, clock).decide((facts) =>
+    authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', facts }),
+  );
+  if (decision !== 'allowed') throw refused();
 }
 
 function refused(): S3Error {

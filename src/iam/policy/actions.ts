@@ -1,5 +1,6 @@
 /** What a policy can speak of: the actions of each family, and the condition keys that each of them knows. */
 import { matchesWildcard } from '../../base/index.js';
+import { CONDITION_KEYS } from './condition-keys.js';
 
 const named = (family: string, names: string): ReadonlySet<string> =>
   new Set(names.split(/\s+/).map((name) => `${family}:${name}`));
@@ -72,11 +73,7 @@ export function isObjectAction(action: string): boolean {
 
 const keysNamed = (names: string): readonly string[] => names.split(/\s+/);
 
-const JWT_KEYS = keysNamed(
-  `jwt:sub jwt:iss jwt:aud jwt:jti jwt:name jwt:upn jwt:groups jwt:given_name jwt:family_name jwt:middle_name
-  jwt:nickname jwt:preferred_username jwt:profile jwt:picture jwt:website jwt:email jwt:gender jwt:birthdate
-  jwt:phone_number jwt:address jwt:scope jwt:client_id`,
-);
+const JWT_KEYS = CONDITION_KEYS.filter((key) => key.startsWith('jwt:'));
 const REQUESTER_KEYS = keysNamed(
   `aws:Referer aws:SourceIp aws:UserAgent aws:SecureTransport aws:CurrentTime aws:EpochTime aws:principaltype aws:userid
   aws:username aws:groups ldap:user ldap:username ldap:groups`,
@@ -98,7 +95,6 @@ const EXISTING_TAG = 's3:ExistingObjectTag';
 const LISTING_KEYS = ['s3:prefix', 's3:delimiter', 's3:max-keys'];
 const REMAINING_DAYS = 's3:object-lock-remaining-retention-days';
 const LEGAL_HOLD = 's3:object-lock-legal-hold';
-const DURATION_KEYS = ['sts:DurationSeconds', 'svc:DurationSeconds'];
 
 /** What an action knows beside the common keys. */
 const MORE_KEYS: Readonly<Record<string, readonly string[]>> = {
@@ -136,13 +132,8 @@ const MORE_KEYS: Readonly<Record<string, readonly string[]>> = {
 /** For whom a service comes: only services have these. */
 const SERVICE_KEYS: readonly string[] = ['aws:SourceArn', 'aws:SourceAccount'];
 
-const ALL_KEYS: ReadonlySet<string> = new Set([...COMMON_KEYS, ...Object.values(MORE_KEYS).flat(), ...DURATION_KEYS]);
+const ALL_KEYS: ReadonlySet<string> = new Set(CONDITION_KEYS.filter((key) => !SERVICE_KEYS.includes(key)));
 const ADMIN_KEYS: ReadonlySet<string> = new Set([...REQUESTER_KEYS, ...JWT_KEYS, 'svc:DurationSeconds']);
-
-/** True for what only the provider of an identity can say: `email` of `jwt:email`. */
-export function isClaim(name: string): boolean {
-  return JWT_KEYS.includes(`jwt:${name}`);
-}
 
 /** True for a condition key that exists, without what may follow after a slash (`s3:ExistingObjectTag/team`). */
 export function isConditionKey(key: string): boolean {

@@ -1,11 +1,11 @@
+import { keyName } from './condition-keys.js';
+
 /**
- * What is known of a request, for the conditions of a policy: the values that a condition key stands for, by its name without
- * the family (`prefix` of `s3:prefix`). Asked only where a policy has conditions or variables.
+ * The values of a condition key, by its name without the namespace (`prefix` for `s3:prefix`). Called only for policies
+ * with conditions or variables.
  */
 export type Facts = (name: string) => readonly string[] | undefined;
 
-const FAMILY = /^(?:aws|jwt|ldap|sts|svc|s3):/;
-
 export function factOf(facts: Facts, key: string): readonly string[] {
-  return facts(key.replace(FAMILY, '')) ?? [];
+  return facts(keyName(key)) ?? [];
 }

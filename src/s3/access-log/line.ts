@@ -1,6 +1,6 @@
 /** Lines of access logs, in Amazon's format: fields with blanks between them, `-` for what there is not. */
 import type { TLSSocket } from 'node:tls';
-import { sourceAddress } from '../access/facts.js';
+import { clientOf } from '../../net/index.js';
 import { S3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
@@ -48,7 +48,7 @@ export function accessLine(
     OWNER_ID,
     deed.bucket,
     timeField(startedMs),
-    bare(sourceAddress(exchange)),
+    bare(clientOf(message).reportedAddress),
     requester === undefined
       ? '-'
       : requester.isRoot

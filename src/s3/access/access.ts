@@ -1,6 +1,6 @@
 /**
- * Who may do what: the one place between signature and handler. Policies of the requester decide; for who does not sign, the
- * policy of the bucket. What the root user wants is never looked up.
+ * Authorization of S3 requests, between signature check and handler. The requester's policies decide; for anonymous
+ * requests, the bucket policy does. The root user is never checked.
  */
 import { isStorageError, type Clock } from '../../base/index.js';
 import { publicAccessBlock } from '../../bucket/index.js';
@@ -15,33 +15,26 @@ import {
 } from '../../iam/index.js';
 import type { ObjectStore } from '../../store/index.js';
 import { S3Error } from '../errors.js';
-import { TAGGING_KEY } from '../parameters/metadata.js';
+import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
 import { namesLegalHold, namesRetention } from '../parameters/lock.js';
+import { parseTags } from '../parameters/tag-text.js';
 import { trimKey } from '../parameters/values.js';
 import { actionsOf, type OperationName } from '../operations.js';
 import { header, type RawRequest } from '../request/request.js';
-import { factsOf, tagsIn, type ExistingTags } from './facts.js';
+import { AuthorizationContext, type ExistingTags } from './context.js';
+import { versionOf, type RequestDetails } from './request-keys.js';
 
-export type ToldFacts = Readonly<Record<string, readonly string[]>>;
-
-/** What who asks may do. Without a bucket or key: those of the request. `told` are facts for conditions that its document tells. */
+/** The requester's permissions. Bucket and key default to those of the request. */
 export interface Permission {
-  readonly may: (action: string, bucket?: string, key?: string, told?: ToldFacts) => Promise<boolean>;
-  /** True only where a policy says no: some actions are allowed with others unless it does. */
-  readonly isDenied: (action: string, bucket: string, key: string) => Promise<boolean>;
+  readonly may: (action: string, bucket?: string, key?: string, details?: RequestDetails) => Promise<boolean>;
+  /** True only for an explicit Deny: some actions come with others unless a policy denies them. */
+  readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
 }
 
 export const OWNER: Permission = { may: () => Promise.resolve(true), isDenied: () => Promise.resolve(false) };
 
 /** Who may do the second may do the first. */
 const IMPLIED: Readonly<Record<string, string>> = { HeadBucket: 'ListBucket', ListBucketVersions: 'ListBucket' };
-
-interface Wanted {
-  readonly action: string;
-  readonly bucket: string;
-  readonly key: string;
-  readonly told?: ToldFacts | undefined;
-}
 
 export class Access {
   constructor(
@@ -50,36 +43,38 @@ export class Access {
     private readonly clock: Clock,
   ) {}
 
-  /** `who` is undefined for a request that nobody signed. */
-  of(request: RawRequest, who: Requester | undefined): Permission {
+  /** `who` is undefined for an anonymous request. */
+  of(request: RawRequest, operation: OperationName, who: Requester | undefined): Permission {
     if (who?.isOwner === true) return OWNER;
     const { target } = request;
-    const decide = (wanted: Wanted): Promise<Decision> => this.#decide(request, who, wanted);
+    const context = new AuthorizationContext(request, who, this.clock, operation);
+    const decide = async (
+      name: string,
+      bucket: string,
+      key: string,
+      details: RequestDetails = {},
+    ): Promise<Decision> => {
+      const action = `s3:${name}`;
+      const policy = who === undefined ? await this.#policyOf(bucket) : undefined;
+      const evaluate = (facts: Facts): Decision => {
+        if (who !== undefined) return this.authority.decide(who, { action, bucket, key, facts });
+        return policy === undefined ? 'open' : decideForBucket(policy, '', { action, bucket, key, facts });
+      };
+      const tags: ExistingTags = { known: undefined, isNeeded: false };
+      const first = context.decide(evaluate, details, tags);
+      if (!tags.isNeeded || key === '') return first;
+      tags.known = await this.#tagsOf(bucket, key, versionOf({ request, operation, details }));
+      return context.decide(evaluate, details, tags);
+    };
     return {
-      may: async (action, bucket = target.bucket, key = ofBucket(action) ? '' : trimKey(target.key), told) => {
-        if ((await decide({ action, bucket, key, told })) === 'allowed') return true;
+      may: async (action, bucket = target.bucket, key = ofBucket(action) ? '' : trimKey(target.key), details) => {
+        const decision = await decide(action, bucket, key, details);
         const other = IMPLIED[action];
-        return other !== undefined && (await decide({ action: other, bucket, key })) === 'allowed';
+        if (decision === 'allowed' || other === undefined) return decision === 'allowed';
+        return (await decide(other, bucket, key)) === 'allowed';
       },
-      isDenied: async (action, bucket, key) => (await decide({ action, bucket, key })) === 'denied',
+      isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
     };
-  }
-
-  async #decide(request: RawRequest, who: Requester | undefined, wanted: Wanted): Promise<Decision> {
-    const { action, bucket, key, told } = wanted;
-    const tags: ExistingTags = { known: undefined, isAsked: false };
-    const facts = factsOf(request, who, this.clock, tags);
-    const toldFacts: Facts = (name) => told?.[name] ?? facts(name);
-    const wish = { action: `s3:${action}`, bucket, key, facts: told === undefined ? facts : toldFacts };
-    const policy = who === undefined ? await this.#policyOf(bucket) : undefined;
-    const decide = (): Decision => {
-      if (who !== undefined) return this.authority.decide(who, wish);
-      return policy === undefined ? 'open' : decideForBucket(policy, '', wish);
-    };
-    const first = decide();
-    if (!tags.isAsked || key === '') return first;
-    tags.known = await this.#tagsOf(bucket, key, request.target.query.get('versionId'));
-    return decide();
   }
 
   /** What everybody may do. A document that cannot be read allows nothing. */
@@ -102,8 +97,8 @@ export class Access {
 
   async #tagsOf(bucket: string, key: string, versionId: string | undefined): Promise<ReadonlyMap<string, string>> {
     try {
-      const { metaUser } = await this.store.stat(bucket, key, versionId === undefined ? {} : { versionId });
-      return tagsIn(metaUser.get(TAGGING_KEY) ?? '');
+      const info = await this.store.stat(bucket, key, versionId === undefined ? {} : { versionId });
+      return new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
     } catch (error) {
       if (isStorageError(error, 'bucket-not-found', 'object-not-found', 'version-not-found', 'delete-marker'))
         return new Map();
@@ -162,6 +157,11 @@ export async function demand({ may }: Permission, actions: readonly string[]): P
 }
 
 /** Who may delete may delete versions too, unless a policy says no. */
-export async function refuseVersionDeletion(permission: Permission, bucket: string, key: string): Promise<void> {
-  if (await permission.isDenied('DeleteObjectVersion', bucket, key)) throw new S3Error('AccessDenied');
+export async function refuseVersionDeletion(
+  permission: Permission,
+  bucket: string,
+  key: string,
+  versionId: string,
+): Promise<void> {
+  if (await permission.isDenied('DeleteObjectVersion', bucket, key, { versionId })) throw new S3Error('AccessDenied');
 }

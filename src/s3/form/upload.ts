@@ -62,7 +62,8 @@ export async function acceptForm(raw: RawRequest, form: Form, context: AuthConte
 
 /** Bytes in node's latin1, as it gives headers. */
 function formHeaders(fields: ReadonlyMap<string, string>, sent: IncomingHttpHeaders): Record<string, string> {
-  const ofFields = [...fields].filter(([name]) => !ABOUT_THE_REQUEST.includes(name));
+  // An `authorization` field would make the form look like a request with a signed header.
+  const ofFields = [...fields].filter(([name]) => name !== 'authorization' && !ABOUT_THE_REQUEST.includes(name));
   const headers = Object.fromEntries(ofFields.map(([name, value]) => [name, Buffer.from(value).toString('latin1')]));
   const tagging = fields.get('tagging');
   if (tagging !== undefined) headers['x-amz-tagging'] = formatTags(parseTagging(Buffer.from(tagging), 'object'));

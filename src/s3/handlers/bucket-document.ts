@@ -17,7 +17,7 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
 }
 
 /** What documents are checked with before they are kept. */
-export interface SettingsContext extends Pick<S3Context, 'kms' | 'region'> {
+export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy'> {
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
   readonly events: Pick<EventDesk, 'targets'> | undefined;
   /** They are the settings of another bucket, not somebody's wish: what only a MinIO acts on is kept for it. */

@@ -37,7 +37,11 @@ async function seenBy({ may }: Permission, buckets: readonly BucketInfo[]): Prom
 }
 
 export const createBucket: Handler<CreateBucketParameters> = async (context, request, { objectLock, ownership }) => {
-  await checkLocation(request, context.region);
+  const locationConstraint = await readLocation(request);
+  if (!(await request.permission.may('CreateBucket', request.bucket, '', { locationConstraint })))
+    throw new S3Error('AccessDenied');
+  if (locationConstraint !== '' && context.region !== '' && locationConstraint !== context.region)
+    throw new S3Error('InvalidLocationConstraint');
   await context.store.makeBucket(request.bucket, objectLock ? { objectLock, versioning: 'enabled' } : {});
   if (ownership !== undefined)
     await context.store.updateBucket(
@@ -48,12 +52,11 @@ export const createBucket: Handler<CreateBucketParameters> = async (context, req
   return { status: 200, headers: { Location: `/${request.bucket}` } };
 };
 
-async function checkLocation(request: S3Request, region: string): Promise<void> {
+async function readLocation(request: S3Request): Promise<string> {
   const bytes = await request.body.readAll(DOCUMENT_BYTES_MAX);
-  if (bytes.length === 0) return;
+  if (bytes.length === 0) return '';
   const root = parseRoot(bytes, 'CreateBucketConfiguration', 'CreateBucketRequest');
-  const location = childText(root, 'LocationConstraint')?.trim() ?? '';
-  if (location !== '' && region !== '' && location !== region) throw new S3Error('InvalidLocationConstraint');
+  return childText(root, 'LocationConstraint')?.trim() ?? '';
 }
 
 export const headBucket: Handler = async (context, request) => {

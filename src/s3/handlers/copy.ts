@@ -46,7 +46,7 @@ async function openSource(
   parameters: Pick<CopyParameters, 'source' | 'sourceConditions'>,
 ): Promise<OpenedSource> {
   const { bucket, key, versionId, customer } = parameters.source();
-  if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
+  if (!(await permission.may('GetObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
   const object = await context.store.open(bucket, key, { ...(versionId === undefined ? {} : { versionId }), signal });
   try {
     const { info, content } = await readable(context, bucket, object.info, customer?.key);

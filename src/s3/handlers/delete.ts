@@ -41,7 +41,7 @@ export const deleteObject: Handler<DeleteParameters> = async (context, request, 
   if (parameters.force) return forceDelete(context, request);
   const { versionId, conditions, origin, bypass } = parameters;
   const { bucket, key } = request;
-  if (versionId !== undefined) await refuseVersionDeletion(request.permission, bucket, key);
+  if (versionId !== undefined) await refuseVersionDeletion(request.permission, bucket, key, versionId);
   const settings = await context.store.bucketSettings(bucket);
   if (origin?.isMarker === true) return importMarker(context, request, origin, settings);
   const deleted = await deleteOne(context, request, { key, versionId, conditions }, bypass);
@@ -114,8 +114,8 @@ async function resultOf(
   const { bucket, permission } = request;
   const { key, versionId } = target;
   try {
-    if (!(await permission.may('DeleteObject', bucket, target.key))) throw new S3Error('AccessDenied');
-    if (target.versionId !== undefined) await refuseVersionDeletion(permission, bucket, target.key);
+    if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
+    if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
     const result = await deleteOne(context, request, target, bypass);
     const deletion = { key, versionId, status: 204, errorCode: undefined };
     if (isQuiet) return { xml: '', deletion };
@@ -150,7 +150,7 @@ async function deleteOne(
   };
   try {
     const deleted = await context.store.delete(bucket, key, {
-      mayBypass: bypass && (await permission.may('BypassGovernanceRetention', bucket, key)),
+      mayBypass: bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { versionId })),
       ...(versionId !== undefined && { versionId }),
       ...(isConditional(conditions) && { precondition }),
     });

@@ -40,8 +40,8 @@ async function removeListed(
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {
     // A policy may keep some of what is below.
-    if (!(await permission.may('DeleteObject', bucket, key))) throw new S3Error('AccessDenied');
-    await refuseVersionDeletion(permission, bucket, key);
+    if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
+    await refuseVersionDeletion(permission, bucket, key, versionId);
     try {
       await store.delete(bucket, key, { versionId });
       await request.tell('s3:ObjectRemoved:Delete', { key, versionId });

@@ -9,10 +9,8 @@ import {
   parseRetention,
   retentionDocument,
   type EventName,
-  type Retention,
   type VersionLock,
 } from '../../bucket/index.js';
-import type { ToldFacts } from '../access/access.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import type { PutVersionDocumentParameters, PutRetentionParameters } from '../parameters/bucket.js';
@@ -23,7 +21,6 @@ import type { TakeDocument } from './bucket-document.js';
 import { asMethodNotAllowed } from './delete-marker.js';
 
 const XML = { 'Content-Type': 'application/xml' };
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export const getObjectLockConfiguration: Handler = async (context, { bucket }) => {
   const { objectLockEnabled, documents } = await context.store.bucketSettings(bucket);
@@ -67,10 +64,10 @@ export const getObjectLegalHold = shownLock(
 export const putObjectRetention: Handler<PutRetentionParameters> = async (context, request, parameters) => {
   const { bucket, key, body, permission } = request;
   const retention = parseRetention(await readDocument(body, parameters.claims));
-  if (!(await permission.may('PutObjectRetention', bucket, key, retentionFacts(retention, context.clock.now()))))
-    throw new S3Error('AccessDenied');
+  if (!(await permission.may('PutObjectRetention', bucket, key, { retention }))) throw new S3Error('AccessDenied');
   const versionId = namedVersion(parameters.version);
-  const mayBypass = parameters.bypass && (await permission.may('BypassGovernanceRetention', bucket, key));
+  const mayBypass =
+    parameters.bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { retention }));
   const info = await context.store
     .setLock(bucket, key, { mayBypass, ...(versionId !== undefined && { versionId }) }, { retention })
     .catch(asMethodNotAllowed(versionId));
@@ -78,19 +75,10 @@ export const putObjectRetention: Handler<PutRetentionParameters> = async (contex
   return { status: 200 };
 };
 
-/** What the document tells the conditions of policies. */
-function retentionFacts(retention: Retention | undefined, nowMs: number): ToldFacts {
-  if (retention === undefined) return {};
-  const { mode, untilMs } = retention;
-  return {
-    'object-lock-mode': [mode],
-    'object-lock-retain-until-date': [new Date(untilMs).toISOString()],
-    'object-lock-remaining-retention-days': [String(Math.ceil(Math.abs(untilMs - nowMs) / DAY_MS))],
-  };
-}
-
 export const putObjectLegalHold: Handler<PutVersionDocumentParameters> = async (context, request, parameters) => {
   const legalHold = parseLegalHold(await readDocument(request.body, parameters.claims));
+  if (!(await request.permission.may('PutObjectLegalHold', request.bucket, request.key, { legalHold })))
+    throw new S3Error('AccessDenied');
   const versionId = namedVersion(parameters.version);
   const info = await context.store
     .setLock(request.bucket, request.key, versionId === undefined ? {} : { versionId }, { legalHold })

@@ -18,7 +18,7 @@ import type { TakeDocument } from './bucket-document.js';
 /** Amazon's limit. */
 const POLICY_BYTES_MAX = 20 * 1024;
 
-export const takeBucketPolicy: TakeDocument = async ({ store }, bucket, read) => {
+export const takeBucketPolicy: TakeDocument = async ({ store, onPolicy }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   if (bytes.length > POLICY_BYTES_MAX) throw new S3Error('PolicyTooLarge');
@@ -43,6 +43,7 @@ export const takeBucketPolicy: TakeDocument = async ({ store }, bucket, read) =>
       ['ServicePolicyJSON', stored(ofServices)],
     ]),
   );
+  onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers);
 };
 
 const stored = (document: unknown): Buffer =>

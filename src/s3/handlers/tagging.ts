@@ -1,7 +1,6 @@
 /** Tags of objects and of buckets. */
-import { parseTagging, taggingDocument, type Tag } from '../../bucket/index.js';
+import { parseTagging, taggingDocument } from '../../bucket/index.js';
 import type { ObjectInfo } from '../../store/index.js';
-import type { ToldFacts } from '../access/access.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import type { PutVersionDocumentParameters } from '../parameters/bucket.js';
@@ -33,20 +32,12 @@ export const putObjectTagging: Handler<PutVersionDocumentParameters> = async (
   { claims, version },
 ) => {
   const tags = parseTagging(await readDocument(request.body, claims), 'object');
-  if (!(await request.permission.may('PutObjectTagging', request.bucket, request.key, tagFacts(tags))))
+  if (!(await request.permission.may('PutObjectTagging', request.bucket, request.key, { tags })))
     throw new S3Error('AccessDenied');
   const changed = await setTags(context, request, namedVersion(version), formatTags(tags));
   await request.tell('s3:ObjectCreated:PutTagging', changed);
   return { status: 200, headers: versionHeader(changed.versionId) };
 };
-
-/** What the document tells the conditions of policies. */
-function tagFacts(tags: readonly Tag[]): ToldFacts {
-  return {
-    ...Object.fromEntries(tags.map(([name, value]) => [`RequestObjectTag/${name}`, [value]])),
-    ...(tags.length > 0 && { RequestObjectTagKeys: tags.map(([name]) => name) }),
-  };
-}
 
 export const deleteObjectTagging: Handler<VersionParameters> = async (context, request, { versionId }) => {
   const changed = await setTags(context, request, versionId, '');

@@ -1,8 +1,8 @@
 /** The keys that requests bring for encrypted objects (SSE-C), and the headers that tell how an object is encrypted. */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { TLSSocket } from 'node:tls';
 import { encryptionKind, kmsContextText, kmsKeyName, type Encryption, type KmsContext } from '../../content/index.js';
 import type { ObjectInfo } from '../../store/index.js';
+import { clientOf } from '../../net/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 
@@ -29,7 +29,7 @@ export function customerKey(request: RawRequest, of: 'object' | 'source' = 'obje
   const prefix = of === 'source' ? COPY_CUSTOMER : CUSTOMER;
   if (!hasHeaders(request, prefix)) return undefined;
   // Whoever listens would have the key for all that it opens.
-  if (!(request.message.socket instanceof TLSSocket)) {
+  if (!clientOf(request.message).isSecure) {
     throw new S3Error(
       'InvalidRequest',
       'Requests specifying Server Side Encryption with Customer provided keys must be made over a secure connection.',

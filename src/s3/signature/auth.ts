@@ -1,7 +1,7 @@
 /** Who asks? One of four ways to sign a request, or AccessDenied: nobody is served without a signature. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { ALGORITHM } from './sigv4/scope.js';
+import { ALGORITHM, parseAmzDate } from './sigv4/scope.js';
 import { verifyHeader, verifyPresigned, type AuthContext, type Verified } from './sigv4/verify.js';
 import { verifyHeaderV2, verifyPresignedV2 } from './sigv2.js';
 
@@ -31,6 +31,28 @@ export function authenticate(request: RawRequest, context: AuthContext): Verifie
   if (isPresigned) return verifyPresigned(request, context);
   if (isPresignedV2) return verifyPresignedV2(request, context);
   throw new S3Error('AccessDenied');
+}
+
+export interface SignatureInfo {
+  readonly version: 'AWS' | typeof ALGORITHM;
+  readonly authType: 'REST-HEADER' | 'REST-QUERY-STRING' | 'POST';
+  /** When a presigned URL was signed. Version 2 URLs do not say. */
+  readonly presignedMs?: number | undefined;
+}
+
+/** How an authenticated request was signed. Follows the order in which `authenticate` picks the signature to verify. */
+export function signatureOf({ message: { headers }, target: { query } }: RawRequest): SignatureInfo {
+  if (headers.authorization !== undefined)
+    return { version: headers.authorization.startsWith('AWS ') ? 'AWS' : ALGORITHM, authType: 'REST-HEADER' };
+  if (query.has('X-Amz-Signature'))
+    return {
+      version: ALGORITHM,
+      authType: 'REST-QUERY-STRING',
+      presignedMs: parseAmzDate(query.get('X-Amz-Date') ?? ''),
+    };
+  if (query.has('Signature')) return { version: 'AWS', authType: 'REST-QUERY-STRING' };
+  // A POST form: its fields take the place of headers.
+  return { version: headers['awsaccesskeyid'] === undefined ? ALGORITHM : 'AWS', authType: 'POST' };
 }
 
 function verifyAuthorization(request: RawRequest, authorization: string, context: AuthContext): Verified {

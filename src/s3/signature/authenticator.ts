@@ -2,7 +2,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../base/index.js';
 import type { Authority, Decision, Requester } from '../../iam/index.js';
-import { factsOf } from '../access/facts.js';
+import { AuthorizationContext } from '../access/context.js';
+import type { RequestDetails } from '../access/request-keys.js';
 import { authenticate, sessionToken } from './auth.js';
 import { payloadKind, RequestBody } from '../request/body.js';
 import { refuseRepeatedHeaders } from '../request/headers.js';
@@ -10,16 +11,17 @@ import { parseTarget, type RequestTarget } from '../request/query.js';
 import { SigningKeys } from './sigv4/signing-key.js';
 import { identityLookup, lookForSigner } from './signer.js';
 
-type Said = Readonly<Record<string, string>>;
-
 export interface SignedRequest {
   readonly who: Requester;
   /** Of the credentials that signed: admin clients seal bodies with it. */
   readonly secretKey: string;
   readonly target: RequestTarget;
   readonly body: RequestBody;
-  /** What policies say of an action, about a bucket or none. `said`: condition keys that only the action's own call knows. */
-  decide(action: string, wanted?: { readonly bucket?: string; readonly said?: Said | undefined }): Decision;
+  /** The decision of the requester's policies on an action, for one bucket or none. */
+  decide(
+    action: string,
+    wanted?: { readonly bucket?: string; readonly details?: RequestDetails | undefined },
+  ): Decision;
 }
 
 /**
@@ -39,19 +41,14 @@ export function createAuthenticator(
     const verified = authenticate(raw, { nowMs: clock.now(), region: '', keys, lookup });
     const { accessKey, secretKey } = verified.identity;
     const who = authority.requester(accessKey, sessionToken(raw));
-    const facts = factsOf(raw, who, clock, { known: new Map(), isAsked: false });
+    const context = new AuthorizationContext(raw, who, clock);
     return {
       who,
       secretKey,
       target,
       body: new RequestBody(message, response, payloadKind(verified)),
-      decide: (action, { bucket = '', said = {} } = {}) =>
-        authority.decide(who, {
-          action,
-          bucket,
-          key: '',
-          facts: (name) => (Object.hasOwn(said, name) ? [said[name] ?? ''] : facts(name)),
-        }),
+      decide: (action, { bucket = '', details } = {}) =>
+        context.decide((facts) => authority.decide(who, { action, bucket, key: '', facts }), details),
     };
   };
   return async (message, response) => {

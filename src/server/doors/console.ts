@@ -11,6 +11,7 @@ export interface ConsoleSettings extends PublicUrls {
   /** MINIO_CONSOLE_ADDRESS; empty where it is that of the server. */
   readonly address: string;
   readonly certificate: Certificate | undefined;
+  readonly trustedProxies: readonly string[] | undefined;
   readonly region: string;
   readonly s3: RequestHandler;
   readonly s3Port: number;
@@ -34,7 +35,7 @@ const CLOSE_MS = 1000;
 
 /** Throws a UsageError where its address cannot be had. */
 export async function openConsole(settings: ConsoleSettings, services: Closing): Promise<OpenConsole> {
-  const { address, certificate, admin, s3Port } = settings;
+  const { address, certificate, trustedProxies, admin, s3Port } = settings;
   const isSecure = certificate !== undefined;
   const door = new ConsoleDoor({
     ...settings,
@@ -44,7 +45,12 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
     ...(address === '' && { s3Port: undefined }),
   });
   if (address === '') return { answer: door.answer, port: s3Port, setCertificate: () => undefined };
-  const listener = await listen({ address: parseListenAddress(address), certificate, handler: door.answer });
+  const listener = await listen({
+    address: parseListenAddress(address),
+    certificate,
+    trustedProxies,
+    handler: door.answer,
+  });
   services.defer(() => listener.close(CLOSE_MS));
   return {
     answer: ({ headers }, response) => {

@@ -2,7 +2,7 @@
 import type { Clock, Log, Random, Tracer } from '../../base/index.js';
 import type { CompressionRules, Kms } from '../../content/index.js';
 import type { EventDesk } from '../../events/index.js';
-import type { Authority } from '../../iam/index.js';
+import { sourceIpWarning, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
@@ -36,7 +36,7 @@ interface Tools {
 }
 
 export function openS3(
-  { encryptsAll, domains, isBesideConsole }: S3Settings,
+  { encryptsAll, domains, isBesideConsole, trustedProxies }: S3Settings,
   { served, ...tools }: Tools,
 ): RequestHandler {
   let compression: CompressionRules | undefined;
@@ -48,6 +48,7 @@ export function openS3(
     domains,
     origins: () => originsIn(served.latest),
     isBesideConsole,
+    onPolicy: trustedProxies === undefined ? sourceIpWarning(tools.log) : undefined,
     serverName: SERVER_NAME,
     ...tools,
   });

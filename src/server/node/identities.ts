@@ -9,6 +9,7 @@ import {
   openSources,
   sourceSettings,
   type IamDocuments,
+  type PolicyListener,
   type RootUser,
   type Sources,
 } from '../../iam/index.js';
@@ -27,6 +28,8 @@ export interface IdentitySettings extends RootUser {
   /** PEM, beside the usual ones: who stands behind the certificates of other servers, and of clients. */
   readonly authorities: readonly string[];
   readonly kms: KmsSettings;
+  /** undefined if MTS_TRUSTED_PROXIES is not set. */
+  readonly trustedProxies: readonly string[] | undefined;
 }
 
 interface Tools {
@@ -34,6 +37,7 @@ interface Tools {
   readonly served: ServedSettings;
   readonly clock: Clock;
   readonly log: Log;
+  readonly onPolicy?: PolicyListener | undefined;
 }
 
 export interface OpenIdentities {
@@ -45,10 +49,10 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, served, clock, log }: Tools,
+  { documents: all, served, clock, log, onPolicy }: Tools,
 ): OpenIdentities {
   const documents = below(IDENTITIES, all);
-  const identities = new Identities(documents, log);
+  const identities = new Identities(documents, log, onPolicy);
   let sources: Sources | undefined;
   const openAll = async (): Promise<void> => {
     await served.load(all);

@@ -2,7 +2,7 @@
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { Kms } from '../../content/index.js';
-import type { Authority, Changes, RootUser } from '../../iam/index.js';
+import { sourceIpWarning, type Authority, type Changes, type PolicyListener, type RootUser } from '../../iam/index.js';
 import type { Store } from '../../store/index.js';
 import { Closing } from '../closing.js';
 import { startTidyingIdentities } from '../upkeep/identities.js';
@@ -30,6 +30,7 @@ interface Tools {
 export interface NodeIdentities {
   readonly authority: Authority;
   readonly changes: Changes;
+  readonly onPolicy: PolicyListener | undefined;
   readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;
   readonly close: () => Promise<void>;
 }
@@ -37,7 +38,8 @@ export interface NodeIdentities {
 export function openNodeIdentities(settings: IdentitySettings, tools: Tools): NodeIdentities {
   const { isReadOnly, log } = tools;
   const services = new Closing();
-  const open = openIdentities(settings, tools);
+  const onPolicy = settings.trustedProxies === undefined ? sourceIpWarning(log) : undefined;
+  const open = openIdentities(settings, { ...tools, onPolicy });
   services.defer(open.close);
   const { changes, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
   services.defer(close);
@@ -48,6 +50,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   return {
     authority: open.authority,
     changes,
+    onPolicy,
     adoptRoot: (former) => adoptRootOnce(former, settings, changes, tools),
     close: () => services.close(),
   };

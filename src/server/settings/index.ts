@@ -1,6 +1,7 @@
 /** What the server is told by the environment, checked, value by value. */
 import { switchOf, UsageError, type Log } from '../../base/index.js';
 import type { RootUser } from '../../iam/index.js';
+import { TrustedProxies } from '../../net/index.js';
 import { missingFile, withFiles, type Environment } from './environment.js';
 import { isSwitchedOn } from './judge.js';
 import { wordsOf } from './words.js';
@@ -110,6 +111,26 @@ function keyFrom(
 
 /** Domains below which each host is a bucket: MINIO_DOMAIN. */
 export const domains = ({ MINIO_DOMAIN: text }: Environment): string[] => listed(text);
+
+/**
+ * The proxies whose forwarded headers are believed, from MTS_TRUSTED_PROXIES: empty for `none`, undefined if it is not set.
+ * Throws a UsageError.
+ */
+export function trustedProxies({ MTS_TRUSTED_PROXIES: text }: Environment): readonly string[] | undefined {
+  const networks = listed(text);
+  if (networks.length === 0) return undefined;
+  if (networks.join() === 'none') return [];
+  try {
+    new TrustedProxies(networks);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(
+      `MTS_TRUSTED_PROXIES is invalid: ${error.message}`,
+      'list the addresses of your reverse proxies, such as 10.0.0.5,192.168.1.0/24, or set it to none',
+    );
+  }
+  return networks;
+}
 
 const listed = (text = ''): string[] =>
   text

@@ -1,6 +1,7 @@
 /** What the drives of a MinIO ask for and mts does not do, said once when the server is up. */
 import type { Log } from '../../base/index.js';
 import { notificationRules, UNSERVED_RULES, unservedRules, type BucketSettings } from '../../bucket/index.js';
+import type { PolicyListener } from '../../iam/index.js';
 import type { Store } from '../../store/index.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
@@ -26,10 +27,14 @@ export async function sayWhatIsUnserved(
   store: Asked,
   documents: SystemDocuments,
   log: Log,
-  { isWhole, targets }: { readonly isWhole: boolean; readonly targets: readonly string[] },
+  {
+    isWhole,
+    targets,
+    onPolicy,
+  }: { readonly isWhole: boolean; readonly targets: readonly string[]; readonly onPolicy?: PolicyListener | undefined },
 ): Promise<void> {
   try {
-    const asking = await bucketsByRule(store, targets);
+    const asking = await bucketsByRule(store, targets, onPolicy);
     for (const meaning of [...UNSERVED_RULES.map((rule) => rule.meaning), UNHEARD]) {
       const buckets = asking.get(meaning) ?? [];
       if (buckets.length === 0) continue;
@@ -64,15 +69,21 @@ async function hasAny(documents: SystemDocuments, prefix: string): Promise<boole
   return false;
 }
 
-async function bucketsByRule(store: Asked, targets: readonly string[]): Promise<Map<string, string[]>> {
+async function bucketsByRule(
+  store: Asked,
+  targets: readonly string[],
+  onPolicy: PolicyListener | undefined,
+): Promise<Map<string, string[]>> {
   const asking = new Map<string, string[]>();
   const names = (await store.listBuckets()).map(({ name }) => name);
   for (let at = 0; at < names.length; at += READ_AT_ONCE) {
     const some = names.slice(at, at + READ_AT_ONCE);
     const settings = await Promise.all(some.map((name) => store.bucketSettings(name).catch(() => undefined)));
-    for (const [index, name] of some.entries())
+    for (const [index, name] of some.entries()) {
+      onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'));
       for (const meaning of missedIn(settings[index] ?? { documents: new Map() }, targets))
         asking.set(meaning, [...(asking.get(meaning) ?? []), name]);
+    }
   }
   return asking;
 }

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import type { Clock, Log } from '../../base/index.js';
 import { LOCAL_CHANNEL, PeerServer, type RequestHandler } from '../../net/index.js';
 import type { NodeAddress } from './messages.js';
-import { CHANNEL_HEADER } from './relay.js';
+import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
 
 /** How workers name it. */
 export const NODE_NAME = 'node';
@@ -37,7 +37,13 @@ export class NodeDoor {
   ) {
     this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
     // Workers have held clients to their limits.
-    this.#server = createServer({ requestTimeout: 0, headersTimeout: 0, maxHeaderSize: 64 * 1024 }, handler);
+    this.#server = createServer(
+      { requestTimeout: 0, headersTimeout: 0, maxHeaderSize: 64 * 1024 },
+      (request, response) => {
+        acceptRelayed(request);
+        handler(request, response);
+      },
+    );
     this.#server.on('upgrade', (request, socket, early) => {
       const channel = request.headers[CHANNEL_HEADER];
       if (channel === undefined) this.service.upgrade(request, socket, early, LOCAL_CHANNEL);

@@ -3,21 +3,44 @@ import { request as httpRequest, type IncomingMessage, type ServerResponse } fro
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import { channelOf, isPeerUpgrade, type UpgradeHandler } from '../../net/index.js';
+import {
+  actForClient,
+  channelOf,
+  clientOf,
+  isPeerUpgrade,
+  type ClientInfo,
+  type UpgradeHandler,
+} from '../../net/index.js';
 
 /** What the connection of another node is bound to; this side knows its TLS session. */
 export const CHANNEL_HEADER = 'x-mts-channel';
+
+/** Carries the worker's ClientInfo to the node, which sees only the worker's connection. */
+const CLIENT_HEADER = 'x-mts-client';
+
+/** The node's side of `relayRequest`: restores the client. Every relayed request has its own connection. */
+export function acceptRelayed(message: IncomingMessage): void {
+  const client = message.headers[CLIENT_HEADER];
+  if (typeof client === 'string') actForClient(message.socket, JSON.parse(client) as ClientInfo);
+  delete message.headers[CLIENT_HEADER];
+  message.rawHeaders = headersWithout(message.rawHeaders, CLIENT_HEADER);
+}
 
 /** Has the node answer a request. */
 export function relayRequest(socketPath: string, message: IncomingMessage, response: ServerResponse): void {
   const { method, url, rawHeaders, headers } = message;
   if (headers.expect !== undefined) response.writeContinue();
+  const relayed = [
+    CLIENT_HEADER,
+    JSON.stringify(clientOf(message)),
+    ...headersWithout(rawHeaders, 'expect', CLIENT_HEADER),
+  ];
   const asked = httpRequest({
     socketPath,
     agent: false,
     method,
     path: url,
-    headers: headersWithout(rawHeaders, 'expect') as unknown as NodeJS.Dict<string>,
+    headers: relayed as unknown as NodeJS.Dict<string>,
   });
   asked.on('response', (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.rawHeaders);
@@ -61,6 +84,6 @@ export function relayUpgrades(socketPath: string): UpgradeHandler {
 }
 
 /** Names and values in turn, as they came. */
-function headersWithout(rawHeaders: readonly string[], name: string): string[] {
-  return rawHeaders.filter((_, index) => rawHeaders[index - (index % 2)]?.toLowerCase() !== name);
+function headersWithout(rawHeaders: readonly string[], ...names: readonly string[]): string[] {
+  return rawHeaders.filter((_, index) => !names.includes(rawHeaders[index - (index % 2)]?.toLowerCase() ?? ''));
 }

@@ -93,6 +93,7 @@ export class RequestWorker implements WorkerCalls {
       address,
       certificate,
       clientAuthorities,
+      trustedProxies: settings.trustedProxies,
       upgrades,
       handler: (request, response) => this.#answer(node.socketPath, request, response),
     });

@@ -31,18 +31,12 @@ export async function sendArchive(
   });
   const gone = new AbortController();
   response.once('close', () => gone.abort());
-  const headers = {
-    host: message.headers.host ?? '',
-    'user-agent': message.headers['user-agent'] ?? '',
-    // Policies may ask for it.
-    'x-forwarded-for': message.socket.remoteAddress ?? '',
-  };
-  const door = new OwnConnection(s3);
+  const door = new OwnConnection(s3, message);
   const zip = new ZipStream(response);
   const missing: string[] = [];
   try {
     for (const key of keys) {
-      const answer = await door.get(`/${bucket}/${encodePath(key)}`, headers, gone.signal);
+      const answer = await door.get(`/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
         await zip.add({
           name: nameBelow(prefix, key),

@@ -1,24 +1,34 @@
-/** Requests that the server sends to one of its own doors, over a connection in memory. */
+/**
+ * Requests that the server sends to one of its own handlers on behalf of a browser, over an in-memory connection. They have
+ * the authorization context of the browser's request: its address, transport, user agent and referer.
+ */
 import { createServer, request, type IncomingMessage } from 'node:http';
 import { duplexPair } from 'node:stream';
-import type { RequestHandler } from '../../net/index.js';
+import { actForClient, clientOf, type ClientInfo, type RequestHandler } from '../../net/index.js';
+
+const INHERITED_HEADERS = ['host', 'user-agent', 'referer'] as const;
 
 export class OwnConnection {
   readonly #server;
+  readonly #client: ClientInfo;
+  readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(door: RequestHandler) {
-    this.#server = createServer({ keepAliveTimeout: 1 }, door);
+  constructor(handler: RequestHandler, original: IncomingMessage) {
+    this.#server = createServer({ keepAliveTimeout: 1 }, handler);
+    this.#client = clientOf(original);
+    this.#headers = Object.fromEntries(INHERITED_HEADERS.map((name) => [name, original.headers[name] ?? '']));
   }
 
   /** Rejects where the connection breaks before there is an answer. */
-  get(path: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<IncomingMessage> {
+  get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const [near, far] = duplexPair();
     // One that breaks is seen by whoever reads or writes.
     near.on('error', ignore);
     far.on('error', ignore);
+    actForClient(far, this.#client);
     this.#server.emit('connection', far);
     return new Promise((resolve, reject) => {
-      const asked = request({ createConnection: () => near, path, headers, signal });
+      const asked = request({ createConnection: () => near, path, headers: this.#headers, signal });
       asked.on('response', resolve).on('error', reject).end();
     });
   }

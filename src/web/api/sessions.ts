@@ -6,6 +6,7 @@ import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqu
 import type { IncomingMessage } from 'node:http';
 import { isStorageError, type Clock, type Random } from '../../base/index.js';
 import { removeDerived, type Authority, type Changes, type Vouched } from '../../iam/index.js';
+import { clientOf } from '../../net/index.js';
 import type { Credentials } from '../../s3/index.js';
 import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
@@ -50,7 +51,7 @@ export class Sessions {
     if (Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
     await authority.ready();
-    const address = message.socket.remoteAddress ?? '';
+    const address = clientOf(message).address;
     this.#attempts.begin(name, address, clock.now());
     const known = await this.#secretOf(name);
     const session = known === undefined ? this.#outsider(name, secretKey) : this.#insider(name, known, secretKey);

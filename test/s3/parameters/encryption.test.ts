@@ -14,7 +14,7 @@ const GOOD = {
 };
 
 function requestWith(headers: Record<string, string>, isSecure = true) {
-  const socket = isSecure ? (Object.create(TLSSocket.prototype) as Socket) : new Socket();
+  const socket = isSecure ? new TLSSocket(new Socket()) : new Socket();
   return {
     method: 'GET',
     target: parseTarget('/bucket/key'),

@@ -1,0 +1,152 @@
+/**
+ * The client behind a request: its address and whether it uses TLS. This is the only code that reads forwarded headers
+ * (`X-Forwarded-*`, `X-Real-IP`, `Forwarded`). Anyone can send them, so they are believed only from a trusted proxy.
+ */
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { BlockList, isIP } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+
+import { UsageError } from '../base/index.js';
+
+export interface ClientInfo {
+  /** The peer of the connection, or the address that a trusted proxy reports. Empty if that is not an IP address. */
+  readonly address: string;
+  /**
+   * Other addresses that forwarded headers claim and that can be neither verified nor ruled out. Authorization must hold
+   * for each of them too, so a header can restrict access but never grant it.
+   */
+  readonly unverifiedAddresses: readonly string[];
+  /** For logs and event records. Unverified while no trusted proxies are configured: never decide by it. */
+  readonly reportedAddress: string;
+  /** The client uses TLS, to this server or to a trusted proxy. */
+  readonly isSecure: boolean;
+  /** For URLs and cookies sent back to the client. Unverified while no trusted proxies are configured. */
+  readonly scheme: 'http' | 'https';
+}
+
+/** Longer chains of forwarded addresses are cut to the hops nearest to this server. */
+const HOPS_MAX = 16;
+
+export class TrustedProxies {
+  readonly #networks = new BlockList();
+
+  /** @param networks IP addresses and CIDR ranges; an empty list trusts no proxy. Throws a UsageError. */
+  constructor(networks: readonly string[]) {
+    for (const network of networks) {
+      const [, address = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network) ?? [];
+      const width = isIP(address) === 4 ? 32 : 128;
+      if (isIP(address) === 0 || Number(bits ?? width) > width)
+        throw new UsageError(`${JSON.stringify(network)} is not an IP address or a CIDR range`);
+      this.#networks.addSubnet(address, Number(bits ?? width), familyOf(address));
+    }
+  }
+
+  has(address: string): boolean {
+    return address !== '' && this.#networks.check(address, familyOf(address));
+  }
+}
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
+
+/** Keyed by socket, so that request handlers need no configuration of their own. */
+const proxiesOfSocket = new WeakMap<object, TrustedProxies>();
+const clientOfSocket = new WeakMap<object, ClientInfo>();
+
+export function trustProxies(socket: object, proxies: TrustedProxies): void {
+  proxiesOfSocket.set(socket, proxies);
+}
+
+/** Makes requests on a connection inside the server count as those of the client on whose behalf it was opened. */
+export function actForClient(socket: object, client: ClientInfo): void {
+  clientOfSocket.set(socket, client);
+}
+
+export function clientOf({ headers, socket }: Pick<IncomingMessage, 'headers' | 'socket'>): ClientInfo {
+  const known = clientOfSocket.get(socket);
+  if (known !== undefined) return known;
+  const peer = normalAddress(socket.remoteAddress ?? '');
+  const isSecure = (socket as Partial<TLSSocket>).encrypted === true;
+  const direct: ClientInfo = {
+    address: peer,
+    unverifiedAddresses: [],
+    reportedAddress: peer,
+    isSecure,
+    scheme: isSecure ? 'https' : 'http',
+  };
+  const proxies = proxiesOfSocket.get(socket);
+  if (proxies === undefined) return withUnverifiedHeaders(direct, headers);
+  return proxies.has(peer) ? behindProxy(direct, headers, proxies) : direct;
+}
+
+/** Without the setting, the peer may be a client that forges headers or a proxy that hides an outside client. */
+function withUnverifiedHeaders(direct: ClientInfo, headers: IncomingHttpHeaders): ClientInfo {
+  const claimed = addressChains(headers).flat();
+  return {
+    ...direct,
+    unverifiedAddresses: without(claimed, direct.address),
+    reportedAddress: claimed[0] || direct.address,
+    scheme: schemeNamed(schemeChain(headers)[0]) ?? direct.scheme,
+  };
+}
+
+/**
+ * Each proxy appends the address of its own peer, so the client is the last entry that is not a trusted proxy. A proxy may
+ * set one header and pass another through from the client: where headers disagree, every result is kept.
+ */
+function behindProxy(direct: ClientInfo, headers: IncomingHttpHeaders, proxies: TrustedProxies): ClientInfo {
+  const chains = addressChains(headers);
+  const outsiders = chains.flatMap((chain) => chain.findLast((hop) => !proxies.has(hop)) ?? []);
+  const address = outsiders[0] ?? chains[0]?.[0] ?? direct.address;
+  const [chain = []] = chains;
+  const proxyCount = Math.max(1, chain.length - Math.max(0, chain.lastIndexOf(address)));
+  const scheme = schemeNamed(schemeChain(headers).slice(-proxyCount)[0]) ?? direct.scheme;
+  return {
+    address,
+    unverifiedAddresses: without(outsiders, address),
+    reportedAddress: address,
+    isSecure: scheme === 'https',
+    scheme,
+  };
+}
+
+const without = (addresses: readonly string[], known: string): readonly string[] =>
+  [...new Set(addresses)].filter((address) => address !== known);
+
+/** One chain for each header that is present, from the client to the nearest proxy. */
+function addressChains(headers: IncomingHttpHeaders): readonly (readonly string[])[] {
+  return [listIn(headers['x-forwarded-for']), listIn(headers['x-real-ip']), forwardedParameter(headers, 'for')]
+    .filter((chain) => chain.length > 0)
+    .map((chain) => chain.map(normalAddress));
+}
+
+function schemeChain(headers: IncomingHttpHeaders): readonly string[] {
+  const chain = listIn(headers['x-forwarded-proto'] ?? headers['x-forwarded-scheme']);
+  return chain.length > 0 ? chain : forwardedParameter(headers, 'proto');
+}
+
+function schemeNamed(text = ''): ClientInfo['scheme'] | undefined {
+  const name = text.toLowerCase();
+  return name === 'http' || name === 'https' ? name : undefined;
+}
+
+function listIn(value: string | readonly string[] | undefined): readonly string[] {
+  if (value === undefined) return [];
+  const items = String(value).split(',');
+  return items.flatMap((item) => item.trim() || []).slice(-HOPS_MAX);
+}
+
+/** RFC 7239: `for=192.0.2.7;proto=https, for="[2001:db8::1]:4711"`. */
+function forwardedParameter({ forwarded }: IncomingHttpHeaders, name: string): readonly string[] {
+  return listIn(forwarded).flatMap((element) => {
+    const pairs = element.split(';').map((pair) => pair.trim());
+    const pair = pairs.find((text) => text.toLowerCase().startsWith(`${name}=`));
+    return pair?.slice(name.length + 1).replaceAll('"', '') ?? [];
+  });
+}
+
+/** Without port, brackets, zone and the IPv4-mapped prefix. Empty for text that is not an IP address. */
+function normalAddress(text: string): string {
+  const [, bracketed, plain] = /^(?:\[([^\]]+)\](?::\d+)?|([^:]+):\d+)$/.exec(text) ?? [];
+  const address = (bracketed ?? plain ?? text).replace(/%.*/, '').replace(/^::ffff:(?=\d+\.)/i, '');
+  return isIP(address) === 0 ? '' : address;
+}

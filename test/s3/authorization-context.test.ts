@@ -1,0 +1,169 @@
+import {
+  CreateBucketCommand,
+  DeleteObjectsCommand,
+  PutBucketVersioningCommand,
+  PutObjectCommand,
+  PutObjectLegalHoldCommand,
+} from '@aws-sdk/client-s3';
+import { describe, expect, it } from 'vitest';
+
+import { originOfKey, type Requester } from '../../src/iam/index.js';
+import { CONDITION_KEYS, keyName } from '../../src/iam/policy/condition-keys.js';
+import { AuthorizationContext } from '../../src/s3/access/context.js';
+import { parseTarget } from '../../src/s3/request/query.js';
+import type { RawRequest } from '../../src/s3/request/request.js';
+import { AccessServer, policyOf, ROOT } from '../server/access-fixture.js';
+import { Visitor } from '../web/visitor.js';
+
+const allow = (Action: string | string[], Condition?: object): object => ({
+  Effect: 'Allow',
+  Action,
+  Resource: 'arn:aws:s3:::*',
+  ...(Condition && { Condition }),
+});
+
+function valuesOf(name: string, url: string, headers: Record<string, string>): unknown {
+  const who = { user: 'ada', groups: [], claims: {} } as unknown as Requester;
+  const message = { headers, socket: { remoteAddress: '203.0.113.9' } };
+  const request = { method: 'GET', message, target: parseTarget(url) } as unknown as RawRequest;
+  let values: unknown;
+  new AuthorizationContext(request, who, { now: () => 0 }, 'GetObject').decide((facts) => {
+    values ??= facts(name);
+    return 'open';
+  });
+  return values;
+}
+
+it('takes no condition key from a query parameter of its name, and only request keys from a header', () => {
+  for (const key of CONDITION_KEYS) {
+    const names = [keyName(key), `${keyName(key)}/team`];
+    const query = [key, ...names].map((name) => `${encodeURIComponent(name)}=forged`).join('&');
+    const headers = Object.fromEntries(
+      names.flatMap((name) => [name, `x-amz-${name}`]).map((name) => [name.toLowerCase(), 'forged']),
+    );
+    const sent = originOfKey(keyName(key)) === 'request' ? {} : { ...headers, 'x-amz-tagging': 'team=forged' };
+    for (const name of names) expect(valuesOf(name, `/b/k?${query}`, sent), key).toEqual(valuesOf(name, '/b/k', {}));
+  }
+});
+
+it.each([
+  ['/b', {}, 'POST', 'AWS4-HMAC-SHA256'],
+  ['/b', { awsaccesskeyid: 'ada' }, 'POST', 'AWS'],
+  ['/b/k?X-Amz-Signature=1&AWSAccessKeyId=ada', {}, 'REST-QUERY-STRING', 'AWS4-HMAC-SHA256'],
+  ['/b/k?Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
+  ['/b/k', { authorization: 'AWS4-HMAC-SHA256' }, 'REST-HEADER', 'AWS4-HMAC-SHA256'],
+])('describes the signature of %s %j', (url, headers, authType, version) => {
+  expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([
+    [authType],
+    [version],
+  ]);
+});
+
+describe('conditions on objects', () => {
+  it('use the stored tags of the version that is read or deleted', async () => {
+    const server = await AccessServer.start();
+    const [root, Bucket] = [server.s3(), 'files'];
+    await root.send(new CreateBucketCommand({ Bucket }));
+    await root.send(new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }));
+    const put = async (Key: string, Tagging: string): Promise<string> =>
+      (await root.send(new PutObjectCommand({ Bucket, Key, Body: 'x', Tagging }))).VersionId ?? '';
+    const [secret, open] = [await put('opened', 'team=a'), await put('opened', 'public=yes')];
+    const formerlyOpen = await put('closed', 'public=yes');
+    await put('closed', 'team=a');
+    const ada = await server.addUser(
+      'ada',
+      allow('s3:*', { StringEquals: { 's3:ExistingObjectTag/public': 'yes' } }),
+      allow('s3:PutObject'),
+    );
+    const copy = (source: string, query = ''): Promise<number> =>
+      server.status(ada, 'PUT', `/files/copy${query}`, { headers: { 'x-amz-copy-source': `/files/${source}` } });
+
+    expect(await server.status(ada, 'GET', '/files/opened')).toBe(200);
+    expect(await server.status(ada, 'GET', '/files/closed', { headers: { 'x-amz-tagging': 'public=yes' } })).toBe(403);
+    expect(await copy(`opened?versionId=${open}`)).toBe(200);
+    expect(await copy(`opened?versionId=${secret}`)).toBe(403);
+    expect(await copy('closed', `?versionId=${formerlyOpen}`)).toBe(403);
+    const Objects = [secret, open].map((VersionId) => ({ Key: 'opened', VersionId }));
+    const { Errors } = await server.s3(ada).send(new DeleteObjectsCommand({ Bucket, Delete: { Objects } }));
+    expect(Errors).toMatchObject([{ VersionId: secret, Code: 'AccessDenied' }]);
+  });
+
+  it('ignore headers and parameters that the operation ignores', async () => {
+    const server = await AccessServer.start();
+    await server.s3().send(new CreateBucketCommand({ Bucket: 'files', ObjectLockEnabledForBucket: true }));
+    await server.status(ROOT, 'PUT', '/files/a', { body: 'x' });
+    const ada = await server.addUser(
+      'ada',
+      allow('s3:*', { StringEquals: { 's3:prefix': 'ada/' } }),
+      allow(['s3:PutObject', 's3:PutObjectTagging'], { StringEquals: { 's3:RequestObjectTag/owner': 'ada' } }),
+      allow('s3:PutObjectLegalHold', { StringEquals: { 's3:object-lock-legal-hold': 'ON' } }),
+      allow('s3:CreateBucket', { StringEquals: { 's3:LocationConstraint': 'eu-west-1' } }),
+    );
+    const headers = { 'x-amz-tagging': 'owner=ada' };
+    expect(await server.status(ada, 'GET', '/files?prefix=ada%2F')).toBe(200);
+    expect(await server.status(ada, 'GET', '/files/a?prefix=ada%2F')).toBe(403);
+    expect(await server.status(ada, 'PUT', '/files/b', { headers, body: 'x' })).toBe(200);
+    const body = '<Tagging><TagSet></TagSet></Tagging>';
+    expect(await server.status(ada, 'PUT', '/files/a?tagging=', { headers, body })).toBe(403);
+    const hold = (Status: 'ON' | 'OFF'): Promise<unknown> =>
+      server.s3(ada).send(new PutObjectLegalHoldCommand({ Bucket: 'files', Key: 'a', LegalHold: { Status } }));
+    await hold('ON');
+    await expect(hold('OFF')).rejects.toMatchObject({ name: 'AccessDenied' });
+    expect(await server.status(ada, 'PUT', '/other?LocationConstraint=eu-west-1')).toBe(403);
+    const CreateBucketConfiguration = { LocationConstraint: 'eu-west-1' } as const;
+    await server.s3(ada).send(new CreateBucketCommand({ Bucket: 'other', CreateBucketConfiguration }));
+  });
+});
+
+describe('aws:SourceIp', () => {
+  it.each([
+    // Unset: a forwarded address can restrict access, but not grant it.
+    ['', '192.0.2.0/24', 403],
+    ['', '127.0.0.0/8', 403],
+    ['127.0.0.1', '192.0.2.0/24', 200],
+    ['127.0.0.1', '127.0.0.0/8', 403],
+    ['none', '192.0.2.0/24', 403],
+    ['none', '127.0.0.0/8', 200],
+  ])('with trusted proxies %j and a policy for %s gives %i on every API', async (proxies, network, status) => {
+    const server = await AccessServer.start({ MTS_TRUSTED_PROXIES: proxies });
+    await server.status(ROOT, 'PUT', '/files');
+    await server.status(ROOT, 'PUT', '/files/a', { body: 'the content' });
+    const Condition = { IpAddress: { 'aws:SourceIp': network }, StringLike: { 'aws:Referer': 'http://app/*' } };
+    const ada = await server.addUser('ada', allow('s3:GetObject', Condition), {
+      Effect: 'Allow',
+      Action: 'admin:ServerInfo',
+      Condition,
+    });
+    const headers = { 'x-forwarded-for': '192.0.2.7', referer: 'http://app/page' };
+    const browser = new Visitor(server.url);
+    await browser.logIn(ada.accessKey, ada.secretKey);
+
+    expect(await server.status(ada, 'GET', '/files/a', { headers })).toBe(status);
+    expect(await server.status(ada, 'GET', '/minio/admin/v3/info', { headers })).toBe(status);
+    expect((await browser.call('s3/files/a', { headers })).status).toBe(status);
+    const zip = await browser.call('archive', { method: 'POST', body: 'bucket=files&prefix=&key=a', headers });
+    expect((await zip.text()).includes('NOT-INCLUDED.txt')).toBe(status === 403);
+  });
+
+  it('is reported at startup and when a policy is stored, unless trusted proxies are configured', async () => {
+    const server = await AccessServer.start();
+    const warnings = (): string[] => server.logged.filter((line) => line.includes('MTS_TRUSTED_PROXIES'));
+    const statement = allow('s3:GetObject', { IpAddress: { 'aws:SourceIp': '192.0.2.0/24' } });
+    await server.addUser('bob', allow('s3:GetObject'));
+    await server.addUser('ada', statement);
+    await server.status(ROOT, 'PUT', '/files');
+    const body = JSON.stringify(policyOf({ ...statement, Principal: '*', Resource: 'arn:aws:s3:::files/*' }));
+    await server.status(ROOT, 'PUT', '/files?policy=', { body });
+    const expected = [expect.stringContaining('policy "ada"'), expect.stringContaining('bucket "files"')];
+    expect(warnings()).toEqual(expect.arrayContaining(expected));
+    await server.restart();
+    await expect.poll(warnings).toEqual(expect.arrayContaining(expected));
+    expect(warnings()).toHaveLength(2);
+    await server.restart({ MTS_TRUSTED_PROXIES: 'none' });
+    expect(warnings()).toEqual([]);
+  });
+});
+
+it('refuses to start with an invalid list of trusted proxies', async () => {
+  await expect(AccessServer.start({ MTS_TRUSTED_PROXIES: 'nginx' })).rejects.toThrow('MTS_TRUSTED_PROXIES is invalid');
+});
