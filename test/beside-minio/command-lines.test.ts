@@ -99,7 +99,7 @@ beforeAll(async () => {
 const lines = commandLines.map((line, index) => ({ ...line, text: line.words.join(' '), index }));
 
 describe('the same command line', () => {
-  const documented = readFileSync(join(import.meta.dirname, '../../docs/mc.md'), 'utf8');
+  const documented = readFileSync(join(import.meta.dirname, '../../docs/mc-compatibility.md'), 'utf8');
 
   it.each(lines)('$text', ({ index, differs, isWorded }) => {
     const [mc, mts] = [outcomes.mc?.[index], outcomes.mts?.[index]];

@@ -8,7 +8,7 @@ export interface CommandLine {
   readonly stdin?: string;
   /** Results, or what is in them, come in no certain order. */
   readonly isUnordered?: boolean;
-  /** What differs on purpose: a row of docs/mc.md begins with it. */
+  /** What differs on purpose: a row of docs/mc-compatibility.md begins with it. */
   readonly differs?: string;
   /** Both fail, and mts in words of its own. */
   readonly isWorded?: boolean;
@@ -395,7 +395,7 @@ export const commandLines: readonly CommandLine[] = [
   line('rm --recursive --force m', { isWorded: true }),
   line('rm --stdin --force', { stdin: 'm/photos/rrs.txt\n' }),
   line('share download m/photos/a.txt'),
-  line('share download --expire 1h m/photos/a.txt', { differs: 'One of something' }),
+  line('share download --expire 1h m/photos/a.txt', { differs: 'Singular units' }),
   line('share download --expire 8d m/photos/a.txt', { isWorded: true }),
   line('share upload m/photos/up.txt'),
   line('share list download', { isUnordered: true }),
