@@ -1,4 +1,4 @@
-# Three nodes with two drives each behind nginx. See docs/deploy.md.
+# Three nodes with two drives each behind nginx. See docs/deployment.md.
 x-node: &node
   image: mts:latest
   build:
@@ -12,7 +12,7 @@ x-node: &node
   networks:
     - mts
   restart: unless-stopped
-  # Requests in flight get 10 s, then what was answered is tidied up on the drives.
+  # Covers 30 s for requests in flight (MINIO_SHUTDOWN_TIMEOUT) and the cleanup of completed writes.
   stop_grace_period: 60s
   ulimits:
     nofile: 1048576
@@ -45,7 +45,7 @@ services:
       timeout: 5s
       retries: 3
 
-  # The health check of the nodes is in their image.
+  # The image defines the health check for the nodes.
   node1:
     volumes:
       - node1-data1:/data1

@@ -1,4 +1,4 @@
-// The container's health check: 0 where the server in it answers, over TLS where it has a certificate.
+// Container health check: exits with 0 if the server responds. Tries HTTPS first if there is a certificate.
 const { existsSync } = require('node:fs');
 const { homedir } = require('node:os');
 const { join } = require('node:path');
@@ -8,13 +8,13 @@ const options = {
   host: host?.replace(/^\[|\]$/g, '') || '127.0.0.1',
   port,
   path: '/minio/health/live',
-  // It asks whether the server is up, not who it is.
+  // This checks liveness, not the server's identity.
   rejectUnauthorized: false,
 };
 const schemes = ['http', 'https'];
 if (existsSync(join(homedir(), '.minio/certs/public.crt'))) schemes.reverse();
 
-/** The other scheme is for certificates that lie elsewhere. */
+/** Falls back to the other scheme, because the certificate may be in a different directory. */
 function ask([scheme, ...others]) {
   if (scheme === undefined) process.exit(1);
   require(`node:${scheme}`)

@@ -1,4 +1,4 @@
-/** Where the documents lead: links, headings, and files of the tree that they name. */
+/** Links, anchors and file paths in the documentation must exist. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,7 +13,7 @@ const pages = [
 ];
 const read = (page: string): string => readFileSync(join(root, page), 'utf8');
 
-/** As GitHub makes them of headings. */
+/** The anchors that GitHub generates for headings. */
 function anchorsOf(page: string): string[] {
   return [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading
@@ -23,21 +23,21 @@ function anchorsOf(page: string): string[] {
   );
 }
 
-function leadsSomewhere(page: string, link: string): boolean {
+function isValidLink(page: string, link: string): boolean {
   const [path = '', anchor] = link.split('#');
   const target = path === '' ? page : join(dirname(page), path);
   return existsSync(join(root, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
 }
 
-it.each(pages)('%s leads to pages, headings and files that there are', (page) => {
+it.each(pages)('%s has no broken links or file paths', (page) => {
   const links = [...read(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = '']) => link);
-  expect(links.filter((link) => !leadsSomewhere(page, link))).toEqual([]);
+  expect(links.filter((link) => !isValidLink(page, link))).toEqual([]);
 
   const files = read(page).match(/(?<![\w./@-])(?:src|commands|test|bench|deploy|docs|bin)\/[\w./-]*\w/g) ?? [];
   expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([]);
 });
 
-it('the program names pages that there are', () => {
+it('the source refers only to existing pages', () => {
   const sources = ['src', 'commands', 'deploy'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !entry.name.endsWith('.wasm'))

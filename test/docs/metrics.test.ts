@@ -6,7 +6,7 @@ import { Admin } from '../../src/client/admin/admin.js';
 import { S3 } from '../../src/client/s3.js';
 import { startServer } from '../../src/index.js';
 
-it('docs/metrics.md has every metric that a server gives', async () => {
+it('docs/metrics.md lists every metric that a server exports', async () => {
   await using server = await startServer({ drives: 4 });
   const { url, accessKey, secretKey } = server;
   const s3 = new S3({ name: 'x', url, accessKey, secretKey, api: 's3v4', path: 'auto', source: '' });

@@ -1,13 +1,12 @@
 /**
- * Tables in docs/ whose first cells the program knows. Each stands under a comment with its name, `<!-- s3 errors -->`; further cells
- * are written by hand and stay with their row.
+ * Generated tables in docs/. Each follows a comment with its name, such as `<!-- s3 errors -->`. The leading cells come
+ * from the source; the remaining cells are written in the page and stay with their row.
  */
 import { createRequire } from 'node:module';
 
 import { ADMIN_ERRORS } from '../../src/admin/errors.js';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../src/base/index.js';
-import { UNSERVED_RULES } from '../../src/bucket/index.js';
 import { S3_ERRORS, toS3Error } from '../../src/s3/errors.js';
 import { operations } from '../../src/s3/operations.js';
 import { SUBSYSTEMS, type Subsystem } from '../../src/config/index.js';
@@ -34,7 +33,6 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'exit codes of all': () => Object.values(EXIT).map((status) => [String(status)]),
   'exit codes': exitRows,
   'drive states': () => Object.entries(DRIVE_MARKS).map(([state, { letter }]) => [code(state), letter]),
-  'rules not served': () => UNSERVED_RULES.map(({ meaning }) => /^(.*?): (.*)$/.exec(meaning)?.slice(1) ?? [meaning]),
   honoured: () => settingRows('honoured'),
   refused: () => settingRows('refused'),
   'not served': () => settingRows('not served'),
@@ -51,7 +49,7 @@ function errorRows(errors: Readonly<Record<string, { readonly status: number; re
     .map(([name, { status, message }]) => [code(name), String(status), message]);
 }
 
-/** But for those that never leave the store: should one, it is an internal error. */
+/** Omits codes that never leave the store, which map to InternalError. */
 function storageErrorRows(): Rows {
   return STORAGE_ERROR_CODES.map((name) => [code(name), code(toS3Error(new StorageError(name, '')).code)]).filter(
     ([, s3Code]) => s3Code !== code('InternalError'),
@@ -66,7 +64,7 @@ function requestOf({ level, method, query = [], equals, header }: (typeof operat
   return header === undefined ? request : `${request} with ${code(header)}`;
 }
 
-/** Of the commands whose status says more than success or failure. */
+/** Commands that define their own exit codes. */
 function exitRows(): Rows {
   return readCommands().flatMap(({ id, description = '' }) => {
     const status = /Exit status: ([^.]*)\./.exec(description.replace(EXIT_HELP, ''))?.[1];
@@ -82,7 +80,7 @@ function settingRows(treatment: Treatment): Rows {
   ]);
 }
 
-/** What `mts admin config` sets and this server acts on. */
+/** Stored settings that this server applies. */
 function storedRows(): Rows {
   return (SUBSYSTEMS as readonly Subsystem[]).flatMap(({ name, settings, isLive }) =>
     settings
@@ -90,7 +88,7 @@ function storedRows(): Rows {
       .map(({ key, default: value, meaning }) => [
         code(`${name} ${key}`),
         value === '' ? '' : code(value),
-        isLive === true ? 'at once' : 'after a restart',
+        isLive === true ? 'Immediately' : 'After a restart',
         meaning.replaceAll('|', String.raw`\|`),
       ]),
   );
@@ -103,13 +101,13 @@ function keptRows(): Rows {
   });
 }
 
-/** The page with all its tables as they are today. A row that is new has its further cells empty. */
+/** Regenerates the tables of a page. The remaining cells of a new row are left empty. */
 export function withTables(page: string): string {
   return page.replace(
     /(<!-- ([a-z0-9 ]+) -->\n(\|.*\n)\|.*\n)((?:\|.*\n)*)/g,
     (_, head: string, name: string, titles: string, body: string) => {
       const rows = TABLES[name];
-      if (rows === undefined) throw new Error(`test/docs/tables.ts knows no table "${name}"`);
+      if (rows === undefined) throw new Error(`test/docs/tables.ts does not define the table "${name}"`);
       const old = new Map(body.split('\n').map((line) => [cellsOf(line)[0], cellsOf(line)]));
       const width = cellsOf(titles).length;
       return (
