@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
 import { Args } from '@oclif/core';
-import { decodeText, UsageError } from '../../src/base/index.js';
+import { UsageError } from '../../src/base/index.js';
 import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/client/index.js';
+import { loadDocumentFile } from '../../src/operations/index.js';
 import { aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
@@ -25,30 +24,24 @@ export default class AliasImport extends MtsCommand<typeof AliasImport> {
   async run(): Promise<void> {
     const [name = '', file = '-'] = await this.given(1, 2);
     checkAliasName(name);
-    const source = file === '-' ? 'standard input' : file;
+    const { readJsonFile, sourceName } = await loadDocumentFile();
     try {
-      const document = decodeText(file === '-' ? await buffer(process.stdin) : await readFile(file));
+      const document = await readJsonFile(file, 'alias');
       const alias = readAlias(name, document, this.session.aliases.file);
       this.session.aliases.set(alias);
       this.say(aliasObject(alias), `Imported \`${name}\` successfully.`);
     } catch (error) {
-      throw new Failure(`Unable to import credentials from ${source} into alias \`${name}\`.`, error);
+      throw new Failure(`Unable to import credentials from ${sourceName(file)} into alias \`${name}\`.`, error);
     }
   }
 }
 
-const readAlias = (name: string, document: string, source: string): Alias => {
-  const alias = parseAlias(name, parseObject(document), source, 'The alias');
+const readAlias = (name: string, document: unknown, source: string): Alias => {
+  const alias = parseAlias(name, objectIn(document), source, 'The alias');
   return { ...alias, url: parseEndpoint(alias.url) };
 };
 
-function parseObject(document: string): Record<string, unknown> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(document);
-  } catch (error) {
-    throw new UsageError(`The input is not valid JSON: ${(error as Error).message}.`);
-  }
+function objectIn(parsed: unknown): Record<string, unknown> {
   if (typeof parsed !== 'object' || parsed === null)
     throw new UsageError('The input must be a single JSON object with url, accessKey and secretKey.');
   return parsed as Record<string, unknown>;

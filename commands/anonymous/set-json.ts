@@ -19,7 +19,7 @@ export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson
     const [file = '', target = ''] = await this.given(2, 2);
     const { s3, bucket } = asBucket(this.place(target, 'target'));
     const { readPolicyFile } = await loadPolicyFile();
-    await putBucketPolicy(s3, bucket, readPolicyFile(file)).catch(
+    await putBucketPolicy(s3, bucket, await readPolicyFile(file)).catch(
       failWith(`Unable to set anonymous for \`${target}\`.`),
     );
     this.say(

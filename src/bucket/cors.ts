@@ -1,6 +1,16 @@
 /** CORSConfiguration: which pages of other origins may use a bucket. Rules and limits are Amazon's; MinIO's servers have none for buckets. */
-import { matchesWildcard, StorageError } from '../base/index.js';
-import { childText, element, malformed, parseRoot, wrap, xmlDocument, type XmlElement } from '../xml/index.js';
+import { matchesWildcard, shortened, StorageError, suggestion } from '../base/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  type DocumentSource,
+  type XmlElement,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 export interface CorsRule {
@@ -25,12 +35,24 @@ export interface CrossOriginWish {
 
 const RULES_MAX = 100;
 const ID_LENGTH_MAX = 255;
-const ELEMENTS = ['ID', 'AllowedHeader', 'AllowedMethod', 'AllowedOrigin', 'ExposeHeader', 'MaxAgeSeconds'];
 const METHODS = ['GET', 'PUT', 'HEAD', 'POST', 'DELETE'];
+const SCHEMA: XmlSchema = {
+  roots: ['CORSConfiguration'],
+  children: {
+    'CORSRule*': {
+      ID: 'text',
+      'AllowedHeader*': 'text',
+      'AllowedMethod*': 'text',
+      'AllowedOrigin*': 'text',
+      'ExposeHeader*': 'text',
+      MaxAgeSeconds: 'integer',
+    },
+  },
+};
 
 /** Throws document-malformed, document-contradictory. */
-export function parseCors(bytes: Uint8Array): readonly CorsRule[] {
-  const { children } = parseRoot(bytes, 'CORSConfiguration');
+export function parseCors(bytes: Uint8Array, source: DocumentSource = 'new'): readonly CorsRule[] {
+  const { children } = parseDocument(bytes, SCHEMA, source);
   if (children.length === 0 || children.some(({ name }) => name !== 'CORSRule'))
     throw malformed('It must hold CORSRule elements, and nothing else.');
   if (children.length > RULES_MAX) throw contradictory(`There can be at most ${RULES_MAX} CORS rules.`);
@@ -38,8 +60,6 @@ export function parseCors(bytes: Uint8Array): readonly CorsRule[] {
 }
 
 function parseRule(rule: XmlElement): CorsRule {
-  const stranger = rule.children.find(({ name }) => !ELEMENTS.includes(name));
-  if (stranger !== undefined) throw malformed(`${stranger.name} is not known in CORSRule.`);
   const texts = (name: string): string[] =>
     rule.children.filter((one) => one.name === name).map(({ text }) => text.trim());
   const [origins, methods] = [texts('AllowedOrigin'), texts('AllowedMethod')];
@@ -48,7 +68,9 @@ function parseRule(rule: XmlElement): CorsRule {
     throw malformed('A CORSRule needs an AllowedOrigin and an AllowedMethod.');
   const unknown = methods.find((method) => !METHODS.includes(method));
   if (unknown !== undefined)
-    throw contradictory(`AllowedMethod must be one of ${METHODS.join(', ')}, not ${unknown.slice(0, 20)}.`);
+    throw contradictory(
+      `AllowedMethod cannot be ${JSON.stringify(shortened(unknown))}; ${suggestion(unknown, METHODS)}`,
+    );
   if ([...origins, ...headers].some((pattern) => pattern.split('*').length > 2))
     throw contradictory('AllowedOrigin and AllowedHeader can have one * at most.');
   if (exposedHeaders.some((name) => name.includes('*'))) throw contradictory('ExposeHeader cannot have a *.');
@@ -107,6 +129,6 @@ export function bucketCors({ documents }: Pick<BucketSettings, 'documents'>): re
   const bytes = documents.get('CorsConfigXML');
   if (bytes === undefined || bytes.length === 0) return undefined;
   let found = known.get(bytes);
-  if (found === undefined) known.set(bytes, (found = parseCors(bytes)));
+  if (found === undefined) known.set(bytes, (found = parseCors(bytes, 'stored')));
   return found;
 }

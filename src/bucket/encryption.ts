@@ -1,5 +1,16 @@
 /** ServerSideEncryptionConfiguration: how new objects are encrypted whose clients do not say. */
-import { child, childText, element, malformed, parseRoot, wrap, xmlDocument } from '../xml/index.js';
+import { StorageError } from '../base/index.js';
+import {
+  child,
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 export interface DefaultEncryption {
@@ -8,11 +19,25 @@ export interface DefaultEncryption {
   readonly keyId: string | undefined;
 }
 
-/** Throws document-malformed for what MinIO would not read. */
-export function parseEncryption(bytes: Uint8Array): DefaultEncryption {
-  const rules = parseRoot(bytes, 'ServerSideEncryptionConfiguration').children.filter(({ name }) => name === 'Rule');
+const SCHEMA: XmlSchema = {
+  roots: ['ServerSideEncryptionConfiguration'],
+  children: {
+    'Rule*': {
+      ApplyServerSideEncryptionByDefault: { SSEAlgorithm: ['AES256', 'aws:kms'], KMSMasterKeyID: 'text' },
+      // Only reduces the number of calls to AWS KMS.
+      BucketKeyEnabled: 'boolean',
+      BlockedEncryptionTypes: { 'EncryptionType*': ['NONE', 'SSE-C'] },
+    },
+  },
+};
+
+/** Throws document-malformed for what MinIO would not read, document-unserved. */
+export function parseEncryption(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultEncryption {
+  const rules = parseDocument(bytes, SCHEMA, source).children.filter(({ name }) => name === 'Rule');
   const [rule] = rules;
   if (rule === undefined || rules.length > 1) throw malformed('There must be one rule.');
+  if (source === 'new' && child(rule, 'BlockedEncryptionTypes')?.children.some(({ text }) => text.trim() === 'SSE-C'))
+    throw new StorageError('document-unserved', 'Blocking SSE-C with BlockedEncryptionTypes is not supported.');
   const action = child(rule, 'ApplyServerSideEncryptionByDefault');
   const algorithm = action && childText(action, 'SSEAlgorithm');
   const keyId = (action && childText(action, 'KMSMasterKeyID')) || undefined;
@@ -41,7 +66,7 @@ export function defaultEncryption({ documents }: Pick<BucketSettings, 'documents
   if (bytes === undefined || !Buffer.from(bytes).includes('SSEAlgorithm')) return undefined;
   let found = known.get(bytes);
   if (found === undefined) {
-    found = parseEncryption(bytes);
+    found = parseEncryption(bytes, 'stored');
     known.set(bytes, found);
   }
   return found;

@@ -5,15 +5,10 @@
 export { defaultEncryption, encryptionDocument, parseEncryption, type DefaultEncryption } from './encryption.js';
 export { bucketCors, corsDocument, corsRuleFor, parseCors, type CorsRule } from './cors.js';
 export { datedVersion, dueNow, expiries, uploadDueMs, type DatedVersion, type Expiry } from './expiry.js';
-export {
-  bucketLifecycle,
-  checkLifecycle,
-  lifecycleDocument,
-  parseLifecycle,
-  storedLifecycle,
-  type Lifecycle,
-  type LifecycleRule,
-} from './lifecycle.js';
+export { lifecycleDocument, storedLifecycle, type Lifecycle, type LifecycleRule } from './lifecycle.js';
+export { checkLifecycle } from './lifecycle-check.js';
+export { lifecycleFromJson, lifecycleJson } from './lifecycle-json.js';
+export { bucketLifecycle, parseLifecycle } from './lifecycle-xml.js';
 export { isEventIn, isEventPattern, removalEvent, type EventName } from './event-names.js';
 export { isLegalHold, legalHoldDocument, parseLegalHold, type LegalHold } from './legal-hold.js';
 export { bucketLogging, loggingDocument, parseLogging, type BucketLogging } from './logging.js';

@@ -1,16 +1,26 @@
 /** LegalHold: a version of an object must stay as it is until somebody says otherwise. */
-import { childText, element, malformed, parseRoot, xmlDocument } from '../xml/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  xmlDocument,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 
 const STATES = ['ON', 'OFF'] as const;
 export type LegalHold = (typeof STATES)[number];
+
+const SCHEMA: XmlSchema = { roots: ['LegalHold', 'ObjectLockLegalHold'], children: { Status: STATES } };
 
 export function isLegalHold(text: string | undefined): text is LegalHold {
   return (STATES as readonly (string | undefined)[]).includes(text);
 }
 
 /** Throws document-malformed. */
-export function parseLegalHold(bytes: Uint8Array): LegalHold {
-  const status = childText(parseRoot(bytes, 'LegalHold', 'ObjectLockLegalHold'), 'Status');
+export function parseLegalHold(bytes: Uint8Array, source: DocumentSource = 'new'): LegalHold {
+  const status = childText(parseDocument(bytes, SCHEMA, source), 'Status');
   if (!isLegalHold(status)) throw malformed('Status must be ON or OFF.');
   return status;
 }

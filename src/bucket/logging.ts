@@ -1,5 +1,16 @@
 /** BucketLoggingStatus: where it is written down who asked what of a bucket. */
-import { child, childText, element, malformed, parseRoot, wrap, xmlDocument, type XmlElement } from '../xml/index.js';
+import {
+  child,
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  type DocumentSource,
+  type XmlElement,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 const DATE_SOURCES = ['EventTime', 'DeliveryTime'] as const;
@@ -19,9 +30,26 @@ interface AskedLogging extends BucketLogging {
   readonly grantees: readonly string[];
 }
 
+const SCHEMA: XmlSchema = {
+  roots: ['BucketLoggingStatus'],
+  children: {
+    LoggingEnabled: {
+      TargetBucket: 'text',
+      TargetPrefix: 'text',
+      TargetGrants: {
+        'Grant*': {
+          Grantee: { ID: 'text', DisplayName: 'text', EmailAddress: 'text', URI: 'text' },
+          Permission: 'text',
+        },
+      },
+      TargetObjectKeyFormat: { SimplePrefix: {}, PartitionedPrefix: { PartitionDateSource: DATE_SOURCES } },
+    },
+  },
+};
+
 /** undefined: nothing is to be written down. Throws document-malformed. */
-export function parseLogging(bytes: Uint8Array): AskedLogging | undefined {
-  const enabled = child(parseRoot(bytes, 'BucketLoggingStatus'), 'LoggingEnabled');
+export function parseLogging(bytes: Uint8Array, source: DocumentSource = 'new'): AskedLogging | undefined {
+  const enabled = child(parseDocument(bytes, SCHEMA, source), 'LoggingEnabled');
   if (enabled === undefined) return undefined;
   const targetBucket = childText(enabled, 'TargetBucket')?.trim() ?? '';
   if (targetBucket === '') throw malformed('LoggingEnabled needs a TargetBucket.');
@@ -72,6 +100,6 @@ const known = new WeakMap<Uint8Array, BucketLogging | undefined>();
 export function bucketLogging({ documents }: Pick<BucketSettings, 'documents'>): BucketLogging | undefined {
   const bytes = documents.get('LoggingConfigXML');
   if (bytes === undefined) return undefined;
-  if (!known.has(bytes)) known.set(bytes, parseLogging(bytes));
+  if (!known.has(bytes)) known.set(bytes, parseLogging(bytes, 'stored'));
   return known.get(bytes);
 }

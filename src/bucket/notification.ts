@@ -1,6 +1,17 @@
 /** NotificationConfiguration: who is told which events of a bucket. */
 import { matchesWildcard, StorageError } from '../base/index.js';
-import { child, childText, element, malformed, parseRoot, wrap, xmlDocument, type XmlElement } from '../xml/index.js';
+import {
+  checkChildren,
+  child,
+  childText,
+  element,
+  malformed,
+  parseRoot,
+  wrap,
+  xmlDocument,
+  type XmlChildren,
+  type XmlElement,
+} from '../xml/index.js';
 import { isEventIn, isEventPattern, type EventName } from './event-names.js';
 import type { BucketSettings } from './settings.js';
 
@@ -24,12 +35,21 @@ const ARN = /^arn:minio:sqs:([^:]*):([^:]+:[^:]+)$/;
 
 export const arnOf = (target: string, region: string): string => `arn:minio:sqs:${region}:${target}`;
 
+const QUEUE: XmlChildren = {
+  Id: 'text',
+  ID: 'text',
+  Queue: 'text',
+  'Event*': 'text',
+  Filter: { S3Key: { 'FilterRule*': { Name: 'text', Value: 'text' } } },
+};
+
 /** @param region of the server; empty: any. Throws document-malformed, document-contradictory */
 export function parseNotification(bytes: Uint8Array, region = ''): readonly NotificationRule[] {
   const root = parseRoot(bytes, 'NotificationConfiguration');
   const other = root.children.find(({ name }) => name !== 'QueueConfiguration');
   if (other !== undefined)
     throw contradictory(`${other.name} is not served: events go to the targets of QueueConfiguration.`);
+  checkChildren(root, { 'QueueConfiguration*': QUEUE }, root.name);
   const rules = root.children.map((entry) => parseRule(entry, region));
   const texts = rules.map((rule) => JSON.stringify(rule));
   if (new Set(texts).size < texts.length) throw contradictory(`The same rule is there twice. ${OVERLAP}`);

@@ -1,7 +1,18 @@
 /** ObjectLockConfiguration: versions of the bucket can be locked, and new ones are for a time, where it says so. */
 import { StorageError } from '../base/index.js';
-import { child, childText, element, malformed, parseRoot, wrap, xmlDocument, xmlRoot } from '../xml/index.js';
-import { isRetentionMode, type Retention, type RetentionMode } from './retention.js';
+import {
+  child,
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  xmlRoot,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
+import { isRetentionMode, RETENTION_MODES, type Retention, type RetentionMode } from './retention.js';
 import type { BucketSettings } from './settings.js';
 import { parseVersioning } from './versioning.js';
 
@@ -18,9 +29,19 @@ export interface DefaultRetention {
 /** What a bucket gets that is made with object lock. */
 export const OBJECT_LOCK_DOCUMENT = xmlRoot('ObjectLockConfiguration', element('ObjectLockEnabled', 'Enabled'));
 
+const SCHEMA: XmlSchema = {
+  roots: ['ObjectLockConfiguration'],
+  children: {
+    ObjectLockEnabled: ['Enabled'],
+    Rule: {
+      DefaultRetention: { Mode: RETENTION_MODES, Days: 'integer', Years: 'integer', DefaultEventHold: 'unsupported' },
+    },
+  },
+};
+
 /** Undefined: new objects get none. Throws document-malformed, retention-period-invalid. */
-export function parseObjectLock(bytes: Uint8Array): DefaultRetention | undefined {
-  const root = parseRoot(bytes, 'ObjectLockConfiguration');
+export function parseObjectLock(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultRetention | undefined {
+  const root = parseDocument(bytes, SCHEMA, source);
   if (childText(root, 'ObjectLockEnabled') !== 'Enabled') throw malformed('ObjectLockEnabled must be Enabled.');
   const rule = child(root, 'Rule');
   if (rule === undefined) return undefined;
@@ -57,7 +78,7 @@ export function defaultRetention(
 ): Retention | undefined {
   const bytes = documents.get('ObjectLockConfigXML');
   if (bytes === undefined || bytes.length === 0) return undefined;
-  const found = known.get(bytes) ?? parseObjectLock(bytes) ?? 'none';
+  const found = known.get(bytes) ?? parseObjectLock(bytes, 'stored') ?? 'none';
   known.set(bytes, found);
   return found === 'none' ? undefined : { mode: found.mode, untilMs: retentionEnd(found, fromMs) };
 }
@@ -98,6 +119,6 @@ export function checkObjectLock(
 
 function isWhole(document: Uint8Array | undefined): boolean {
   if (document === undefined || document.length === 0) return false;
-  const { status, excludedPrefixes, excludesFolders } = parseVersioning(document);
+  const { status, excludedPrefixes, excludesFolders } = parseVersioning(document, 'stored');
   return status === 'Enabled' && excludedPrefixes.length === 0 && !excludesFolders;
 }

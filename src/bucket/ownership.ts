@@ -1,5 +1,14 @@
 /** OwnershipControls: whose the objects of a bucket are, and whether it has access control lists at all. */
-import { childText, element, malformed, parseRoot, wrap, xmlDocument } from '../xml/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 const OWNERSHIPS = ['BucketOwnerEnforced', 'BucketOwnerPreferred', 'ObjectWriter'] as const;
@@ -10,9 +19,11 @@ export function isObjectOwnership(text: string | undefined): text is ObjectOwner
   return (OWNERSHIPS as readonly (string | undefined)[]).includes(text);
 }
 
+const SCHEMA: XmlSchema = { roots: ['OwnershipControls'], children: { Rule: { ObjectOwnership: OWNERSHIPS } } };
+
 /** Throws document-malformed. */
-export function parseOwnership(bytes: Uint8Array): ObjectOwnership {
-  const [rule, ...more] = parseRoot(bytes, 'OwnershipControls').children;
+export function parseOwnership(bytes: Uint8Array, source: DocumentSource = 'new'): ObjectOwnership {
+  const [rule, ...more] = parseDocument(bytes, SCHEMA, source).children;
   const ownership = rule?.name === 'Rule' ? childText(rule, 'ObjectOwnership')?.trim() : undefined;
   if (more.length > 0 || !isObjectOwnership(ownership))
     throw malformed(`It must hold one Rule, whose ObjectOwnership is one of ${OWNERSHIPS.join(', ')}.`);
@@ -26,5 +37,5 @@ export function ownershipDocument(ownership: ObjectOwnership): string {
 /** That of a bucket, undefined where it has none. Throws document-malformed. */
 export function objectOwnership({ documents }: Pick<BucketSettings, 'documents'>): ObjectOwnership | undefined {
   const bytes = documents.get('OwnershipControlsXML');
-  return bytes === undefined ? undefined : parseOwnership(bytes);
+  return bytes === undefined ? undefined : parseOwnership(bytes, 'stored');
 }

@@ -1,5 +1,13 @@
 /** PublicAccessBlockConfiguration: what keeps a bucket from becoming public, whatever its policy and access control lists say. */
-import { childText, element, malformed, parseRoot, xmlDocument } from '../xml/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  xmlDocument,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 const SWITCHES = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets'] as const;
@@ -10,9 +18,14 @@ export type PublicAccessBlock = ReadonlySet<Switch>;
 
 const OPEN: PublicAccessBlock = new Set();
 
+const SCHEMA: XmlSchema = {
+  roots: ['PublicAccessBlockConfiguration'],
+  children: Object.fromEntries(SWITCHES.map((name) => [name, 'boolean'])),
+};
+
 /** Throws document-malformed. */
-export function parsePublicAccessBlock(bytes: Uint8Array): PublicAccessBlock {
-  const root = parseRoot(bytes, 'PublicAccessBlockConfiguration');
+export function parsePublicAccessBlock(bytes: Uint8Array, source: DocumentSource = 'new'): PublicAccessBlock {
+  const root = parseDocument(bytes, SCHEMA, source);
   return new Set(
     SWITCHES.filter((name) => {
       const text = childText(root, name)?.trim().toLowerCase() ?? 'false';
@@ -32,5 +45,5 @@ export function publicAccessBlockDocument(block: PublicAccessBlock): string {
 /** That of a bucket; nothing is on where it has none. Throws document-malformed. */
 export function publicAccessBlock({ documents }: Pick<BucketSettings, 'documents'>): PublicAccessBlock {
   const bytes = documents.get('PublicAccessBlockXML');
-  return bytes === undefined ? OPEN : parsePublicAccessBlock(bytes);
+  return bytes === undefined ? OPEN : parsePublicAccessBlock(bytes, 'stored');
 }

@@ -1,9 +1,18 @@
 /** Retention: until when a version of an object must stay as it is. Under governance some may bypass it, under compliance nobody may. */
+import { StorageError } from '../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../format/index.js';
-import { childText, element, malformed, parseRoot, xmlDocument } from '../xml/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  xmlDocument,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 
-const MODES = ['GOVERNANCE', 'COMPLIANCE'] as const;
-export type RetentionMode = (typeof MODES)[number];
+export const RETENTION_MODES = ['GOVERNANCE', 'COMPLIANCE'] as const;
+export type RetentionMode = (typeof RETENTION_MODES)[number];
 
 export interface Retention {
   readonly mode: RetentionMode;
@@ -11,15 +20,28 @@ export interface Retention {
 }
 
 export function isRetentionMode(text: string | undefined): text is RetentionMode {
-  return (MODES as readonly (string | undefined)[]).includes(text);
+  return (RETENTION_MODES as readonly (string | undefined)[]).includes(text);
 }
 
+const SCHEMA: XmlSchema = {
+  roots: ['Retention'],
+  children: {
+    Mode: RETENTION_MODES,
+    RetainUntilDate: 'text',
+    EventHold: ['ON', 'OFF'],
+    EventHoldDuration: 'unsupported',
+  },
+};
+
 /** Undefined for a document that takes the retention away. Throws document-malformed. */
-export function parseRetention(bytes: Uint8Array): Retention | undefined {
-  const root = parseRoot(bytes, 'Retention');
+export function parseRetention(bytes: Uint8Array, source: DocumentSource = 'new'): Retention | undefined {
+  const root = parseDocument(bytes, SCHEMA, source);
+  if (source === 'new' && childText(root, 'EventHold')?.trim() === 'ON')
+    throw new StorageError('document-unserved', 'Retention/EventHold is not supported.');
   const mode = childText(root, 'Mode') ?? '';
   const until = childText(root, 'RetainUntilDate')?.trim() ?? '';
-  if (mode === '' && until === '') return undefined;
+  // Go clients send the zero date for "none".
+  if (mode === '' && (until === '' || until.startsWith('0001-01-01T'))) return undefined;
   if (!isRetentionMode(mode)) throw malformed('Mode must be GOVERNANCE or COMPLIANCE.');
   const untilMs = retentionTime(until);
   if (untilMs === undefined) throw malformed('RetainUntilDate must be a date and time as in 2030-01-31T00:00:00Z.');

@@ -3,7 +3,16 @@
  * not open a bucket that has others in its tags.
  */
 import { StorageError } from '../base/index.js';
-import { child, childText, element, malformed, parseRoot, wrap, xmlDocument } from '../xml/index.js';
+import {
+  child,
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  type XmlSchema,
+} from '../xml/index.js';
 
 const COUNT_MAX = { object: 10, bucket: 50 };
 const KEY_LENGTH_MAX = 128;
@@ -13,14 +22,16 @@ const LETTERS_HINT = 'Letters and digits of ASCII, blanks and + - = . _ : / @ ar
 
 export type Tag = readonly [key: string, value: string];
 
+const SCHEMA: XmlSchema = { roots: ['Tagging'], children: { TagSet: { 'Tag*': { Key: 'text', Value: 'text' } } } };
+
 /** Throws document-malformed, and what checkTags throws. */
 export function parseTagging(bytes: Uint8Array, of: 'object' | 'bucket'): readonly Tag[] {
-  const set = child(parseRoot(bytes, 'Tagging'), 'TagSet');
+  const set = child(parseDocument(bytes, SCHEMA), 'TagSet');
   if (!set) throw malformed();
   const tags = set.children.map((tag): Tag => {
     const key = childText(tag, 'Key');
     const value = childText(tag, 'Value');
-    if (tag.name !== 'Tag' || key === undefined || value === undefined) throw malformed();
+    if (key === undefined || value === undefined) throw malformed('A Tag needs a Key and a Value.');
     return [key, value];
   });
   return checkTags(tags, of);

@@ -3,7 +3,17 @@
  * bucket whose versioning is suspended.
  */
 import { matchesWildcard, StorageError } from '../base/index.js';
-import { childText, malformed, parseRoot, element, wrap, xmlDocument, xmlRoot } from '../xml/index.js';
+import {
+  childText,
+  element,
+  malformed,
+  parseDocument,
+  wrap,
+  xmlDocument,
+  xmlRoot,
+  type DocumentSource,
+  type XmlSchema,
+} from '../xml/index.js';
 import type { BucketSettings } from './settings.js';
 
 /** What becomes of what was there when an object is written or deleted. */
@@ -19,9 +29,21 @@ interface VersioningDocument {
   readonly excludesFolders: boolean;
 }
 
+const SCHEMA: XmlSchema = {
+  roots: ['VersioningConfiguration'],
+  children: {
+    Status: ['Enabled', 'Suspended'],
+    MfaDelete: ['Enabled', 'Disabled'],
+    MFADelete: ['Enabled', 'Disabled'],
+    'ExcludedPrefixes*': { Prefix: 'text' },
+    ExcludeFolders: 'boolean',
+    PurgeOnDelete: 'unsupported',
+  },
+};
+
 /** Throws document-malformed for what MinIO would not read, document-unserved. */
-export function parseVersioning(bytes: Uint8Array): VersioningDocument {
-  const root = parseRoot(bytes, 'VersioningConfiguration');
+export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new'): VersioningDocument {
+  const root = parseDocument(bytes, SCHEMA, source);
   const status = childText(root, 'Status');
   if (status !== 'Enabled' && status !== 'Suspended') throw malformed('Status must be Enabled or Suspended.');
   if (childText(root, 'MFADelete')?.trim() === 'Enabled' || childText(root, 'MfaDelete')?.trim() === 'Enabled')
@@ -29,6 +51,8 @@ export function parseVersioning(bytes: Uint8Array): VersioningDocument {
   const excludedPrefixes = root.children
     .filter(({ name }) => name === 'ExcludedPrefixes')
     .map((entry) => childText(entry, 'Prefix') ?? '');
+  if (source === 'new' && excludedPrefixes.includes(''))
+    throw malformed('ExcludedPrefixes needs a Prefix: an empty one would turn versioning off for every key.');
   if (excludedPrefixes.length > PREFIXES_MAX) throw malformed(`At most ${PREFIXES_MAX} prefixes can be excluded.`);
   if (excludedPrefixes.length > 0 && status === 'Suspended')
     throw malformed('Prefixes can be excluded only where versioning is enabled.');
@@ -77,7 +101,7 @@ function excludedPrefixes(documents: BucketSettings['documents']): readonly stri
   if (bytes === undefined) return [];
   let found = known.get(bytes);
   if (found === undefined) {
-    found = Buffer.from(bytes).includes('<Exclude') ? parseVersioning(bytes).excludedPrefixes : [];
+    found = Buffer.from(bytes).includes('<Exclude') ? parseVersioning(bytes, 'stored').excludedPrefixes : [];
     known.set(bytes, found);
   }
   return found;

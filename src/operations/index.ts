@@ -86,6 +86,7 @@ export { completePlace } from './session/complete-place.js';
 /** Cluster status, heal runs, traces, metrics and the dashboard's data. */
 export const loadCluster = () => import('./cluster/index.js');
 export type * from './cluster/index.js';
+export const loadDocumentFile = () => import('./input/document-file.js');
 export const loadPolicyFile = () => import('./input/policy-file.js');
 /** The `config.json` of old MinIO releases. */
 export const loadOldConfig = () => import('./input/old-config.js');

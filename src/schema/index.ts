@@ -5,5 +5,5 @@
  */
 export type { SchemaBuilders } from './builders.js';
 export { SchemaError } from './error.js';
-export { parseJson } from './json.js';
+export { documentText, parseJson } from './json.js';
 export { defineSchema, readJson, validate, type SchemaOutput } from './validate.js';

@@ -30,7 +30,7 @@ const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
 };
 
 /** The text of a document in UTF-8 or UTF-16, without its byte-order mark. Throws SchemaError. */
-export function jsonText(input: string | Uint8Array): string {
+export function documentText(input: string | Uint8Array): string {
   if (typeof input === 'string') return input.replace(/^\uFEFF/, '');
   try {
     return decodeText(input, { fatal: true });
@@ -43,7 +43,7 @@ export function jsonText(input: string | Uint8Array): string {
 
 /** Throws SchemaError for a syntax error, a duplicate field, or nesting beyond the limit. */
 export function parseJson(input: string | Uint8Array): unknown {
-  const text = jsonText(input);
+  const text = documentText(input);
   if (text.trim() === '') throw new SchemaError('the document is empty');
   const { visit, printParseErrorCode } = jsonc();
   /** For each open object or list, the field names seen so far. */
@@ -63,12 +63,9 @@ export function parseJson(input: string | Uint8Array): unknown {
         throw new SchemaError(`duplicate field ${JSON.stringify(shortened(name))}`, path(), line + 1);
       names.add(name);
     },
-    onError: (code, _offset, _length, line) => {
-      throw new SchemaError(
-        `invalid JSON: ${SYNTAX_ERRORS[printParseErrorCode(code)] ?? 'syntax error'}`,
-        [],
-        line + 1,
-      );
+    onError: (...[code, , , line, column]) => {
+      const problem = SYNTAX_ERRORS[printParseErrorCode(code)] ?? 'syntax error';
+      throw new SchemaError(`invalid JSON: ${problem} (column ${column + 1})`, [], line + 1);
     },
   };
   visit(text, visitor, { disallowComments: true });

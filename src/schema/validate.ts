@@ -2,7 +2,7 @@
 import type * as Valibot from 'valibot';
 import { schemaBuilders, typeName, valibot, type SchemaBuilders } from './builders.js';
 import { SchemaError } from './error.js';
-import { jsonText, lineOf, parseJson } from './json.js';
+import { documentText, lineOf, parseJson } from './json.js';
 
 /** A schema that is built, and valibot loaded, on first use. */
 type LazySchema<Output> = () => Valibot.GenericSchema<unknown, Output>;
@@ -31,7 +31,7 @@ export function validate<Output>(schema: LazySchema<Output>, value: unknown): Ou
 
 /** Parses and validates a JSON document. Throws SchemaError, with the line of the problem. */
 export function readJson<Output>(schema: LazySchema<Output>, input: string | Uint8Array): Output {
-  const text = jsonText(input);
+  const text = documentText(input);
   const value = parseJson(text);
   try {
     return validate(schema, value);

@@ -3,4 +3,5 @@
  * StorageError with the code document-malformed where it is not what it should be.
  */
 export * from './reader.js';
+export * from './schema.js';
 export * from './writer.js';

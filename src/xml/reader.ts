@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import type * as Saxes from 'saxes';
-import { StorageError } from '../base/index.js';
+import { shortened, StorageError } from '../base/index.js';
 
 /** Used with the first document: commands that only know of the store read none, and would start later. */
 const load = createRequire(import.meta.url);
@@ -15,6 +15,8 @@ const DEPTH_MAX = 12;
 const ELEMENTS_MAX = 100_000;
 /** The longest text is a key of 1,024 bytes, each of them escaped. */
 const TEXT_LENGTH_MAX = 16 * 1024;
+/** The message of S3. */
+const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not validate against our published schema';
 const LESS_THAN = 0x3c;
 
 export interface XmlElement {
@@ -43,8 +45,9 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   const builder = new TreeBuilder(limits);
   const { SaxesParser } = load('saxes') as typeof Saxes;
   const parser = new SaxesParser();
-  parser.on('error', () => {
-    throw malformed();
+  parser.on('error', ({ message }) => {
+    const problem = shortened(message.replace(/^\d+:\d+: |\.$/g, ''));
+    throw new StorageError('document-malformed', `${NOT_WELL_FORMED} (line ${parser.line}: ${problem})`);
   });
   parser.on('doctype', () => {
     throw malformed('A document type is not accepted.');
@@ -140,9 +143,7 @@ export function parseRoot(bytes: Uint8Array, ...names: readonly string[]): XmlEl
 export function malformed(detail?: string): StorageError {
   return new StorageError(
     'document-malformed',
-    detail === undefined
-      ? 'The XML you provided was not well-formed or did not validate against our published schema'
-      : `The XML that you provided was not accepted. ${detail}`,
+    detail === undefined ? NOT_WELL_FORMED : `The XML that you provided was not accepted. ${detail}`,
   );
 }
 

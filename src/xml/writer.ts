@@ -13,6 +13,11 @@ export function escapeXml(text: string): string {
   return out;
 }
 
+/** False if the text has a character that XML 1.0 cannot carry, so that escapeXml would change its meaning. */
+export function isXmlText(text: string): boolean {
+  return !/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff\p{Surrogate}]/u.test(text);
+}
+
 function escapeCharacter(character: string): string {
   switch (character) {
     case '&':

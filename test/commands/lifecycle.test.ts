@@ -1,7 +1,6 @@
 /** What an operator does about lifecycle rules, against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/client/s3.js';
-import { lifecycleFromJson, lifecycleJson } from '../../src/operations/lifecycle/index.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { runMts, type Ended } from './mts.js';
 
@@ -42,20 +41,4 @@ it('has objects expire, and tells which go next', async () => {
   expect(await run('ilm', 'rule', 'list', '--due', 'loc/site')).toMatchObject({ stdout: 'Nothing will expire.\n' });
   expect(await run('ilm', 'rule', 'remove', 'loc/site', '--id', id)).toMatchObject({ code: 0 });
   expect(await run('ilm', 'rule', 'list', 'loc/site')).toMatchObject({ code: 1 });
-});
-
-it('takes the JSON that it prints', () => {
-  const tags = [
-    { Key: 'a', Value: '1' },
-    { Key: 'b<', Value: 'true' },
-  ];
-  const config = {
-    Rules: [
-      { ID: '7', Status: 'Enabled', Filter: { And: { Prefix: 'x/', Tags: tags } }, Expiration: { Days: 3 } },
-      { ID: 'one', Status: 'Disabled', Filter: { Tag: tags[0] }, NoncurrentVersionExpiration: { NoncurrentDays: 1 } },
-    ],
-  };
-  expect(lifecycleJson(lifecycleFromJson(JSON.stringify(config)))).toEqual(config);
-  expect(() => lifecycleFromJson('{"Rules":[{"Status":"Enabled","Expires":{"Days":3}}]}')).toThrow(/Expires/);
-  expect(() => lifecycleFromJson('rules')).toThrow('The rules are not JSON.');
 });

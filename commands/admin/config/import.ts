@@ -1,4 +1,4 @@
-import { text } from 'node:stream/consumers';
+import { loadDocumentFile } from '../../../src/operations/index.js';
 import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
 
 export default class AdminConfigImport extends SettingsCommand<typeof AdminConfigImport> {
@@ -17,8 +17,9 @@ export default class AdminConfigImport extends SettingsCommand<typeof AdminConfi
   async run(): Promise<void> {
     const [alias = ''] = await this.given(1, 1);
     const configuration = await this.configuration(alias);
+    const { readDocumentFile } = await loadDocumentFile();
     const applied = await configuration
-      .import(await text(process.stdin))
+      .import(await readDocumentFile('-', 'configuration', (text) => text))
       .catch(failWith('Unable to import the configuration.'));
     this.sayApplied(
       applied,

@@ -21,7 +21,7 @@ export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCr
     const [target = '', policy = '', file = ''] = await this.given(3, 3);
     const { policies } = await this.identities(target);
     const { readPolicyFile } = await loadPolicyFile();
-    await policies.create(policy, readPolicyFile(file)).catch(failWith('Unable to create the policy.'));
+    await policies.create(policy, await readPolicyFile(file)).catch(failWith('Unable to create the policy.'));
     this.say(
       { status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false },
       `Created policy \`${policy}\` successfully.`,

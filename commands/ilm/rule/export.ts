@@ -23,6 +23,6 @@ export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {
     );
     if (lifecycle.rules.length === 0) throw new UsageError(`${target} has no lifecycle rules.`);
     const config = lifecycleJson(lifecycle);
-    this.document(this.flags.json ? { status: 'success', target, config, updatedAt } : (config as object));
+    this.document(this.flags.json ? { status: 'success', target, config, updatedAt } : config);
   }
 }

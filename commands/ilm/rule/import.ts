@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers';
 import { UsageError } from '../../../src/base/index.js';
 import { loadLifecycle } from '../../../src/operations/index.js';
 import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
@@ -18,8 +17,8 @@ export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { s3, bucket } = asBucket(this.place(target, 'target'));
-    const { lifecycleFromJson, putLifecycle } = await loadLifecycle();
-    const lifecycle = lifecycleFromJson(await text(process.stdin));
+    const { readLifecycleFile, putLifecycle } = await loadLifecycle();
+    const lifecycle = await readLifecycleFile('-');
     if (lifecycle.rules.length === 0)
       throw new UsageError(
         'The input contains no lifecycle rules.',

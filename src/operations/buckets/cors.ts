@@ -1,8 +1,7 @@
 /** The CORS rules of a bucket: which pages of other origins may use it. */
-import { text } from 'node:stream/consumers';
-import { UsageError } from '../../base/index.js';
 import { childrenOf, isS3Error, md5Header, parseResponse, readText, textOf, type S3 } from '../../client/index.js';
-import { readSettings } from '../input/settings-file.js';
+import { parseXml, malformed } from '../../xml/index.js';
+import { readDocumentFile } from '../input/document-file.js';
 
 /** The document; undefined where the bucket has none. */
 export async function getBucketCors(s3: S3, bucket: string): Promise<string | undefined> {
@@ -26,12 +25,12 @@ export async function putBucketCors(s3: S3, bucket: string, document: string): P
 }
 
 /** The text of a file, or of standard input for `-`. Throws a UsageError for what is no CORS configuration. */
-export async function readCorsFile(file: string): Promise<string> {
-  const document = file === '-' ? await text(process.stdin) : readSettings(file);
-  if (document === undefined) throw new UsageError(`There is no file ${file}.`);
-  if (parseResponse(document)?.name !== 'CORSConfiguration')
-    throw new UsageError(`${file} is no CORS configuration: it must be XML that begins with <CORSConfiguration>.`);
-  return document;
+export function readCorsFile(file: string): Promise<string> {
+  return readDocumentFile(file, 'CORS configuration', (text) => {
+    if (!text.trimStart().startsWith('<') || parseXml(Buffer.from(text)).name !== 'CORSConfiguration')
+      throw malformed('It must begin with <CORSConfiguration>.');
+    return text;
+  });
 }
 
 /** As mc shows it. */

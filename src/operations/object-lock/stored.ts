@@ -23,7 +23,7 @@ interface Place {
 /** The retention of new objects; `none` where they get none, undefined for a bucket without object lock. */
 export async function getObjectLock(s3: S3, bucket: string): Promise<DefaultRetention | 'none' | undefined> {
   try {
-    return parseObjectLock(await read({ s3, bucket, key: '' }, 'object-lock')) ?? 'none';
+    return parseObjectLock(await read({ s3, bucket, key: '' }, 'object-lock'), 'stored') ?? 'none';
   } catch (error) {
     if (isS3Error(error, 'ObjectLockConfigurationNotFoundError')) return undefined;
     throw error;
@@ -35,7 +35,7 @@ export function putObjectLock(s3: S3, bucket: string, retention: DefaultRetentio
 }
 
 export function getRetention(place: Place): Promise<Retention | undefined> {
-  return read(place, 'retention').then(parseRetention, ifUnlocked);
+  return read(place, 'retention').then((bytes) => parseRetention(bytes, 'stored'), ifUnlocked);
 }
 
 /** Undefined takes it away. `bypass` asks to go past governance. */
@@ -46,7 +46,7 @@ export function putRetention(place: Place, retention: Retention | undefined, byp
 }
 
 export function getLegalHold(place: Place): Promise<LegalHold | undefined> {
-  return read(place, 'legal-hold').then(parseLegalHold, ifUnlocked);
+  return read(place, 'legal-hold').then((bytes) => parseLegalHold(bytes, 'stored'), ifUnlocked);
 }
 
 export function putLegalHold(place: Place, hold: LegalHold): Promise<void> {

@@ -6,6 +6,7 @@ import {
   lifecycleDocument,
   parseLifecycle,
   storedLifecycle,
+  type BucketSettings,
   type Lifecycle,
 } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
@@ -32,12 +33,11 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
 
 export const takeBucketLifecycle: TakeDocument = async ({ store, areMoved }, bucket, read) => {
   const sent = parseLifecycle(await read());
+  checkLifecycle(sent);
   const rules = sent.rules.map((rule) => (rule.id === '' ? { ...rule, id: randomUUID() } : rule));
-  checkLifecycle({ rules });
   const settings = await store.bucketSettings(bucket);
-  const before = bucketLifecycle(settings);
-  if (areMoved !== true) refuseNewTiers({ rules }, before);
-  const takesAll = rules.some(({ expiration, deleteMarkerDays }) => expiration?.allVersions ?? deleteMarkerDays);
+  if (areMoved !== true) refuseNewTiers(sent, settings);
+  const takesAll = rules.some(({ expiration, deleteMarkerDays }) => expiration?.allVersions || deleteMarkerDays);
   if (settings.objectLockEnabled && takesAll)
     throw new S3Error(
       'InvalidArgument',
@@ -53,9 +53,11 @@ function basicTime(ms: number): string {
 }
 
 /** Tiers that MinIO had stay in the rules; nobody is to rely on others. */
-function refuseNewTiers(wanted: Lifecycle, before: Lifecycle = { rules: [] }): void {
-  const known = tiersOf(before);
-  const tier = tiersOf(wanted).find((one) => !known.includes(one));
+function refuseNewTiers(wanted: Lifecycle, settings: BucketSettings): void {
+  const tiers = tiersOf(wanted);
+  // The stored document is read only if needed, so that an unreadable one can be replaced.
+  const known = tiers.length === 0 ? [] : tiersOf(bucketLifecycle(settings) ?? { rules: [] });
+  const tier = tiers.find((one) => !known.includes(one));
   if (tier !== undefined)
     throw new S3Error(
       'InvalidStorageClass',

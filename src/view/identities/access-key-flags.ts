@@ -55,7 +55,7 @@ export async function accessKeyChange(flags: FlagValues<typeof accessKeyFlags>):
 async function policyIn(file: string | undefined): Promise<object | undefined> {
   if (file === undefined) return undefined;
   const { readPolicyFile } = await loadPolicyFile();
-  return JSON.parse(readPolicyFile(file)) as object;
+  return JSON.parse(await readPolicyFile(file)) as object;
 }
 
 function endOf({ expiry, 'expiry-duration': duration }: FlagValues<typeof accessKeyFlags>): Date | undefined {
