@@ -1,5 +1,5 @@
 /** The log with a memory: passes everything on, keeps the last lines, and shows new ones to who listens. */
-import type { Clock, Log } from '../base/index.js';
+import { logFieldText, sanitize, type Clock, type Log } from '../base/index.js';
 
 export interface LogRecord {
   readonly level: 'INFO' | 'WARNING' | 'ERROR';
@@ -48,7 +48,10 @@ export class KeptLog implements Log {
   }
 
   #keep(level: LogRecord['level'], message: string, fields: Record<string, unknown> = {}): void {
-    const record = { level, timeMs: this.clock.now(), message, fields };
+    const texts = Object.entries(fields).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, sanitize(logFieldText(value), { name })] as const],
+    );
+    const record = { level, timeMs: this.clock.now(), message: sanitize(message), fields: Object.fromEntries(texts) };
     this.#records.push(record);
     if (this.#records.length > RECORDS_MAX) this.#records.shift();
     for (const listener of this.#listeners) listener(record);

@@ -1,5 +1,5 @@
 /** This node's report: its drives asked now, its counters as they stand. */
-import { withLimit, type Clock } from '../base/index.js';
+import { sanitize, withLimit, type Clock } from '../base/index.js';
 import { NO_COUNTS, type Kms, type KmsCounts } from '../content/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { DriveInfo } from '../drive/index.js';
@@ -160,14 +160,14 @@ function folderOf(endpoint: string): string {
   return endpoint.includes('://') ? decodeURIComponent(new URL(endpoint).pathname) : endpoint;
 }
 
-const SECRET = /PASSWORD|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER/;
+const SECRET = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER|_DSN_STRING/;
 
 function shownEnvironment(environment: LocalNodeFacts['environment']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
       value === undefined || !name.startsWith('MINIO_')
         ? []
-        : [[name, SECRET.test(name) ? '*** EXISTS, REDACTED ***' : value] as const],
+        : [[name, SECRET.test(name) ? '*** EXISTS, REDACTED ***' : sanitize(value, { isJsonValue: true })] as const],
     ),
   );
 }

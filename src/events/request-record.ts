@@ -1,6 +1,7 @@
-/** What is kept of a request for those who must know who did what: MinIO's audit entry. Nothing in it gives anybody power. */
+/** The audit record of a request, in MinIO's format. It contains no credentials. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { STATUS_CODES } from 'node:http';
+import { sanitize } from '../base/index.js';
 
 export interface AnsweredRequest {
   /** MinIO's name of the call: `PutObject`. */
@@ -31,7 +32,7 @@ export function requestRecord(request: AnsweredRequest): object {
   const { name, bucket = '', key = '', objects = [], headers, parentUser, error } = request;
   const accessKey = credentialIn(request);
   const [path = '', query = ''] = request.url.split(/\?(.*)/s);
-  const parameters = [...new URLSearchParams(query)].map(([one, value]) => [one, SECRETS.test(one) ? HIDDEN : value]);
+  const parameters = [...new URLSearchParams(query)].map(([one, value]) => [one, recorded(value, one)]);
   return {
     version: '1',
     time: new Date(request.startedMs).toISOString(),
@@ -64,7 +65,7 @@ export function requestRecord(request: AnsweredRequest): object {
     responseHeader: shown(request.answerHeaders),
     ...(accessKey !== '' && { accessKey }),
     ...(parentUser !== undefined && { parentUser }),
-    ...(error !== undefined && { error }),
+    ...(error !== undefined && { error: recorded(error) }),
   };
 }
 
@@ -88,8 +89,7 @@ function time(name: string, ms: number): Record<string, string> {
   return { [name]: `${nanoseconds}ns`, [`${name}InNS`]: nanoseconds };
 }
 
-const HIDDEN = '*REDACTED*';
-const SECRETS = /signature|security-token|^(cookie|set-cookie)$|customer-key$/i;
+const recorded = (text: string, name = ''): string => sanitize(text, { name, isJsonValue: true });
 
 /** Which MinIO writes otherwise than all other headers, and programs look for. */
 const AS_WRITTEN = ['ETag', 'x-amz-version-id', 'x-amz-delete-marker'];
@@ -98,16 +98,12 @@ function shown(headers: AnsweredRequest['answerHeaders']): Record<string, string
   return Object.fromEntries(
     Object.entries(headers).flatMap(([name, value]) => {
       if (value === undefined) return [];
-      const text = SECRETS.test(name) ? HIDDEN : [value].flat().join(',');
+      const text = recorded([value].flat().join(','), name);
       const written =
         AS_WRITTEN.find((one) => one.toLowerCase() === name.toLowerCase()) ??
         name.toLowerCase().replaceAll(/(^|-)[a-z]/g, (start) => start.toUpperCase());
       if (written === 'ETag') return [[written, text.replaceAll('"', '')] as const];
-      // Who signed stays, the signature goes.
-      return [[written, name.toLowerCase() === 'authorization' ? withoutSignature(text) : text] as const];
+      return [[written, text] as const];
     }),
   );
 }
-
-const withoutSignature = (text: string): string =>
-  text.replace(/Signature=[^, ]*/g, `Signature=${HIDDEN}`).replace(/^(AWS [^:]*:).*/, `$1${HIDDEN}`);

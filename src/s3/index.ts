@@ -14,7 +14,7 @@ export { listensForEvents } from './handlers/notification.js';
 export { wholePolicy } from './handlers/policy.js';
 export { OwnRequests, type Credentials } from './signature/own-requests.js';
 export { S3Error, toS3Error } from './errors.js';
-export { decodeComponent, encodePath, parseQuery, parseTarget, withoutSecrets, type Query } from './request/query.js';
+export { decodeComponent, encodePath, parseQuery, parseTarget, type Query } from './request/query.js';
 export { DOCUMENT_BYTES_MAX } from './request/document-body.js';
 export type { Identity } from './request/request.js';
 export { reasonOf } from './sts/service.js';

@@ -1,7 +1,6 @@
 /** `trace`, `log` and `metrics`: JSON values one after the other for as long as the client listens. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RecordKind, TraceEvent, TraceKind, Tracer } from '../../base/index.js';
-import { withoutSecrets } from '../../s3/index.js';
+import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer } from '../../base/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import type { KeptLog, LogRecord } from '../kept-log.js';
 import { nanoseconds, wireTime } from '../wire.js';
@@ -78,18 +77,18 @@ function wireTrace(event: TraceEvent, node: string): object {
     nodename: node,
     funcname: event.name,
     time,
-    path: event.path,
+    path: sanitize(event.path),
     dur: nanoseconds(event.durationMs),
     ...(event.bytes !== undefined && { bytes: event.bytes }),
-    ...(event.error !== undefined && { error: event.error }),
+    ...(event.error !== undefined && { error: sanitize(event.error) }),
     ...(http !== undefined && {
       http: {
         request: {
           time,
           proto: http.protocol,
           method: http.method,
-          path: http.path,
-          rawquery: withoutSecrets(http.rawQuery),
+          path: sanitize(http.path),
+          rawquery: sanitize(http.rawQuery),
           headers: wireHeaders(http.requestHeaders),
           client: http.client,
         },
@@ -109,9 +108,6 @@ function wireTrace(event: TraceEvent, node: string): object {
   };
 }
 
-/** What gives its holder power is never shown. */
-const SECRET_HEADER = /^(authorization|cookie|x-amz-security-token|.*customer-key)$/i;
-
 function wireHeaders(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): Record<string, string[]> {
@@ -119,7 +115,7 @@ function wireHeaders(
     Object.entries(headers).flatMap(([name, value]) => {
       if (value === undefined) return [];
       const shown = name.toLowerCase().replace(/(^|-)[a-z]/g, (start) => start.toUpperCase());
-      return [[shown, SECRET_HEADER.test(name) ? ['*REDACTED*'] : [value].flat().map(String)] as const];
+      return [[shown, [value].flat().map((text) => sanitize(text, { name }))] as const];
     }),
   );
 }

@@ -209,7 +209,10 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     } catch (error) {
       if (error instanceof StorageError) throw error;
       if (error instanceof jose.errors.JWTExpired) refuseOutsider('The token has expired: get a new one', error);
-      return refuseOutsider(`The token is not valid: ${error instanceof Error ? error.message : ''}`, error);
+      return refuseOutsider(
+        `The token is not valid: ${error instanceof Error ? error.message.slice(0, 200) : ''}`,
+        error,
+      );
     }
   }
 

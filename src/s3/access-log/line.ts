@@ -1,10 +1,11 @@
 /** Lines of access logs, in Amazon's format: fields with blanks between them, `-` for what there is not. */
 import type { TLSSocket } from 'node:tls';
+import { sanitize } from '../../base/index.js';
 import { clientOf } from '../../net/index.js';
 import { S3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
-import { encodePath, withoutSecrets, type RequestTarget } from '../request/query.js';
+import { encodePath, type RequestTarget } from '../request/query.js';
 
 /** What a line is about; a request can be about several objects. */
 export interface LoggedDeed {
@@ -43,7 +44,7 @@ export function accessLine(
   const { message, requestId, requester, sent, responseHeaders } = exchange;
   const { headers, method = '', httpVersion } = message;
   const socket = message.socket as Partial<TLSSocket>;
-  const query = target.rawQuery === '' ? '' : `?${withoutSecrets(target.rawQuery)}`;
+  const query = target.rawQuery === '' ? '' : `?${sanitize(target.rawQuery)}`;
   return [
     OWNER_ID,
     deed.bucket,
@@ -64,7 +65,7 @@ export function accessLine(
     count(objectSize(exchange, deed)),
     durationMs.toFixed(0),
     sent === undefined ? '-' : (sent.firstByteMs - exchange.startedMs).toFixed(0),
-    quoted(headers.referer),
+    quoted(sanitize(headers.referer ?? '')),
     quoted(headers['user-agent']),
     bare(deed.versionId),
     bare(responseHeaders['x-amz-id-2']),

@@ -63,14 +63,6 @@ export function parseQuery(rawQuery: string): Query {
   return new Query(pairs);
 }
 
-/** What gives its holder power is shown to nobody. */
-export function withoutSecrets(rawQuery: string): string {
-  return rawQuery.replace(
-    /((?:X-Amz-Signature|Signature|X-Amz-Credential|X-Amz-Security-Token)=)[^&]*/g,
-    '$1*REDACTED*',
-  );
-}
-
 const PLAIN = /^[\u0021-\u0024\u0026-\u007e]*$/;
 
 /** Percent-decodes. Raw bytes above ASCII, which node hands over as latin1, are taken as UTF-8 too. */

@@ -1,7 +1,7 @@
 /** Where log lines of a server process go: one line for people on stderr, or pino's JSON lines on stdout. */
 import { pino } from 'pino';
 
-import type { Log } from '../../base/index.js';
+import { logFieldText, sanitize, type Log } from '../../base/index.js';
 
 /** `write` takes one line without its end. */
 export function humanLog(write: (line: string) => void, isQuiet: boolean): Log {
@@ -9,9 +9,9 @@ export function humanLog(write: (line: string) => void, isQuiet: boolean): Log {
     const details = Object.entries(fields).flatMap(([name, value]) =>
       value === undefined || (typeof value === 'string' && message.includes(value))
         ? []
-        : [`${name}=${printable(value)}`],
+        : [`${name}=${printable(name, value)}`],
     );
-    write([new Date().toISOString(), level.padEnd(5), message, ...details].join(' '));
+    write([new Date().toISOString(), level.padEnd(5), sanitize(message), ...details].join(' '));
   };
   return {
     info: (message, fields) => isQuiet || line('INFO', message, fields),
@@ -32,22 +32,24 @@ export function jsonLog(destination: { write(text: string): void }, isQuiet: boo
     destination,
   );
   return {
-    info: (message, fields) => logger.info(plain(fields), message),
-    warn: (message, fields) => logger.warn(plain(fields), message),
-    error: (message, fields) => logger.error(plain(fields), message),
+    info: (message, fields) => logger.info(jsonFields(fields), sanitize(message)),
+    warn: (message, fields) => logger.warn(jsonFields(fields), sanitize(message)),
+    error: (message, fields) => logger.error(jsonFields(fields), sanitize(message)),
   };
 }
 
-/** Errors say nothing as JSON; their words do. */
-function plain(fields: Record<string, unknown> = {}): Record<string, unknown> {
+/** An Error becomes its message, since it has no JSON form. */
+function jsonFields(fields: Record<string, unknown> = {}): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [name, value instanceof Error ? value.message : value]),
+    Object.entries(fields).map(([name, value]) => {
+      const isText = typeof value === 'string' || value instanceof Error;
+      return [name, isText ? sanitize(logFieldText(value), { name, isJsonValue: true }) : value];
+    }),
   );
 }
 
-/** Names of objects come from clients: no line breaks or terminal codes of theirs may get into the log. */
-function printable(value: unknown): string {
-  if (value instanceof Error) return JSON.stringify(value.message);
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return /^[\w./:@+-]+$/.test(text) ? text : JSON.stringify(text);
+/** Quoted unless it is one plain word, so that a client's text cannot pass for further fields. */
+function printable(name: string, value: unknown): string {
+  const text = sanitize(logFieldText(value), { name });
+  return /^[\w./:@+-]+$/.test(text) ? text : `"${text.replace(/\\(?![nrtu])|"/g, '\\$&')}"`;
 }
