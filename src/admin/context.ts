@@ -87,6 +87,11 @@ export interface AdminRequest {
    * forbids it.
    */
   demand(actions: readonly string[], options?: DemandOptions): void;
+  /**
+   * Throws AccessDenied unless the requester may perform an action on the credentials of a user. For their own user this needs
+   * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
+   */
+  demandForKeysOf(user: string | undefined, action: string): void;
   /** True where an action on a bucket as a whole is allowed: `s3:ListBucket`. */
   readonly may: (action: string, bucket: string) => boolean;
   /** Aborted when the client hangs up. */

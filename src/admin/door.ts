@@ -161,6 +161,9 @@ class AdminDoor {
           who: signed.who,
           secretKey: isUnsealed ? undefined : signed.secretKey,
           demand,
+          demandForKeysOf: (user, action) => {
+            if (user !== signed.who.user || !signed.mayManageOwnKeys(`admin:${action}`)) demand([action]);
+          },
           may: (action, bucket) => signed.decide(action, { bucket }) === 'allowed',
           signal: hangUpSignal(response, this.#options.closing),
           body: (sizeMax) => signed.body.readAll(sizeMax),

@@ -25,6 +25,8 @@ export interface RootSettings extends RootUser {
   readonly former?: RootUser | undefined;
   /** Neither the root user nor his access keys are let in. */
   readonly isShutOut?: (() => boolean) | undefined;
+  /** Throws while no credentials other than the root user's may be used. */
+  readonly checkNonRoot?: (() => void) | undefined;
 }
 
 /** Somebody whose signature was right. */
@@ -87,11 +89,19 @@ export class Authority {
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isShutOut?.() === true && (account === undefined || account.parent === this.root.accessKey))
       throw new StorageError('account-disabled', 'The root user is shut out by MINIO_API_ROOT_ACCESS');
+    if (accessKey !== this.root.accessKey) {
+      // The account may have been deleted since its signature was checked.
+      if (account === undefined)
+        throw new StorageError('account-disabled', `The access key ${accessKey} does not exist`);
+      this.root.checkNonRoot?.();
+    }
     if (account === undefined || account.sessionToken === '') {
       if (token !== '') throw refusedToken('the access key is no temporary one');
       return account === undefined ? this.#owner : plain(accessKey, account.groups);
     }
     const { claims, policy } = this.#sessionOf(account);
+    if (!this.sources().covers(account.parent, claims))
+      throw new StorageError('account-disabled', `The LDAP settings do not cover the owner of access key ${accessKey}`);
     // Access keys keep theirs on the server; temporary ones come with it.
     const wanted = account.expiresMs === undefined || 'sa-policy' in claims ? '' : account.sessionToken;
     if (token !== wanted)
@@ -109,15 +119,25 @@ export class Authority {
     };
   }
 
-  /** What the policies of somebody say; what the root user may do is not written anywhere. */
+  /** The decision of the requester's policies. A user without any policy is denied. */
   decide(requester: Requester, wish: Wish): Decision {
+    return this.#decide(requester, wish, 'denied');
+  }
+
+  /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
+  mayManageOwnKeys(requester: Requester, wish: Wish): boolean {
+    return this.#decide(requester, wish, 'open') !== 'denied';
+  }
+
+  #decide(requester: Requester, wish: Wish, withoutPolicy: Decision): Decision {
     const { isOwner, isRoot, user, session, groups, claims } = requester;
     if (isOwner) return 'allowed';
-    // What is left open is granted where somebody acts on what is his own: a narrowed key would make itself one with all rights.
+    // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
     if (session !== undefined && decide([session], wish) !== 'allowed') return 'denied';
     if (isRoot) return 'allowed';
+    if (this.identities.directory().isSuspended(user)) return 'denied';
     const own = this.#policiesOf(user, groups, claims);
-    return own.length === 0 ? 'denied' : decide(own, wish);
+    return own.length === 0 ? withoutPolicy : decide(own, wish);
   }
 
   /** Resolves when it knows more users than root. Throws not-initialized. */

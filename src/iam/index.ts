@@ -13,7 +13,7 @@ export * from './changes/access-keys.js';
 export * from './changes/archive.js';
 export * from './changes/groups.js';
 export { followOutsiders } from './changes/outsiders.js';
-export { accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
+export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
 export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';
 export * from './changes/users.js';

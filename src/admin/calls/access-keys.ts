@@ -1,6 +1,7 @@
-/** Access keys of applications, and temporary credentials. Who has them may see and end his own. */
+/** Access keys (service accounts) and temporary credentials. Users may list and delete their own. */
 import { StorageError } from '../../base/index.js';
 import {
+  accessKeyNotFound,
   accessKeyOf,
   addAccessKey,
   policyOfUser,
@@ -83,18 +84,25 @@ export async function editAccessKey({ changes, clock }: AdminRoom, request: Admi
 
 export async function deleteAccessKey({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const accessKey = wanted(request, 'accessKey');
-  const account = accessKeyOf({ directory: await changes.directory() }, accessKey);
-  // Who guesses access keys of others learns nothing.
-  if (account.parent !== request.who.user && !isGranted(request, 'RemoveServiceAccount'))
-    throw new StorageError('access-key-not-found', `There is no access key ${JSON.stringify(accessKey)}`);
-  await changes.make((draft) => removeAccessKey(draft, accessKey));
+  const authorize = (directory: Directory): void => {
+    const { parent } = accessKeyOf({ directory }, accessKey);
+    if (parent === request.who.user) request.demandForKeysOf(parent, 'RemoveServiceAccount');
+    // The response must not reveal that another user's access key exists.
+    else if (!isGranted(request, 'RemoveServiceAccount')) throw accessKeyNotFound(accessKey);
+  };
+  // Before the cluster-wide lock is taken, and again on the state that is changed.
+  authorize(await changes.directory());
+  await changes.make((draft) => {
+    authorize(draft.directory);
+    return removeAccessKey(draft, accessKey);
+  });
   return { empty: 204 };
 }
 
 export async function serviceAccountInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const directory = await changes.directory();
   const account = accessKeyOf({ directory }, wanted(request, 'accessKey'));
-  if (account.parent !== request.who.user) request.demand(['ListServiceAccounts']);
+  demandToSee(request, account);
   return sealedJson(request, infoOf(directory, account));
 }
 
@@ -111,7 +119,7 @@ export async function accessKeyInfo({ changes }: AdminRoom, request: AdminReques
   const directory = await changes.directory();
   const accessKey = request.query.get('accessKey') || request.who.accessKey;
   const account = directory.accessKeys.get(accessKey) ?? directory.temporary.get(accessKey);
-  if (account?.parent !== request.who.user) request.demand(['ListServiceAccounts']);
+  demandToSee(request, account);
   if (account === undefined) throw new AdminError('XMinioAdminNoSuchAccessKey');
   const claims = tokenClaims(account.sessionToken);
   const provider = 'ldapUser' in claims ? 'ldap' : 'iss' in claims ? 'openid' : 'builtin';
@@ -129,7 +137,7 @@ export async function accessKeyInfo({ changes }: AdminRoom, request: AdminReques
 export async function listServiceAccounts({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const asked = request.query.get('user') ?? '';
   const isOwn = asked === '' || asked === request.who.accessKey || asked === request.who.user;
-  if (!isOwn) request.demand(['ListServiceAccounts']);
+  request.demandForKeysOf(isOwn ? request.who.user : asked, 'ListServiceAccounts');
   const directory = await changes.directory();
   const accounts = keysOf(directory, isOwn ? request.who.user : asked).map((account) => ({
     parentUser: account.parent,
@@ -222,10 +230,16 @@ export async function revokeTokens({ authority, changes }: AdminRoom, request: A
     throw new AdminError('XMinioAdminInvalidArgument', 'The provider must be builtin, ldap or openid.');
   if (isFull === (kind !== ''))
     throw new AdminError('XMinioAdminInvalidArgument', 'Name a kind of tokens, or ask for all of them.');
-  if (user !== '' && user !== who.user) request.demand(['RemoveServiceAccount']);
+  // Temporary credentials may always end their own kind of session, however narrow their policy.
+  if (own === undefined || own !== kind) request.demandForKeysOf(user || who.user, 'RemoveServiceAccount');
   await changes.latest();
   await changes.make((draft) => revokeTemporary(draft, user || who.user, kind));
   return { empty: 204 };
+}
+
+/** An access key may always see itself. */
+function demandToSee(request: AdminRequest, account: Account | undefined): void {
+  if (account?.accessKey !== request.who.accessKey) request.demandForKeysOf(account?.parent, 'ListServiceAccounts');
 }
 
 const accountsOf = (all: ReadonlyMap<string, Account>, names: readonly string[]): Account[] =>

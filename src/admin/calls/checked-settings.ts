@@ -3,7 +3,7 @@ import { UsageError } from '../../base/index.js';
 import { storageClasses } from '../../cluster/index.js';
 import { nameOf, Settings, type Place, type StoredSettings } from '../../config/index.js';
 import { tryTarget } from '../../events/index.js';
-import { openSources, sourceSettings } from '../../iam/index.js';
+import { externalAuthorizer, openSources, sourceSettings } from '../../iam/index.js';
 import type { AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 
@@ -12,6 +12,11 @@ export async function checkSettings(room: AdminRoom, stored: StoredSettings, pla
   const settings = new Settings(room.environment, stored);
   try {
     for (const place of places) {
+      if (place.subsystem.name === externalAuthorizer(settings))
+        throw new UsageError(
+          `${place.subsystem.name} is not supported: mts cannot delegate authorization to another server`,
+          'leave its url empty and use policies instead',
+        );
       if (place.subsystem.name === 'storage_class') checkClasses(room, settings);
       if (/^identity_(openid|ldap|tls)$/.test(place.subsystem.name)) await checkSource(room, settings, place);
       if (place.subsystem.name.startsWith('notify_')) await checkTarget(room, settings, place);

@@ -152,19 +152,26 @@ export class Directory {
     return this.#derivedFrom.of(user);
   }
 
-  /**
-   * Names of the policies of a user, its own and its groups'. `others`: groups that its credentials came with. A user who is
-   * disabled has none, nor has one in a group that is.
-   */
+  /** True for a disabled user and, as in MinIO, for a member of a disabled group. */
+  isSuspended(user: string): boolean {
+    return this.account(user)?.isEnabled === false || !this.#ownGroups(user).every((group) => this.#isEnabled(group));
+  }
+
+  #ownGroups(user: string): readonly string[] {
+    return [...(this.account(user)?.groups ?? []), ...this.groupsOf(user)];
+  }
+
+  #isEnabled(group: string): boolean {
+    return this.#groups.get(group)?.isEnabled !== false;
+  }
+
+  /** Names of the policies of a user and their groups; none if suspended. `others`: groups named by the credentials. */
   attachedTo(user: string, others: readonly string[]): readonly string[] {
-    const account = this.account(user);
-    if (account?.isEnabled === false) return [];
-    const own = [...(account?.groups ?? []), ...this.groupsOf(user)];
-    const isOpen = (group: string): boolean => this.#groups.get(group)?.isEnabled !== false;
-    if (!own.every(isOpen)) return [];
+    if (this.isSuspended(user)) return [];
+    const groups = [...this.#ownGroups(user), ...others.filter((group) => this.#isEnabled(group))];
     return [
       ...((this.#ofUsers.get(user) ?? this.#ofOutsiders.get(user))?.policies ?? []),
-      ...[...own, ...others.filter(isOpen)].flatMap((group) => this.#ofGroups.get(group)?.policies ?? []),
+      ...groups.flatMap((group) => this.#ofGroups.get(group)?.policies ?? []),
     ];
   }
 

@@ -30,10 +30,12 @@ export function knownGroup({ directory }: Known, group: string): Group {
 /** Throws access-key-not-found. */
 export function accessKeyOf({ directory }: Known, accessKey: string): Account {
   const account = directory.accessKeys.get(accessKey);
-  if (account === undefined)
-    throw new StorageError('access-key-not-found', `There is no access key ${JSON.stringify(accessKey)}`);
+  if (account === undefined) throw accessKeyNotFound(accessKey);
   return account;
 }
+
+export const accessKeyNotFound = (accessKey: string): StorageError =>
+  new StorageError('access-key-not-found', `There is no access key ${JSON.stringify(accessKey)}`);
 
 /** Throws policy-not-found. */
 export function policyOf({ directory }: Known, name: string): StoredPolicy {

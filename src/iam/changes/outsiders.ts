@@ -1,36 +1,63 @@
-/** What becomes of the access keys of an LDAP directory's users when they leave it, or change their groups there. */
+/** Keeps the credentials of LDAP users in step with the directory: removes those of users who left, updates groups. */
 import { objectOf, pathOf, type Account } from '../accounts/documents.js';
 import { tokenClaims } from '../accounts/session-token.js';
 import type { LdapSource } from '../sources/ldap.js';
 import type { Changes, Draft } from './draft.js';
 import { removeDerived } from './users.js';
 
-/** Gives the users who have left. Throws what the directory and the store do; who could not be asked for keeps his keys. */
-export async function followOutsiders(changes: Changes, ldap: LdapSource): Promise<readonly string[]> {
-  // A directory that lacks the places where users are tells nothing of them.
-  await ldap.check();
+const FAILURES_PER_CHECK = 3;
+
+interface LdapSync {
+  /** Users who have left the directory; their credentials were removed. */
+  readonly left: readonly string[];
+  /** Users who could not be checked or updated. One user's failure does not stop the others. */
+  readonly failures: readonly { readonly user: string; readonly error: unknown }[];
+}
+
+/** Throws if the directory is unreachable or shows no user base DN; nothing is removed then. */
+export async function followOutsiders(changes: Changes, ldap: LdapSource): Promise<LdapSync> {
+  await ldap.checkUsersVisible();
   const { accessKeys, temporary } = await changes.latest();
   const byUser = new Map<string, Account[]>();
-  for (const account of [...accessKeys.values(), ...temporary.values()])
-    if (ldap.isUser(account.parent)) byUser.set(account.parent, [...(byUser.get(account.parent) ?? []), account]);
-  const left: string[] = [];
-  for (const [user, accounts] of byUser) {
-    const { ldapUsername, ldapActualUser } = tokenClaims(accounts[0]?.sessionToken ?? '');
-    const written = typeof ldapActualUser === 'string' ? ldapActualUser : user;
-    const groups = await ldap.groupsOf(typeof ldapUsername === 'string' ? ldapUsername : '', written);
-    if (groups === undefined) left.push(user);
-    const stale = accounts.filter((account) => groups === undefined || !isSame(account.groups, groups));
-    if (stale.length === 0) continue;
-    await changes.make((draft) =>
-      groups === undefined
-        ? removeDerived(
-            draft,
-            stale.map(({ accessKey }) => accessKey),
-          )
-        : setGroups(draft, stale, groups),
-    );
+  for (const account of [...accessKeys.values(), ...temporary.values()]) {
+    if (!ldap.isUser(account.parent)) continue;
+    const accounts = byUser.get(account.parent) ?? [];
+    accounts.push(account);
+    byUser.set(account.parent, accounts);
   }
-  return left;
+  const left: string[] = [];
+  const failures: LdapSync['failures'][number][] = [];
+  for (const [user, accounts] of byUser) {
+    try {
+      if (!(await followUser(changes, ldap, user, accounts))) left.push(user);
+    } catch (error) {
+      failures.push({ user, error });
+      // An outage must not cost a timeout for every remaining user.
+      if (failures.length % FAILURES_PER_CHECK === 0) await ldap.checkUsersVisible();
+    }
+  }
+  return { left, failures };
+}
+
+/** False if the user has left. */
+async function followUser(
+  changes: Changes,
+  ldap: LdapSource,
+  user: string,
+  accounts: readonly Account[],
+): Promise<boolean> {
+  const claims = accounts.map(({ sessionToken }) => tokenClaims(sessionToken));
+  const claimed = (name: string): string | undefined =>
+    claims.map((one) => one[name]).find((value) => typeof value === 'string');
+  const written = claimed('ldapActualUser') ?? user;
+  if (!(await ldap.hasUser(written))) {
+    await changes.make((draft) => removeDerived(draft, draft.directory.derivedFrom(user)));
+    return false;
+  }
+  const groups = await ldap.groupsOf(claimed('ldapUsername') ?? '', written);
+  const stale = accounts.filter((account) => !isSame(account.groups, groups));
+  if (stale.length > 0) await changes.make((draft) => setGroups(draft, stale, groups));
+  return true;
 }
 
 const isSame = (one: readonly string[], other: readonly string[]): boolean =>

@@ -108,13 +108,17 @@ export class LdapSource implements IdentitySource<Login> {
     return this.isGroup(name) ? this.#ask((client) => entryAt(client, name)) : undefined;
   }
 
-  /** Groups of a user by his names; undefined where he has left, or the settings no longer mean him. */
-  groupsOf(name: string, written: string): Promise<readonly string[] | undefined> {
-    return this.#ask(async (client) => {
-      const isThere = await entryAt(client, written, this.#users.filter.replaceAll('%s', '*'));
-      if (isThere === undefined) return undefined;
-      return (await search(client, this.#groups, { name, written })).map((group) => group.name);
-    });
+  /** Whether the entry of a user still exists and matches the user filter. */
+  hasUser(written: string): Promise<boolean> {
+    const filter = this.#users.filter.replaceAll('%s', '*');
+    return this.#ask(async (client) => (await entryAt(client, written, filter)) !== undefined);
+  }
+
+  /** The groups of a user, by login name and DN. */
+  groupsOf(name: string, written: string): Promise<readonly string[]> {
+    return this.#ask(async (client) =>
+      (await search(client, this.#groups, { name, written })).map((group) => group.name),
+    );
   }
 
   isUser(name: string): boolean {
@@ -130,6 +134,14 @@ export class LdapSource implements IdentitySource<Login> {
     await this.#ask(async (client) => {
       for (const base of [...this.#users.bases, ...this.#groups.bases])
         if ((await entryAt(client, base)) === undefined) throw new Error(`${base} is not there`);
+    });
+  }
+
+  /** Throws outsider-refused unless some user base DN is visible: otherwise every user would seem to have left. */
+  async checkUsersVisible(): Promise<void> {
+    await this.#ask(async (client) => {
+      for (const base of this.#users.bases) if ((await entryAt(client, base)) !== undefined) return;
+      throw new Error(`no user base DN exists: ${this.#users.bases.join('; ')}`);
     });
   }
 
@@ -239,12 +251,19 @@ async function search(
   { bases, filter, attributes = [] }: Search,
   { name, written = '' }: { readonly name: string; readonly written?: string },
 ): Promise<readonly Entry[]> {
+  const { NoSuchObjectError } = await import('ldapts');
   const found: Entry[] = [];
+  const skipMissingBase = (error: unknown): { readonly searchEntries: readonly never[] } => {
+    if (error instanceof NoSuchObjectError) return { searchEntries: [] };
+    throw error;
+  };
   for (const base of bases) {
-    const { searchEntries } = await stillThere(client).search(base, {
-      filter: filter.replace(/%[sd]/g, (mark) => escaped(mark === '%s' ? name : written)),
-      attributes: attributes.length === 0 ? NO_ATTRIBUTES : [...attributes],
-    });
+    const { searchEntries } = await stillThere(client)
+      .search(base, {
+        filter: filter.replace(/%[sd]/g, (mark) => escaped(mark === '%s' ? name : written)),
+        attributes: attributes.length === 0 ? NO_ATTRIBUTES : [...attributes],
+      })
+      .catch(skipMissingBase);
     for (const { dn, ...values } of searchEntries) {
       const kept = normalName(dn);
       if (kept === undefined) throw new Error(`${dn} is no name of an entry`);

@@ -18,3 +18,8 @@ export function sourceSettings(settings: Settings): SourceSettings {
       key === 'enable' ? (settings.environment['MINIO_IDENTITY_TLS_ENABLE'] ?? '') : certificates(key),
   };
 }
+
+/** The subsystem that delegates authorization to another server, if one is configured. mts supports neither. */
+export function externalAuthorizer(settings: Settings): string | undefined {
+  return (['policy_plugin', 'policy_opa'] as const).find((name) => settings.said(`${name}.url`) !== '');
+}

@@ -1,5 +1,6 @@
 /** The sources of outside identities that the settings name. One whose settings make no sense refuses, and the log says why. */
 import { UsageError, type Clock, type Log } from '../../base/index.js';
+import type { Claims } from '../accounts/session-token.js';
 import { CertificateSource } from './certificate.js';
 import { LdapSource } from './ldap.js';
 import { OpenIdSource } from './openid.js';
@@ -30,6 +31,11 @@ export interface Sources {
   readonly certificates: CertificateSource | undefined;
   /** The provider of a role, or the one that has none, whose users bring the names of their policies. */
   readonly providerOf: (roleArn: string) => OpenIdSource | undefined;
+  /**
+   * False for an LDAP user who can no longer be checked against the directory: the LDAP settings are invalid, or their
+   * base DNs exclude the user. Their credentials would otherwise outlive their entry.
+   */
+  readonly covers: (user: string, claims: Claims) => boolean;
 }
 
 export function openSources(settings: SourceSettings, { log, ...tools }: SourceTools): Sources {
@@ -54,9 +60,13 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
       providers.set(name, source);
       byRole.set(source.roleArn, source);
     });
-  const ldap = open('identity_ldap', () =>
-    isWanted(settings.ldap, 'server_addr') ? new LdapSource(settings.ldap, tools.authorities) : undefined,
-  );
+  let isLdapOff = false;
+  const ldap = open('identity_ldap', () => {
+    isLdapOff = !isWanted(settings.ldap, 'server_addr');
+    return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities);
+  });
+  // Parsing a DN for every request would be slow; the claims of a session are one object for its lifetime.
+  const covered = new WeakSet<Claims>();
   const certificates = open('identity_tls', () =>
     isOn(settings.certificates, 'enable')
       ? new CertificateSource(isOn(settings.certificates, 'skip_verify'), tools.clock)
@@ -68,6 +78,12 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
     certificates,
     // Clients that must name a role name any where there is none.
     providerOf: (roleArn) => byRole.get(roleArn) ?? byRole.get(''),
+    covers: (user, claims) => {
+      if (isLdapOff || !('ldapUser' in claims) || covered.has(claims)) return true;
+      if (ldap?.isUser(user) !== true) return false;
+      covered.add(claims);
+      return true;
+    },
   };
 }
 

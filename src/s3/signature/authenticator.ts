@@ -22,6 +22,8 @@ export interface SignedRequest {
     action: string,
     wanted?: { readonly bucket?: string; readonly details?: RequestDetails | undefined },
   ): Decision;
+  /** Whether the requester may perform an action on the access keys of their own user. */
+  mayManageOwnKeys(action: string): boolean;
 }
 
 /**
@@ -49,6 +51,10 @@ export function createAuthenticator(
       body: new RequestBody(message, response, payloadKind(verified)),
       decide: (action, { bucket = '', details } = {}) =>
         context.decide((facts) => authority.decide(who, { action, bucket, key: '', facts }), details),
+      mayManageOwnKeys: (action) =>
+        context.decide((facts) =>
+          authority.mayManageOwnKeys(who, { action, bucket: '', key: '', facts }) ? 'allowed' : 'denied',
+        ) === 'allowed',
     };
   };
   return async (message, response) => {

@@ -14,6 +14,7 @@ import {
   type Sources,
 } from '../../iam/index.js';
 import { isRootShutOut, regionIn } from '../settings/index.js';
+import { guardLocalPolicies } from './authorization-guard.js';
 import type { ServedSettings } from './served-settings.js';
 import type { SystemDocuments } from './system-documents.js';
 
@@ -62,12 +63,13 @@ export function openIdentities(
   };
   let isShutOut = false;
   served.follow((latest) => (isShutOut = isRootShutOut(latest)));
+  const checkNonRoot = guardLocalPolicies(served, log);
   // The root user need not wait for the others.
   const loaded = Promise.all([identities.load(), openAll()]);
   return {
     documents,
     identities,
-    authority: new Authority({ ...settings, isShutOut: () => isShutOut }, identities, clock, () => {
+    authority: new Authority({ ...settings, isShutOut: () => isShutOut, checkNonRoot }, identities, clock, () => {
       if (sources !== undefined) return sources;
       throw new StorageError('not-initialized', 'The settings have not been read from the drives yet');
     }),

@@ -13,6 +13,7 @@ const SOON_MS = 5000;
 export class ServedSettings {
   #latest: Settings;
   #atStart: Settings | undefined;
+  #isRead = false;
   #loaded: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #followers: ((settings: Settings) => void)[] = [];
@@ -34,6 +35,11 @@ export class ServedSettings {
   /** For settings that count when the server starts again. */
   get atStart(): Settings {
     return this.#atStart ?? this.#latest;
+  }
+
+  /** False until the stored settings have been read once. */
+  get isRead(): boolean {
+    return this.#isRead;
   }
 
   /** Hears of all settings from now on, each time that they may have changed. */
@@ -58,7 +64,10 @@ export class ServedSettings {
     for (let tries = 1; this.#atStart === undefined && !signal.aborted; tries++) {
       const failure = await this.#read();
       if (failure !== undefined && tries === TRIES) {
-        this.log.error('the settings on the drives cannot be read: only the environment counts', { reason: failure });
+        this.log.error(
+          'the stored settings cannot be read: only the environment applies, and only the root user can sign in',
+          { reason: failure },
+        );
         void this.#insist();
       }
       if (failure === undefined || tries === TRIES) this.#atStart = this.#latest;
@@ -96,6 +105,7 @@ export class ServedSettings {
     if (stored === undefined)
       this.log.error('the settings on the drives make no sense and count as not set: set them again');
     this.#latest = new Settings(this.environment, stored ?? {});
+    this.#isRead = true;
     for (const listener of this.#followers) listener(this.#latest);
     return undefined;
   }

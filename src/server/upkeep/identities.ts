@@ -1,37 +1,47 @@
-/**
- * Once an hour, temporary credentials that have ended are removed, or there would be more of them with every sign-in, and so are the
- * access keys of who has left the LDAP directory, which would last for ever.
- */
+/** Hourly removal of expired temporary credentials, and of the credentials of users who have left the LDAP directory. */
 import { pause, type Log } from '../../base/index.js';
 import { followOutsiders, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 
 const HOUR_MS = 3_600_000;
-/** Nobody else can change identities meanwhile. */
+/** After a failure, and after startup: a server that restarts more often than hourly must still get a run. */
+const SOON_MS = 300_000;
+/** No other identity change can happen during one batch. */
 const REMOVED_AT_ONCE = 100;
 
-/** Begins; the result ends it. */
+/** Returns the function that stops it. */
 export function startTidyingIdentities(authority: Authority, changes: Changes, log: Log): () => Promise<void> {
   const closing = new AbortController();
-  const tidy = async (): Promise<void> => {
-    try {
-      await changes.latest();
-      while (await changes.make((draft) => removeExpired(draft, REMOVED_AT_ONCE)));
-      const { ldap } = authority.sources();
-      for (const user of ldap === undefined ? [] : await followOutsiders(changes, ldap))
-        log.info(`${user} has left the LDAP directory, and his access keys were removed`);
-    } catch (error) {
-      log.warn(
-        'credentials that have ended could not be removed, or those of who has left the LDAP directory; it is tried again in an hour',
-        {
-          reason: reasonOf(error),
-        },
-      );
-    }
+  const removeAllExpired = async (): Promise<boolean> => {
+    await changes.latest();
+    while (await changes.make((draft) => removeExpired(draft, REMOVED_AT_ONCE)));
+    return true;
   };
+  const syncLdap = async (): Promise<boolean> => {
+    const { ldap } = authority.sources();
+    if (ldap === undefined) return true;
+    const { left, failures } = await followOutsiders(changes, ldap);
+    for (const user of left) log.info(`${user} has left the LDAP directory; their access keys were removed`);
+    for (const { user, error } of failures)
+      log.warn('checking a user against the LDAP directory failed; retrying in 5 minutes', {
+        user,
+        reason: reasonOf(error),
+      });
+    return failures.length === 0;
+  };
+  const attempt = (task: string, run: () => Promise<boolean>): Promise<boolean> =>
+    run().catch((error: unknown) => {
+      log.warn(`${task} failed; retrying in 5 minutes`, { reason: reasonOf(error) });
+      return false;
+    });
   const done = (async () => {
-    while (!closing.signal.aborted) {
-      await pause(HOUR_MS, closing.signal);
-      if (!closing.signal.aborted) await tidy();
+    for (let waitMs = SOON_MS; ;) {
+      await pause(waitMs, closing.signal);
+      if (closing.signal.aborted) return;
+      const results = [
+        await attempt('checking access keys against the LDAP directory', syncLdap),
+        await attempt('removing expired temporary credentials', removeAllExpired),
+      ];
+      waitMs = results.includes(false) ? SOON_MS : HOUR_MS;
     }
   })();
   return () => {

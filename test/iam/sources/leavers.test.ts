@@ -54,7 +54,7 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   }
   const groupsOf = async (accessKey: string): Promise<readonly string[] | undefined> =>
     (await changes.directory()).accessKeys.get(accessKey)?.groups.slice().sort();
-  expect(await followOutsiders(changes, ldap)).toEqual([]);
+  expect(await followOutsiders(changes, ldap)).toEqual({ left: [], failures: [] });
 
   const client = new Client({ url: `ldap://127.0.0.1:${server.port}` });
   await client.bind('cn=reader,dc=example,dc=org', 'reader-secret');
@@ -63,7 +63,20 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   await client.modify('cn=others,ou=groups,dc=example,dc=org', new Change({ operation: 'add', modification: member }));
   await client.unbind();
 
-  expect(await followOutsiders(changes, ldap)).toEqual(['uid=eve,ou=People,dc=example,dc=org']);
+  // A base DN that no longer exists must not stop the check; if no user base DN exists, nothing may be removed.
+  const withSettings = (changed: Record<string, string>): LdapSource =>
+    new LdapSource((name) => changed[name] ?? server.settings[name] ?? '', []);
+  const gone = 'ou=old,dc=example,dc=org';
+  await expect(followOutsiders(changes, withSettings({ user_dn_search_base_dn: gone }))).rejects.toThrow();
+  const withOldBases = withSettings(
+    Object.fromEntries(
+      ['user_dn_search_base_dn', 'group_search_base_dn'].map((name) => [name, `${gone};${server.settings[name]}`]),
+    ),
+  );
+  expect(await followOutsiders(changes, withOldBases)).toEqual({
+    left: ['uid=eve,ou=People,dc=example,dc=org'],
+    failures: [],
+  });
   expect(await groupsOf('key-of-eve')).toBeUndefined();
   expect(await groupsOf('key-of-ada')).toEqual(
     ['others', 'readers'].map((group) => `cn=${group},ou=groups,dc=example,dc=org`),
