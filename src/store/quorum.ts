@@ -8,6 +8,8 @@
  * | write a delete marker, remove       | floor(N/2) + 1                      |
  * | read an object                      | k                                   |
  * | read a delete marker, an empty one  | N - floor(N/2)                      |
+ * | read a deleted version that awaits replication | the same, at most k  |
+ * | read the record of a tiered object  | floor(N/2) + 1, at most k           |
  * | "there is no such object"           | ceil(N/2) drives that are not being healed |
  */
 import { StorageError, isStorageError, type StorageErrorCode } from '../base/index.js';
@@ -17,6 +19,9 @@ import {
   NULL_VERSION_ID,
   decodeVersion,
   entryIdentity,
+  isHidden,
+  isPurged,
+  tierOf,
   tieredObject,
   type Version,
   type XlVersionEntry,
@@ -113,22 +118,27 @@ export function decideVersion(says: readonly DriveSays[], versionId: string | un
   const size = says.length;
   const unknown = says.filter((say) => say === 'unknown').length;
   let largest = 0;
+  let deleted: Set<XlVersionEntry> | undefined;
   for (const group of groupVersions(says, versionId)) {
     const count = group.holders.length;
-    largest = Math.max(largest, count);
     const needs = quorumsOf(group.entry, size, count);
     if (needs !== undefined && count >= needs.read) {
       const agreed = agreeOnRecord(group.holders, needs.read);
       if (agreed !== undefined) return { kind: 'found', agreed };
     }
+    // A version whose deletion awaits replication is gone for clients, however few drives have it. MinIO never heals it.
+    if (group.holders.some(({ entry }) => isHidden(entry))) {
+      for (const { entry } of group.holders) (deleted ??= new Set()).add(entry);
+      continue;
+    }
+    largest = Math.max(largest, count);
     if (needs === undefined) continue;
     if (count + unknown >= needs.write) {
       return { kind: 'unknown', why: `${count} of ${size} drives hold it, ${needs.read} must, ${unknown} cannot say` };
     }
   }
-  const absent = says.filter(
-    (say) => say === 'absent' || (say !== 'unknown' && !say.some((entry) => isWanted(entry, versionId))),
-  ).length;
+  const isHeld = (entry: XlVersionEntry): boolean => isWanted(entry, versionId) && deleted?.has(entry) !== true;
+  const absent = says.filter((say) => say === 'absent' || (say !== 'unknown' && !say.some(isHeld))).length;
   if (absent >= absenceQuorumOf(size)) return { kind: 'absent', isFinal: largest + unknown < absenceQuorumOf(size) };
   const holders = size - absent - unknown;
   return {
@@ -225,7 +235,11 @@ function quorumsOf(
   const version = decodeOrUndefined(entry);
   if (version?.kind !== 'object') return undefined;
   const { dataShards, parityShards } = version.erasure;
-  return { read: version.size > 0 ? readQuorum(dataShards) : half, write: writeQuorum(dataShards, parityShards) };
+  const write = writeQuorum(dataShards, parityShards);
+  if (version.size === 0) return { read: half, write };
+  // These need no shards from the drives.
+  const enough = isPurged(version.metaSys) ? half : tierOf(version) === undefined ? setSize : deleteQuorum(setSize);
+  return { read: Math.min(readQuorum(dataShards), enough), write };
 }
 
 /**

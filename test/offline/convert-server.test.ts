@@ -13,7 +13,7 @@ import { startServer, type RunningServer } from '../../src/index.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource } from '../../src/offline/convert/open-drives.js';
-import { etagOf } from '../../src/offline/content/etag-check.js';
+import { etagOf } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 

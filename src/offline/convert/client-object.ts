@@ -1,8 +1,7 @@
 /** A version as its client wrote it: what is stored encrypted or compressed goes to a server in the clear, where there are the keys. */
 import { clientEtag, Content, isTransformed } from '../../content/index.js';
-import { requireOnDrives, type ObjectInfo } from '../../store/index.js';
+import { etagOf, requireOnDrives, type ObjectInfo } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
-import { etagOf } from '../content/etag-check.js';
 import type { SourceStore } from './open-drives.js';
 
 /** Of the client's bytes. */

@@ -3,8 +3,14 @@ import { createHash, type Hash } from 'node:crypto';
 import { isStorageError, StorageError } from '../../base/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
-import type { ObjectInfo, OpenedObject, Store, VersionInfo } from '../../store/index.js';
-import { EtagCheck, etagOf } from '../content/etag-check.js';
+import {
+  EtagCheck,
+  etagOf,
+  type ObjectInfo,
+  type OpenedObject,
+  type Store,
+  type VersionInfo,
+} from '../../store/index.js';
 import type { SourceStore } from './open-drives.js';
 import type { ConvertTarget } from './target.js';
 

@@ -1,12 +1,18 @@
 /** The client's bytes of a version, and whether they are those that it once sent: their MD5 against the ETag. */
 import { isStorageError, StorageError } from '../../base/index.js';
 import { Content, isTransformed } from '../../content/index.js';
-import { judgeStripes, readSalvaged, withoutDrives, type SalvageRead } from '../../store/index.js';
-import { EtagCheck, etagOf } from '../content/etag-check.js';
+import {
+  EtagCheck,
+  alternativeShards,
+  etagOf,
+  judgeStripes,
+  readSalvaged,
+  type StoredVersion,
+} from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
 
 /** A version that is to be read as its client wrote it. */
-export interface RescueRead extends SalvageRead {
+export interface RescueRead extends StoredVersion {
   /** Turns what is kept into what the client wrote; undefined where they are the same. */
   readonly content: Content | undefined;
   /** Of the client's bytes, and those of its parts. */
@@ -16,7 +22,7 @@ export interface RescueRead extends SalvageRead {
 
 /** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt. */
 export async function clientRead(
-  read: SalvageRead,
+  read: StoredVersion,
   name: { readonly bucket: string; readonly key: string },
   keysFor: KeysFor,
 ): Promise<RescueRead> {
@@ -65,9 +71,9 @@ export async function readChecked(
  * shards all fit each other it is the ETag that is no MD5, as MinIO writes it with --no-compat. undefined where the bytes are wrong.
  */
 export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead | undefined> {
-  for (const found of withoutDrives(read.found, read.version)) {
+  for (const shards of alternativeShards(read)) {
     try {
-      if (await readChecked({ ...read, found }, () => undefined, signal)) return { ...read, found };
+      if (await readChecked({ ...read, shards }, () => undefined, signal)) return { ...read, shards };
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'read-quorum') throw error;
     }

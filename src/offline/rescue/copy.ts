@@ -2,8 +2,14 @@
 import { isStorageError, StorageError } from '../../base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
-import { inOrder, lostCopyError, whereOnTier, type SalvagedVersion, type SalvageRead } from '../../store/index.js';
-import { etagOf } from '../content/etag-check.js';
+import {
+  etagOf,
+  inOrder,
+  lostCopyError,
+  whereOnTier,
+  type SalvagedVersion,
+  type StoredVersion,
+} from '../../store/index.js';
 import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
 import { latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
@@ -247,8 +253,9 @@ function unreadable({ bucket, key, places }: RescuedKey): CopyResult[] {
   ];
 }
 
-function readOf({ place: { bucket, path }, salvaged }: Candidate): SalvageRead {
-  return { found: salvaged.seated(), version: withoutTier(salvaged.version as ObjectVersion), volume: bucket, path };
+function readOf({ place: { bucket, path }, salvaged }: Candidate): StoredVersion {
+  const { entry, version, shards } = salvaged;
+  return { entry, version: withoutTier(version as ObjectVersion), volume: bucket, path, shards };
 }
 
 /** Throws what keys that are missing or wrong make of it. */

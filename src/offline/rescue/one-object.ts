@@ -1,6 +1,6 @@
 /** One object by its name: what `rescue cat` reads. */
 import { StorageError } from '../../base/index.js';
-import { salvagedKey, type SalvageRead } from '../../store/index.js';
+import { salvagedKey, type StoredVersion } from '../../store/index.js';
 import { whyOf } from './scan.js';
 import type { Rescue } from './open.js';
 
@@ -10,7 +10,7 @@ export async function findObject(
   bucket: string,
   key: string,
   versionId: string | undefined,
-): Promise<SalvageRead> {
+): Promise<StoredVersion> {
   const found = await Promise.all(
     sets.map(async (set) => ({ set, ...(await salvagedKey(set.salvage, bucket, key, 'normal')) })),
   );
@@ -46,5 +46,5 @@ export async function findObject(
       `${name} is lost: ${whyOf(set, salvaged)}; the ranges that are left: mts rescue cp --partial`,
       { bucket, key },
     );
-  return { found: salvaged.seated(), version, volume: bucket, path };
+  return { entry: salvaged.entry, version, volume: bucket, path, shards: salvaged.shards };
 }

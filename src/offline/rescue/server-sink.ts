@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { isS3Error, type S3 } from '../../client/index.js';
 import type { RemotePlace } from '../../operations/index.js';
-import { etagOf } from '../content/etag-check.js';
+import { etagOf } from '../../store/index.js';
 import { clientBytes, readAround, readChecked, wrongBytes, type RescueRead } from './content.js';
 import type { CopyJob, CopySink } from './copy.js';
 import { smallContent } from './folder-sink.js';

@@ -110,7 +110,7 @@ interface Verified {
   readonly isUnproven: boolean;
 }
 
-async function verifyVersion({ set, bucket, path }: KeyInSet, salvaged: SalvagedVersion): Promise<Verified> {
+async function verifyVersion({ bucket, path }: KeyInSet, salvaged: SalvagedVersion): Promise<Verified> {
   const { version } = salvaged;
   const states: VerifiedState[] = [...salvaged.states];
   const nothing = { states, isUnclear: false, isUnproven: false };
@@ -121,17 +121,13 @@ async function verifyVersion({ set, bucket, path }: KeyInSet, salvaged: Salvaged
     whereOnTier(version) !== undefined
   )
     return nothing;
-  const found = salvaged.seated();
-  const { dataShards, parityShards, distribution } = version.erasure;
-  // The source that sits where a shard belongs, to blame it.
-  const sourceOf = (shard: number): number =>
-    set.salvage.sources.findIndex(({ drive }) => drive === found.asked.drives[distribution.indexOf(shard + 1)]);
+  const { dataShards, parityShards } = version.erasure;
   const blame = (shard: number, state: VerifiedState): void => {
-    const source = sourceOf(shard);
+    const source = salvaged.shards.find(({ index }) => index === shard)?.source ?? -1;
     if (source >= 0 && (states[source] === 'ok' || states[source] === 'misplaced')) states[source] = state;
   };
   let [isUnclear, isUnproven] = [false, false];
-  for await (const { shards } of heldStripes({ found, version, volume: bucket, path })) {
+  for await (const { shards } of heldStripes({ ...salvaged, version, volume: bucket, path })) {
     for (let shard = 0; shard < dataShards + parityShards; shard++)
       if (shards[shard] === undefined) blame(shard, 'corrupt');
     const verdict = judgeStripe(shards, dataShards);

@@ -2,27 +2,24 @@
 import { StorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
-import { SYSTEM_VOLUME, withShardIndex, type ObjectVersion, type XlVersionEntry } from '../../format/index.js';
+import { SYSTEM_VOLUME, withShardIndex } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
-import { decodeInline, inlineStream } from '../read/inline-reader.js';
+import { decodeInline } from '../read/inline-reader.js';
 import { Latency } from '../read/latency.js';
-import { ownVersion } from '../read/shard-reader.js';
 import { encodeInline } from '../write/inline-shards.js';
-import { areNumberedBySlot, recordOf } from '../same-version.js';
 import { stageOver } from '../write/stage-over.js';
 import { failureWords, type VersionResult } from './heal-items.js';
 import type { LockedHealOptions } from './heal-object.js';
 import { makeMissingFolder } from './lost-buckets.js';
 import { driveState } from './object-state.js';
-import { rebuildParts, type RebuildSource } from './rebuild.js';
-import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
-import { isFine, type AgreedState } from './verdict.js';
+import { rebuildParts } from './rebuild.js';
+import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
+import { isFine } from './verdict.js';
 
 export async function bringVersion(
   subject: HealSubject,
   options: LockedHealOptions,
-  look: Survey,
   version: SurveyedVersion,
   state: AgreedState,
 ): Promise<VersionResult> {
@@ -32,28 +29,23 @@ export async function bringVersion(
     if (drive !== undefined && !isFine(driveState(state.metas[slot] ?? 'unknown', version.data[slot])))
       wanting.set(slot, drive);
   });
-  const numbered = numberingOf(look, state);
   const transaction = context.random.uuid();
   const failures = new Map<number, unknown>();
   let isDamaged = false;
-  let streams: readonly Uint8Array[] | undefined;
   const settle = (): Promise<unknown> =>
     Promise.all([...wanting.values()].map((drive) => outcomeOf(drive.settle(transaction))));
   try {
     const { agreed } = state;
-    if (agreed.version.kind === 'object' && version.keeping === 'inline')
-      streams = inlineStreams(look, version, agreed.version);
-    if (version.keeping === 'inline' && streams === undefined)
-      return { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true };
+    const streams = inlineStreams(version, state);
+    if (streams === undefined) return { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true };
     if (agreed.version.kind === 'object' && version.keeping === 'parts') {
       const targets = new Map([...wanting].filter(([slot]) => version.data[slot] !== 'ok'));
-      const sources = sourcesOf(subject, look, version, agreed.entry, agreed.version);
       if (targets.size > 0) {
         const rebuilt = await rebuildParts({
           volume,
           path,
           version: agreed.version,
-          sources,
+          sources: version.shards,
           targets,
           transaction,
           latency: new Latency(),
@@ -67,7 +59,7 @@ export async function bringVersion(
       [...wanting].map(async ([slot, drive]) => {
         if (failures.has(slot)) return;
         const outcome = await outcomeOf(
-          replace(subject, drive, transaction, numbered(changeFor(state, slot, streams), slot), options.lock),
+          replace(subject, drive, transaction, changeFor(version, state, slot, streams), options.lock),
         );
         if (!outcome.ok) failures.set(slot, outcome.error);
       }),
@@ -81,26 +73,6 @@ export async function bringVersion(
   return { ...resultOf(failures, wanting), isDamaged };
 }
 
-/** Drives with good part files, by slot, with the version as their own record has it. */
-function sourcesOf(
-  { set }: HealSubject,
-  { answers }: Survey,
-  { goodParts = [] }: SurveyedVersion,
-  entry: XlVersionEntry,
-  version: ObjectVersion,
-): Map<number, RebuildSource> {
-  return new Map(
-    set.drives.flatMap((drive, slot) => {
-      const answer = answers[slot];
-      const own = ownVersion(answer?.kind === 'meta' ? answer.meta : undefined, entry, version);
-      const parts = goodParts[slot];
-      return drive !== undefined && own !== undefined && parts !== undefined && parts.size > 0
-        ? [[slot, { drive, own, parts }] as const]
-        : [];
-    }),
-  );
-}
-
 function resultOf(failures: ReadonlyMap<number, unknown>, wanting: ReadonlyMap<number, Drive>): VersionResult {
   const healed = new Set([...wanting.keys()].filter((slot) => !failures.has(slot)));
   const [first] = failures.values();
@@ -108,24 +80,20 @@ function resultOf(failures: ReadonlyMap<number, unknown>, wanting: ReadonlyMap<n
   return { outcome: 'failed', reason: failureWords(first).reason, healed, failures };
 }
 
+/** The record for one drive, with the shard where that is to be inline. An intact shard keeps its form. */
 export function changeFor(
-  { agreed }: AgreedState,
+  { data, shards, isNumberedBySlot }: SurveyedVersion,
+  { agreed: { entry, version } }: AgreedState,
   slot: number,
-  streams: readonly Uint8Array[] | undefined,
-): VersionChange {
-  const { entry, version } = agreed;
+  streams: readonly Uint8Array[],
+): Extract<VersionChange, { kind: 'put' }> {
   if (version.kind !== 'object') return { kind: 'put', entry };
   const shardIndex = version.erasure.distribution[slot] ?? 1;
-  const inline = streams?.[shardIndex - 1];
-  return { kind: 'put', entry: withShardIndex(entry, shardIndex), ...(inline && { inline }) };
-}
-
-/** Shards that MinIO numbered by slot stay so on healed drives: among as many with the right numbers, they would look swapped. */
-function numberingOf({ answers }: Survey, { agreed: { version } }: AgreedState) {
-  const records = answers.map((answer) => recordOf(answer.kind === 'meta' ? answer.meta : undefined, version));
-  const isBySlot = areNumberedBySlot(records, version);
-  return (change: VersionChange, slot: number): VersionChange =>
-    isBySlot && change.kind === 'put' ? { ...change, entry: withShardIndex(change.entry, slot + 1) } : change;
+  const kept = data[slot] === 'ok' ? shards.find(({ source }) => source === slot)?.inline : undefined;
+  const inline = kept ?? streams[shardIndex - 1];
+  // Uniform numbering by slot is kept: mixed records would have to be resolved by decoding.
+  const recorded = isNumberedBySlot === true ? slot + 1 : shardIndex;
+  return { kind: 'put', entry: withShardIndex(entry, recorded), ...(inline && { inline }) };
 }
 
 async function replace(
@@ -153,17 +121,13 @@ async function replace(
   await drive.commit(transaction);
 }
 
-/** A small object's shard streams by 0-based index, none for an empty object that has none anywhere; undefined where too few are good. */
+/** The rebuilt inline shards by index: none where shards are not to be inline, undefined where too few are intact. */
 export function inlineStreams(
-  { answers }: Survey,
-  { data }: SurveyedVersion,
-  version: ObjectVersion,
+  { keeping, shards }: SurveyedVersion,
+  { agreed: { version } }: AgreedState,
 ): Uint8Array[] | undefined {
-  const metas = answers.map((answer, slot) =>
-    answer.kind === 'meta' && data[slot] === 'ok' ? answer.meta : undefined,
-  );
-  const slots = metas.flatMap((meta, slot) => (meta === undefined ? [] : [slot]));
-  if (version.size === 0 && metas.every((meta) => inlineStream(meta, version) === undefined)) return [];
-  const body = decodeInline({ metas, slots }, version);
+  if (keeping !== 'inline' || version.kind !== 'object' || shards.length === 0) return [];
+  if (version.size === 0 && shards.every(({ inline }) => inline === undefined)) return [];
+  const body = decodeInline({ version, shards });
   return body && encodeInline(body, version.erasure);
 }

@@ -19,7 +19,7 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey): Promis
     return false;
   const written = await Promise.all(
     damaged.map(async (slot) => {
-      const meta = wholeMeta(look, agreed, slot);
+      const meta = wholeMeta(agreed, slot);
       const drive = set.drives[slot];
       return (
         meta !== undefined &&
@@ -32,17 +32,14 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey): Promis
 }
 
 /** The xl.meta that a drive should have; undefined where inline data cannot be rebuilt. */
-function wholeMeta(look: Survey, agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
+function wholeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
   const versions: XlVersionEntry[] = [];
   const inline = new Map<string, Uint8Array>();
   for (const one of agreed) {
     if (one.state.kind !== 'agreed') continue;
-    const { version } = one.state.agreed;
-    const streams =
-      one.keeping === 'inline' && version.kind === 'object' ? inlineStreams(look, one, version) : undefined;
-    if (one.keeping === 'inline' && streams === undefined) return undefined;
-    const change = changeFor(one.state, slot, streams);
-    if (change.kind !== 'put') continue;
+    const streams = inlineStreams(one, one.state);
+    if (streams === undefined) return undefined;
+    const change = changeFor(one, one.state, slot, streams);
     versions.push(change.entry);
     if (change.inline !== undefined) inline.set(one.state.versionId, change.inline);
   }

@@ -175,12 +175,17 @@ export class DriveHeal {
     const { queue, heal, clock } = this.options;
     const whole = set.drives.filter((other): other is Drive => other?.state === 'online' && !set.isHealing(other));
     if (whole.length === 0 && (await this.#areAllNew())) return;
-    if (whole.length < set.size / 2)
-      throw new StorageError(
+    const online = set.drives.filter((other): other is Drive => other?.state === 'online');
+    const isShort = whole.length < set.size / 2;
+    const tooFew = (): StorageError =>
+      new StorageError(
         'read-quorum',
         `only ${whole.length} of the ${set.size} drives of the set can tell what there is`,
       );
-    const keys = keysOfSet(set, volume, { prefix, from, drives: whole, signal });
+    // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
+    // the heal continues from all of them for as long as every object can be healed.
+    if (isShort && (online.length < set.size || whole.length === 0)) throw tooFew();
+    const keys = keysOfSet(set, volume, { prefix, from, drives: isShort ? online : whole, signal });
     const { startedNs } = this.#known;
     const heals = inOrder(keys, OBJECTS_AT_ONCE, async ({ key }) => {
       const path = encodeObjectPath(key);
@@ -197,6 +202,7 @@ export class DriveHeal {
       if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
       // Nothing that comes after it would fit. It is tried again when there is room.
       if (!('reason' in items)) this.#stopIfBlocked(items);
+      if (isShort && ('reason' in items || items.some(({ outcome }) => outcome === 'failed'))) throw tooFew();
       await this.#count(volume, path, items);
       this.#tracker = { ...this.#known, object: key };
       if (clock.monotonicMs() - this.#savedAtMs >= SAVE_EVERY_MS) await this.#save();

@@ -3,6 +3,8 @@
  * an empty drive. Each drive has a number that grows while it takes part in changes; it is kept on the drive, in
  * `.minio.sys/mts/generation/<slot>`, and on the others of its set. A drive that says less than the others remember missed what was
  * written in between, without any note of it: it is healed as a whole, and what it lacks proves nothing until then.
+ *
+ * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
 import { StorageError, type Clock, type Log } from '../../base/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
@@ -34,13 +36,16 @@ export class Generations {
   /** Judges drives of this server that were not there before. Never rejects for what drives do. */
   async judge(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
+      // Counted once, before any drive of the set is given a number.
+      let majority: Promise<boolean> | undefined;
+      const canSpare = (): Promise<boolean> => (majority ??= hasNumberedMajority(set));
       for (const [slot, drive] of set.drives.entries()) {
         if (drive?.state !== 'online') {
           if (drive !== undefined) this.#known.delete(drive);
           continue;
         }
         if (!drive.isLocal) continue;
-        const judged = await outcomeOf(this.#judgeOne(set, slot, drive));
+        const judged = await outcomeOf(this.#judgeOne(set, slot, drive, canSpare));
         if (judged.ok) this.#known.set(drive, judged.value);
         else if (!(judged.error instanceof StorageError)) throw judged.error;
       }
@@ -67,13 +72,18 @@ export class Generations {
   }
 
   /** What the drive says of itself. */
-  async #judgeOne(set: ErasureSet, slot: number, drive: Drive): Promise<number> {
+  async #judgeOne(set: ErasureSet, slot: number, drive: Drive, canSpare: () => Promise<boolean>): Promise<number> {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
     const remembered = await this.#remembered(set, slot, drive);
-    const isBehind = own < remembered;
-    if (!isBehind && (own > 0 || !(await lacksAllBuckets(set, drive)))) return own;
+    // Without any number it is an old copy or was replaced under MinIO. A heal settles that, if the set can spare it.
+    const isBehind = own < remembered && (own > 0 || known !== undefined || (await canSpare()));
+    if (!isBehind && (own > 0 || !(await lacksAllBuckets(set, drive)))) {
+      if (own >= remembered) return own;
+      await write(drive, slot, remembered);
+      return remembered;
+    }
     const why = isBehind
       ? 'it is older than the other drives remember, as a copy that was put back is'
       : 'it has none of the buckets that the others have';
@@ -99,6 +109,14 @@ export class Generations {
     const numbers = await onEachDrive(set, (other) => (other === drive ? Promise.resolve(0) : read(other, slot)));
     return Math.max(0, ...numbers.map(({ value }) => value ?? 0));
   }
+}
+
+/** True where more than half of the drives have a number of their own and are not being healed. */
+async function hasNumberedMajority(set: ErasureSet): Promise<boolean> {
+  const numbers = await onEachDrive(set, (drive) =>
+    set.isHealing(drive) ? Promise.resolve(0) : read(drive, set.drives.indexOf(drive)),
+  );
+  return numbers.filter(({ value = 0 }) => value > 0).length > set.size / 2;
 }
 
 /** True where most of the other drives have buckets and this one has none. */

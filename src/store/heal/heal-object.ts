@@ -142,8 +142,7 @@ async function healVersion(
   if (options.modTimeMaxNs !== undefined && modTimeNs > options.modTimeMaxNs)
     return { outcome: 'skipped', reason: 'it was written after the heal began' };
   const verdict = judge(version, look, subject.set.size);
-  if (verdict.outcome === 'healable' && state.kind === 'agreed')
-    return bringVersion(subject, options, look, version, state);
+  if (verdict.outcome === 'healable' && state.kind === 'agreed') return bringVersion(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
   if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onStray === undefined) return verdict;
   const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));

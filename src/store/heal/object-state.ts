@@ -3,15 +3,9 @@
  * Which version is the right one is decided where reads decide it (quorum.ts).
  */
 import { framedFileSize, shardFileSize, shardSize } from '../../erasure/index.js';
-import {
-  entryDataDir,
-  type FileHash,
-  type ObjectVersion,
-  type XlMeta,
-  type XlVersionEntry,
-} from '../../format/index.js';
+import type { FileHash, ObjectVersion, XlMeta, XlVersionEntry } from '../../format/index.js';
 import { decideFreeVersion, decideVersion, type AgreedVersion, type DriveSays } from '../quorum.js';
-import { isOwnAmong, sameHeader } from '../same-version.js';
+import { sameHeader } from '../same-version.js';
 import type { HealDriveState } from './types.js';
 
 /** One drive's answer about an object's xl.meta. */
@@ -47,7 +41,7 @@ export function versionStates(answers: readonly MetaAnswer[]): VersionState[] {
       kind: 'agreed',
       versionId,
       agreed,
-      metas: answers.map((answer, slot) => metaState(answer, holders, agreed, slot)),
+      metas: answers.map((answer, slot) => metaState(answer, holders[slot], agreed)),
     });
     if (entry.header.isFreeVersion) {
       const agreed = decideFreeVersion(says, versionId);
@@ -85,17 +79,9 @@ function entryOf(answer: MetaAnswer, versionId: string): XlVersionEntry | undefi
   return answer.kind === 'meta' ? answer.meta.versions.find(({ header }) => header.versionId === versionId) : undefined;
 }
 
-function metaState(
-  answer: MetaAnswer,
-  holders: readonly (XlVersionEntry | undefined)[],
-  agreed: AgreedVersion,
-  slot: number,
-): HealDriveState {
-  const held = holders[slot];
+function metaState(answer: MetaAnswer, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {
   if (held === undefined) return answer.kind === 'meta' || answer.kind === 'absent' ? 'missing' : answer.kind;
-  const { entry, version } = agreed;
-  if (!sameHeader(held, entry)) return 'outdated';
-  return isOwnAmong(holders, version, slot) ? 'ok' : 'outdated';
+  return sameHeader(held, entry) ? 'ok' : 'outdated';
 }
 
 /** A part file as it must be on a drive. */
@@ -126,11 +112,4 @@ export function stateOfSizes(sizes: readonly number[], shapes: readonly PartShap
 /** What a drive is to be brought, metadata and data taken together. */
 export function driveState(meta: HealDriveState, data: DataState | undefined): HealDriveState {
   return meta === 'ok' && data !== undefined ? data : meta;
-}
-
-/** True where a slot's own record names the same data dir and shard: part files there may be whole though the record is outdated. */
-export function sharesDataDir(answers: readonly MetaAnswer[], version: ObjectVersion, slot: number): boolean {
-  const holders = answers.map((answer) => entryOf(answer, version.versionId));
-  const held = holders[slot];
-  return held?.header.type === 'object' && entryDataDir(held) === version.dataDir && isOwnAmong(holders, version, slot);
 }

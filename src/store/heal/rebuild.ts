@@ -7,31 +7,24 @@ import type { Drive, ShardWriter } from '../../drive/index.js';
 import { FRAME_HASH_SIZE, blocksOf, erasureCodec, shardSize as shardSizeOf } from '../../erasure/index.js';
 import type { ObjectVersion } from '../../format/index.js';
 import { highwayHash256Into } from '../../hash/index.js';
+import { distinctShards } from '../read/drive-shard.js';
 import { readShards } from '../read/good-shards.js';
 import type { Latency } from '../read/latency.js';
 import { ReadMemory } from '../read/read-memory.js';
 import { ShardReader, type PartBlock } from '../read/shard-reader.js';
 import { ShardSource } from '../read/shard-source.js';
+import type { CheckedShard } from './shard-check.js';
 
 export interface RebuildJob {
   readonly volume: string;
   /** The object's folder. */
   readonly path: string;
   readonly version: ObjectVersion;
-  /** Drives with good part files, by slot. */
-  readonly sources: ReadonlyMap<number, RebuildSource>;
+  readonly sources: readonly CheckedShard[];
   readonly targets: ReadonlyMap<number, Drive>;
   readonly transaction: string;
   readonly latency: Latency;
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface RebuildSource {
-  readonly drive: Drive;
-  /** The version as the drive's own record has it. */
-  readonly own: ObjectVersion;
-  /** Numbers of its good part files. */
-  readonly parts: ReadonlySet<number>;
 }
 
 export interface Rebuilt {
@@ -53,15 +46,15 @@ export async function rebuildParts(job: RebuildJob): Promise<Rebuilt> {
   const shardOf = (slot: number): number => (version.erasure.distribution[slot] ?? 1) - 1;
   const failures = new Map<number, unknown>();
   const damaged = new Set<number>();
-  const readers = [...sources].map(
-    ([slot, { drive, own, parts }]) =>
+  // A corrupt shard is read only for stripes that the intact ones cannot supply.
+  const readers = distinctShards(sources.toSorted((a, b) => b.goodParts.size - a.goodParts.size)).map(
+    (shard) =>
       new ShardSource({
-        drive,
-        shard: shardOf(slot),
-        reader: new ShardReader(drive.openData(volume, path, version.dataDir), own),
-        lacks: version.parts.flatMap(({ number }) => (parts.has(number) ? [] : [number])),
+        drive: shard.drive,
+        shard: shard.index,
+        reader: new ShardReader(shard, volume, path),
         onDamage: (damage) => {
-          if (damage === 'frame-corrupt') damaged.add(slot);
+          if (damage === 'frame-corrupt' && shard.state === 'ok') damaged.add(shard.source);
         },
       }),
   );

@@ -2,24 +2,31 @@
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { FRAME_HASH_SIZE, framedFileSize, shardSize } from '../../erasure/index.js';
-import { isPurged, parseXlMeta, tierAloneOf, tierOf, unframeShard, type ObjectVersion } from '../../format/index.js';
+import {
+  LEGACY_DATA_DIR,
+  decodeVersion,
+  isPurged,
+  parseXlMeta,
+  tierAloneOf,
+  tierOf,
+  type ObjectVersion,
+} from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { inlineStream } from '../read/inline-reader.js';
-import { ownVersion, verifyFile } from '../read/shard-reader.js';
-import { judgeStripes } from '../salvage/parity.js';
-import type { OnLostBucket } from './lost-buckets.js';
 import {
-  partShapes,
-  sharesDataDir,
-  stateOfSizes,
-  versionStates,
-  type DataState,
-  type MetaAnswer,
-  type PartShape,
-  type VersionState,
-} from './object-state.js';
+  describeShards,
+  indexOfSlot,
+  isInPlace,
+  type DriveShard,
+  type RecordedVersion,
+  type StoredVersion,
+} from '../read/drive-shard.js';
+import { isDecodable } from '../read/held-stripes.js';
+import { areNumberedBySlot, identifyShards } from '../read/identify-shards.js';
+import { judgeStripes } from '../read/parity.js';
+import type { OnLostBucket } from './lost-buckets.js';
+import { versionStates, type DataState, type MetaAnswer, type VersionState } from './object-state.js';
+import { NO_PARTS, checkShard, goodShardCount, hasData, type CheckedShard } from './shard-check.js';
 import type { HealScan } from './types.js';
 
 /** The folder of an object in a set. */
@@ -34,15 +41,21 @@ export interface HealSubject {
 
 export interface SurveyedVersion {
   readonly state: VersionState;
-  /** Where the data of an agreed object is kept; `none`: it has none. */
+  /** The form in which shards are rebuilt; `none`: there is no data to rebuild. */
   readonly keeping: 'none' | 'inline' | 'parts';
-  /** By slot; undefined where nothing was looked at. */
+  /** By slot, the state of the data that the agreed record would describe there; undefined where there is none. */
   readonly data: readonly (DataState | undefined)[];
-  /** By slot, numbers of the part files that are good: of a drive that lacks some, the others are worth as much as any. */
-  readonly goodParts?: readonly ReadonlySet<number>[];
-  /** True where shards that all have good hashes are of different writes, and nothing tells which. */
+  /** The shards of which drives have any data, wherever they are: the sources of a rebuild. */
+  readonly shards: readonly CheckedShard[];
+  /** True where all records name their slot instead of their shard. */
+  readonly isNumberedBySlot?: boolean;
+  /** Set where too few shards are left to decode the data: how many of them are intact. */
+  readonly intactCount?: number;
+  /** True where shards with valid hashes contradict each other, and the wrong one cannot be identified. */
   readonly isContradictory?: boolean;
 }
+
+export type AgreedState = Extract<VersionState, { kind: 'agreed' }>;
 
 export interface Survey {
   readonly answers: readonly MetaAnswer[];
@@ -52,16 +65,13 @@ export interface Survey {
 
 /** A change that was answered before this drive was done with it has this long to end. */
 const BUSY_WAIT_MS = 2000;
-/** Bytes that one call verifies. */
-const VERIFY_BYTES = 16 * 1024 * 1024;
 
 /** Asks every drive. Never rejects but for bugs. */
 export async function survey(subject: HealSubject, scan: HealScan): Promise<Survey> {
   const { set } = subject;
   const answers = await Promise.all(set.drives.map((drive) => askMeta(subject, drive)));
   const versions: SurveyedVersion[] = [];
-  for (const state of versionStates(answers))
-    versions.push(await compareParity(subject, answers, await lookAtData(subject, answers, state, scan), scan));
+  for (const state of versionStates(answers)) versions.push(await surveyVersion(subject, answers, state, scan));
   return { answers, versions };
 }
 
@@ -88,182 +98,110 @@ async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive
   return { kind, reason: error.message };
 }
 
-async function lookAtData(
+async function surveyVersion(
   subject: HealSubject,
   answers: readonly MetaAnswer[],
   state: VersionState,
   scan: HealScan,
 ): Promise<SurveyedVersion> {
-  const found = await lookAtShards(subject, answers, state, scan);
-  if (found.keeping === 'none' || state.kind !== 'agreed' || state.agreed.version.kind !== 'object') return found;
-  const { version } = state.agreed;
-  // A copy that was restored from a tier can be done without: the record says where the data is. Of a version that was removed, MinIO
-  // drops inline data, and keeps the record until the removal is replicated.
-  const isSpare = tierOf(version) !== undefined || isPurged(version.metaSys);
-  return isSpare && goodShardCount(found, version) < version.erasure.dataShards
-    ? { state, keeping: 'none', data: answers.map(() => undefined) }
-    : found;
-}
-
-async function lookAtShards(
-  subject: HealSubject,
-  answers: readonly MetaAnswer[],
-  state: VersionState,
-  scan: HealScan,
-): Promise<SurveyedVersion> {
-  const nothing = { state, keeping: 'none', data: answers.map(() => undefined) } as const;
-  if (state.kind !== 'agreed' || state.agreed.version.kind !== 'object') return nothing;
+  const withoutData = { state, keeping: 'none', data: answers.map(() => undefined), shards: [] } as const;
+  if (state.kind === 'stray') return { ...withoutData, state: await confirmStray(subject, answers, state) };
+  if (state.kind !== 'agreed' || state.agreed.version.kind !== 'object') return withoutData;
   const { version, entry } = state.agreed;
-  if (tierAloneOf(version) !== undefined) return nothing;
-  // A drive that missed an overwrite may have inline data of what was there before, under the same version id.
-  if (
-    (entry.header.isInline && version.size === 0) ||
-    answers.some(
-      (answer, slot) =>
-        state.metas[slot] === 'ok' && answer.kind === 'meta' && inlineStream(answer.meta, version) !== undefined,
-    )
-  ) {
-    return {
-      state,
-      keeping: 'inline',
-      data: answers.map((answer, slot) => (state.metas[slot] === 'ok' ? inlineState(answer, version) : undefined)),
-    };
-  }
-  if (version.size === 0) return nothing;
-  const looks = await Promise.all(
-    subject.set.drives.map(async (drive, slot): Promise<PartsLook | undefined> => {
-      if (drive?.state !== 'online') return { state: 'offline', good: NO_PARTS };
-      const meta = state.metas[slot];
-      const answer = answers[slot];
-      const own = ownVersion(answer?.kind === 'meta' ? answer.meta : undefined, entry, version);
-      if (own === undefined || meta === 'offline' || meta === 'unknown') return undefined;
-      if (meta === 'ok') return lookAtParts(subject, drive, own, partShapes(own), scan);
-      // Part files without their record are worth a look: with it they may be whole again. Only hashes can tell.
-      if (meta === 'outdated' && !sharesDataDir(answers, version, slot)) return undefined;
-      return lookAtParts(subject, drive, version, partShapes(version), 'deep');
-    }),
-  );
-  return {
-    state,
-    keeping: 'parts',
-    data: looks.map((look) => look?.state),
-    goodParts: looks.map((look) => look?.good ?? NO_PARTS),
-  };
+  if (tierAloneOf(version) !== undefined) return withoutData;
+  const surveyed = await surveyShards(storedOn(subject, answers, { entry, version }), state, scan);
+  // A copy that was restored from a tier is dispensable: the record says where the data is. MinIO drops the inline
+  // data of a deleted version and keeps its record until the deletion is replicated.
+  const isDispensable = tierOf(version) !== undefined || isPurged(version.metaSys);
+  return isDispensable && surveyed.intactCount !== undefined ? withoutData : surveyed;
 }
 
-/** How many good shards there are of each part of a version, at least. Drives may lack different parts. */
-export function goodShardCount(
-  { data, goodParts }: Pick<SurveyedVersion, 'data' | 'goodParts'>,
-  { parts }: ObjectVersion,
-): number {
-  if (goodParts === undefined) return data.filter((state) => state === 'ok').length;
-  return Math.min(...parts.map(({ number }) => goodParts.filter((good) => good.has(number)).length));
-}
-
-/** Shards that do not fit the others count as damaged. */
-async function compareParity(
+function storedOn(
   { set, volume, path }: HealSubject,
   answers: readonly MetaAnswer[],
-  surveyed: SurveyedVersion,
-  scan: HealScan,
-): Promise<SurveyedVersion> {
-  const { state, keeping, data } = surveyed;
-  if (
-    scan !== 'parity' ||
-    keeping === 'none' ||
-    state.kind !== 'agreed' ||
-    state.agreed.version.kind !== 'object' ||
-    state.agreed.version.size === 0
-  )
-    return surveyed;
-  const { version } = state.agreed;
-  const good = data.map((one) => one === 'ok');
-  const metas = answers.map((answer, slot) =>
-    good[slot] === true && answer.kind === 'meta' ? answer.meta : undefined,
+  recorded: RecordedVersion,
+): StoredVersion {
+  const holders = answers.map((answer, slot) => {
+    const drive = set.drives[slot];
+    if (drive === undefined || answer.kind === 'offline' || answer.kind === 'unknown') return undefined;
+    return { drive, slot, meta: answer.kind === 'meta' ? answer.meta : undefined };
+  });
+  return { ...recorded, volume, path, shards: describeShards(recorded, holders) };
+}
+
+/** Too few drives have this record, but others may have the same data under the record from before a copy in place. */
+async function confirmStray(
+  subject: HealSubject,
+  answers: readonly MetaAnswer[],
+  state: Extract<VersionState, { kind: 'stray' }>,
+): Promise<VersionState> {
+  const { entry } = state;
+  const decoded = await outcomeOf(Promise.resolve(entry).then(decodeVersion));
+  const version = decoded.ok ? decoded.value : undefined;
+  if (version?.kind !== 'object' || version.size === 0 || isPurged(version.metaSys)) return state;
+  const stored = storedOn(subject, answers, { entry, version });
+  const shards = stored.shards.filter(({ record }) => record !== undefined);
+  if (shards.length < version.erasure.dataShards || !(await isDecodable(await identifyShards({ ...stored, shards }))))
+    return state;
+  const why = 'too few drives agree on its metadata, but its data can be decoded: copy it with "mts rescue cp"';
+  return { ...state, kind: 'undecided', why };
+}
+
+async function surveyShards(described: StoredVersion, state: AgreedState, scan: HealScan): Promise<SurveyedVersion> {
+  const { version, entry } = described;
+  const stored = await identifyShards(described);
+  const isNumberedBySlot = areNumberedBySlot(described.shards, version);
+  // A record that names the wrong shard is outdated, even where the data is right.
+  const metas = state.metas.map((meta, slot) => {
+    const shard = stored.shards.find(({ source }) => source === slot);
+    const isRight =
+      shard !== undefined &&
+      isInPlace(shard, version) &&
+      (isNumberedBySlot || shard.recordedIndex === indexOfSlot(version, slot));
+    return meta === 'ok' && !isRight ? 'outdated' : meta;
+  });
+  // Only hashes can show that data without the current record is intact.
+  const checked = await Promise.all(
+    stored.shards.map((shard) => checkShard(stored, shard, metas[shard.source] === 'ok' ? scan : 'deep')),
   );
-  const slots = good.flatMap((isGood, slot) => (isGood ? [slot] : []));
-  const drives = set.drives.map((drive, slot) => (good[slot] === true ? drive : undefined));
-  const found = { ...state.agreed, set, asked: { ...set, drives }, slots, metas, isLatest: false };
-  const { odd, isUnclear } = await judgeStripes({ found, version, volume, path });
-  if (odd.size === 0 && !isUnclear) return surveyed;
-  const isOdd = (slot: number): boolean => odd.has((version.erasure.distribution[slot] ?? 0) - 1);
-  const goodParts = surveyed.goodParts?.map((parts, slot) => (isOdd(slot) ? NO_PARTS : parts));
+  const { shards, isUnclear } =
+    scan === 'parity' ? await compareParity(stored, checked) : { shards: checked, isUnclear: false };
+  const data = metas.map((meta, slot) => {
+    const shard = shards.find(({ source }) => source === slot);
+    return shard !== undefined && (meta === 'ok' || isReusable(shard, version)) ? shard.state : undefined;
+  });
+  const sources = shards.filter(hasData);
+  const common = { state: { ...state, metas }, data, shards: sources, isNumberedBySlot };
+  if (version.size === 0) {
+    const isInline = entry.header.isInline || sources.some(({ inline }) => inline !== undefined);
+    return { ...common, keeping: isInline ? 'inline' : 'none' };
+  }
+  const intactCount = goodShardCount(sources, version);
+  // Shards that are corrupt in different places can still be decoded together.
+  const isEnough = intactCount >= version.erasure.dataShards || (await isDecodable({ ...stored, shards: sources }));
   return {
-    ...surveyed,
-    data: data.map((one, slot) => (one === 'ok' && isOdd(slot) ? 'corrupt' : one)),
-    ...(goodParts && { goodParts }),
-    ...(isUnclear && { isContradictory: true }),
+    ...common,
+    keeping: sources.every(({ inline }) => inline !== undefined) ? 'inline' : 'parts',
+    ...(!isEnough && { intactCount }),
+    isContradictory: isUnclear || (!isEnough && stored.unidentified.length > 0),
   };
 }
 
-export function inlineState(answer: MetaAnswer, version: ObjectVersion): DataState {
-  const stream = answer.kind === 'meta' ? inlineStream(answer.meta, version) : undefined;
-  if (stream === undefined) return version.size === 0 ? 'ok' : 'missing';
-  if (stream.length !== framedFileSize(version.size, version.erasure)) return 'corrupt';
-  try {
-    unframeShard(stream, shardSize(version.erasure.blockSizeBytes, version.erasure.dataShards));
-    return 'ok';
-  } catch {
-    return 'corrupt';
-  }
+/** True where the agreed record can be written over the drive's data as it is. */
+function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
+  return isInPlace(shard, version) && shard.own.dataDir === version.dataDir && version.dataDir !== LEGACY_DATA_DIR;
 }
 
-export async function partsState(...asked: Parameters<typeof lookAtParts>): Promise<DataState> {
-  return (await lookAtParts(...asked)).state;
-}
-
-interface PartsLook {
-  readonly state: DataState;
-  readonly good: ReadonlySet<number>;
-}
-
-const NO_PARTS: ReadonlySet<number> = new Set();
-
-async function lookAtParts(
-  { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
-  drive: Drive,
-  version: ObjectVersion,
-  shapes: readonly PartShape[],
-  scan: HealScan,
-): Promise<PartsLook> {
-  try {
-    const sizes = await drive.statParts(
-      volume,
-      path,
-      version.dataDir,
-      shapes.map(({ number }) => number),
-    );
-    let state = stateOfSizes(sizes, shapes);
-    const right = shapes.filter(({ fileSizeBytes }, i) => sizes[i] === fileSizeBytes);
-    const good = new Set(right.map(({ number }) => number));
-    if (scan === 'normal') return { state, good };
-    for (const shape of right) {
-      const verified = await outcomeOf(verifyAll(drive, volume, path, version.dataDir, shape));
-      if (verified.ok) continue;
-      if (!isStorageError(verified.error, 'frame-corrupt', 'file-access-denied')) throw verified.error;
-      good.delete(shape.number);
-      if (state === 'ok') state = 'corrupt';
-    }
-    return { state, good };
-  } catch (error) {
-    if (isStorageError(error, 'file-not-found', 'volume-not-found')) return { state: 'missing', good: NO_PARTS };
-    if (isStorageError(error, 'drive-not-found', 'drive-unformatted', 'drive-foreign'))
-      return { state: 'offline', good: NO_PARTS };
-    if (error instanceof StorageError) return { state: 'unknown', good: NO_PARTS };
-    throw error;
-  }
-}
-
-async function verifyAll(drive: Drive, volume: string, path: string, dataDir: string, shape: PartShape): Promise<void> {
-  const { number, fileSizeBytes, pieceSizeBytes, fileHash } = shape;
-  if (fileHash !== undefined) {
-    const reader = drive.openData(volume, path, dataDir);
-    await verifyFile(reader, number, fileSizeBytes, fileHash).finally(() => reader.close());
-    return;
-  }
-  const frameSize = pieceSizeBytes + FRAME_HASH_SIZE;
-  const frameCount = Math.max(1, Math.floor(VERIFY_BYTES / frameSize));
-  for (let firstFrame = 0; firstFrame * frameSize < fileSizeBytes; firstFrame += frameCount) {
-    await drive.verifyPart(volume, path, dataDir, number, { fileSizeBytes, pieceSizeBytes, firstFrame, frameCount });
-  }
+/** Shards that do not fit the others count as corrupt. */
+async function compareParity(
+  stored: StoredVersion,
+  shards: readonly CheckedShard[],
+): Promise<{ readonly shards: readonly CheckedShard[]; readonly isUnclear: boolean }> {
+  const { odd, isUnclear } = await judgeStripes({ ...stored, shards: shards.filter(({ state }) => state === 'ok') });
+  return {
+    shards: shards.map((shard) =>
+      odd.has(shard.index) ? { ...shard, state: 'corrupt', goodParts: NO_PARTS, isUnfit: true } : shard,
+    ),
+    isUnclear,
+  };
 }

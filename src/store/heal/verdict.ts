@@ -1,9 +1,7 @@
 /** What is to be done about a version, by what the drives have of it. Pure functions. */
 import type { VersionResult } from './heal-items.js';
 import { driveState } from './object-state.js';
-import { goodShardCount, type Survey, type SurveyedVersion } from './survey.js';
-
-export type AgreedState = Extract<SurveyedVersion['state'], { kind: 'agreed' }>;
+import type { AgreedState, Survey, SurveyedVersion } from './survey.js';
 
 export function isWhole({ state, data, isContradictory }: SurveyedVersion, { answers }: Survey): boolean {
   return (
@@ -46,12 +44,9 @@ function strayWhy(holders: number, size: number): string {
 }
 
 /** Why a version's data cannot be rebuilt; undefined where it can, or where there is none to rebuild. */
-function lackOf(surveyed: SurveyedVersion, { agreed }: AgreedState): string | undefined {
-  const { version } = agreed;
-  if (version.kind !== 'object' || surveyed.keeping === 'none') return undefined;
-  const good = goodShardCount(surveyed, version);
-  const { dataShards } = version.erasure;
-  return good >= dataShards ? undefined : `${good} good shards are left of it, ${dataShards} are needed`;
+function lackOf({ intactCount }: SurveyedVersion, { agreed: { version } }: AgreedState): string | undefined {
+  if (version.kind !== 'object' || intactCount === undefined) return undefined;
+  return `${intactCount} good shards are left of it, ${version.erasure.dataShards} are needed`;
 }
 
 /** True where every drive gave a certain answer: it has what it should, or lacks it; or what it has is damaged, and cannot make enough of too few. */

@@ -7,7 +7,7 @@ import { setMaxListeners } from 'node:events';
 import { StorageError, compareKeys, isStorageError, keyAfter, withLimit } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive, WalkEntry, WalkOptions } from '../../drive/index.js';
-import { entryInBrief, parseXlMetaIndex, type XlVersionEntry } from '../../format/index.js';
+import { entryInBrief, isHidden, parseXlMetaIndex, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { isLate, markLate } from '../read/late-drives.js';
@@ -257,7 +257,9 @@ export class SetListing {
       ...(signal && { signal }),
     });
     try {
-      return (await below.next()) !== undefined;
+      for (let entry = await below.next(); entry !== undefined; entry = await below.next())
+        if (!entry.versions.every(isHidden)) return true;
+      return false;
     } finally {
       await below.close();
     }

@@ -8,6 +8,7 @@ import { PART_NUMBER_MAX, StorageError, isStorageError } from '../../base/index.
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME, entryDataDir, uploadsFolder, type ObjectVersion } from '../../format/index.js';
 import { BodyReader } from '../write/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
+import { storedVersionOf } from '../read/identify-shards.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import type { Body, PartInfo } from '../types.js';
@@ -131,7 +132,7 @@ async function bringPart(
   part: ObjectVersion['parts'][number] & { readonly start: number },
 ): Promise<void> {
   const { ref } = old;
-  const reader = new StripeReader(found, whole, SYSTEM_VOLUME, old.folder, context.dataLatency, () => undefined);
+  const reader = new StripeReader(await storedVersionOf(found, whole, SYSTEM_VOLUME, old.folder), context.dataLatency);
   const stream = part.size === 0 ? [] : reader.read({ start: part.start, length: part.size }, undefined);
   const body: Body = { size: part.size, stream: asyncOf(stream), digests: ['md5'] };
   const bodyReader = new BodyReader(body, ref, undefined);

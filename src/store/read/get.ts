@@ -1,12 +1,15 @@
 /** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
 import { StorageError } from '../../base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
 import { LEGACY_DATA_DIR, placeOnTier, tierOf, type ObjectVersion } from '../../format/index.js';
 import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
 import { notFoundError } from '../quorum.js';
 import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from '../types.js';
 import { checkRange } from './block-plan.js';
-import { decodeInline, isInlineVersion } from './inline-reader.js';
+import type { StoredVersion } from './drive-shard.js';
+import { storedVersionOf } from './identify-shards.js';
+import { decodeInline } from './inline-reader.js';
 import type { FoundVersion } from './read-version.js';
 import { StripeReader } from './stripe-reader.js';
 import { lostCopyError, whereOnTier } from './tiers.js';
@@ -39,9 +42,10 @@ export async function openObject(
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
     if (whereOnTier(info) !== undefined) return openOnTier(context, info, options.signal);
-    const opened = isInlineVersion(found, info)
-      ? openInline(context, ref, found, info, options.signal)
-      : await openStriped(context, ref, found, info, options);
+    const stored = await storedVersionOf(found, info, ref.bucket, ref.path);
+    const opened =
+      openInline(context, found.set, stored, info, options.signal) ??
+      (await openStriped(context, found.set, stored, info, options));
     if (opened !== undefined) return opened;
     // Shards are missing or damaged on the drives that were asked, or the version has just been replaced: have all drives say.
     const next = await locate(context, ref, { inline: true, askAll: true });
@@ -85,12 +89,12 @@ function unreadable({ bucket, key }: ObjectRef, { versionId, erasure }: ObjectVe
 /** The object from the answers at hand; undefined where they do not suffice. */
 function openInline(
   context: StoreContext,
-  ref: ObjectRef,
-  found: FoundVersion,
+  set: ErasureSet,
+  stored: StoredVersion,
   info: ObjectInfo,
   signal: AbortSignal | undefined,
 ): OpenedObject | undefined {
-  const body = decodeInline(found, info, () => context.notices.damaged(found.set, ref.bucket, ref.path, 'normal'));
+  const body = decodeInline(stored, () => context.notices.damaged(set, stored.volume, stored.path, 'normal'));
   if (body === undefined) return undefined;
   return {
     info,
@@ -112,14 +116,15 @@ async function* readInline(
 
 async function openStriped(
   context: StoreContext,
-  ref: ObjectRef,
-  found: FoundVersion,
+  set: ErasureSet,
+  stored: StoredVersion,
   info: ObjectInfo,
   { signal, readsAll = false }: OpenOptions,
 ): Promise<OpenedObject | undefined> {
-  const reader = new StripeReader(found, info, ref.bucket, ref.path, context.dataLatency, (scan) =>
-    context.notices.damaged(found.set, ref.bucket, ref.path, scan),
-  );
+  const reader = new StripeReader(stored, context.dataLatency, {
+    onDamage: (scan) => context.notices.damaged(set, stored.volume, stored.path, scan),
+    isHealing: (drive) => set.isHealing(drive),
+  });
   try {
     await reader.check(readsAll);
   } catch (error) {

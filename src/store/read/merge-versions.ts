@@ -6,7 +6,13 @@
 import { StorageError, isStorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { compareHeaders, encodeObjectPath, parseXlMetaIndex, type XlVersionEntry } from '../../format/index.js';
+import {
+  compareHeaders,
+  encodeObjectPath,
+  isHidden,
+  parseXlMetaIndex,
+  type XlVersionEntry,
+} from '../../format/index.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { absenceQuorumOf, mostAlike, sayOfError, type DriveSays, type Outcome } from '../quorum.js';
 import { identityOf } from '../same-version.js';
@@ -41,11 +47,16 @@ export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEnt
   const versions = [...groups.values()].flatMap((holders) =>
     mostAlike(holders)
       .slice(0, 1)
-      .map(({ entry }) => ({ entry, count: holders.length })),
+      .map(({ entry }) => ({ entry, count: holders.length, group: holders })),
   );
-  for (const { entry, count } of versions.sort((a, b) => compareHeaders(a.entry.header, b.entry.header))) {
+  for (const { entry, count, group } of versions.sort((a, b) => compareHeaders(a.entry.header, b.entry.header))) {
     const { versionId } = entry.header;
     if (taken.has(versionId)) continue;
+    // A version whose deletion awaits replication is not shown, however many drives have it. MinIO never heals it.
+    if (count < holdersMin && group.some((held) => isHidden(held.entry))) {
+      taken.add(versionId);
+      continue;
+    }
     holders.set(versionId, (holders.get(versionId) ?? 0) + count);
     if (count >= holdersMin) {
       taken.add(versionId);

@@ -5,7 +5,7 @@
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
 import { hashOrder, withDrivesOfNow, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { parseXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
+import { entryShardIndex, parseXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import {
   absenceQuorumOf,
@@ -17,7 +17,7 @@ import {
   type DriveSays,
   type Named,
 } from '../quorum.js';
-import { isOwnAmong, isOwnShard, sameHeader, sameVersions } from '../same-version.js';
+import { sameHeader, sameVersions } from '../same-version.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
 import { withoutUnhealed } from './missed-by.js';
@@ -116,12 +116,8 @@ class Poll {
     const decision = this.#decide();
     if (decision.kind !== 'found') return 'undecided';
     const { agreed } = decision;
-    // Whether a strange record can be made sense of all of them tell.
-    const isPlain = (slot: number): boolean => {
-      const held = this.#held(slot, agreed);
-      return held === undefined || isOwnShard(held, agreed.version, slot);
-    };
-    if (!agreed.slots.every(isPlain)) return 'undecided';
+    // An unexpected shard index can only be judged with the records of all drives.
+    if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
     if (this.query.inline && !agreed.entry.header.isInline) await this.#askNearby(slots);
     const latest = first.find(({ header }) => !header.isFreeVersion);
     return this.#found(agreed, agreed.entry.header.versionId === latest?.header.versionId);
@@ -205,10 +201,7 @@ class Poll {
       const isLatest =
         latest.kind === 'found' && latest.agreed.entry.header.versionId === decision.agreed.entry.header.versionId;
       this.#noteDamage(decision.agreed);
-      return this.#found(
-        { ...decision.agreed, slots: decision.agreed.slots.filter((slot) => this.#isOwn(slot, decision.agreed)) },
-        isLatest,
-      );
+      return this.#found(decision.agreed, isLatest);
     }
     const { bucket, key, versionId, set } = this.query;
     if (decision.kind === 'absent') {
@@ -232,6 +225,8 @@ class Poll {
   #noteDamage(agreed: AgreedVersion): void {
     const { onDamage } = this.query;
     if (onDamage === undefined) return;
+    // MinIO's numbering by slot needs no heal as long as all drives have it.
+    const isBySlot = agreed.slots.every((slot) => this.#recordedNumber(slot, agreed) === slot + 1);
     const damaged = this.#answers.flatMap((answer, slot) => {
       if (
         answer === undefined ||
@@ -240,7 +235,8 @@ class Poll {
       )
         return [];
       const held = this.#held(slot, agreed);
-      return held !== undefined && sameHeader(held, agreed.entry) && this.#isOwn(slot, agreed) ? [] : [slot];
+      const isSame = held !== undefined && sameHeader(held, agreed.entry);
+      return isSame && (isBySlot || this.#namesOwnShard(slot, agreed)) ? [] : [slot];
     });
     if (damaged.length > 0) onDamage(damaged);
   }
@@ -263,10 +259,15 @@ class Poll {
       : undefined;
   }
 
-  /** False where the drive's record is of another drive's shard. */
-  #isOwn(slot: number, agreed: AgreedVersion): boolean {
-    const records = this.#answers.map((_, i) => this.#held(i, agreed));
-    return isOwnAmong(records, agreed.version, slot);
+  /** The 1-based shard index in the drive's record; 0 where it has none. */
+  #recordedNumber(slot: number, agreed: AgreedVersion): number {
+    const held = this.#held(slot, agreed);
+    return held === undefined ? 0 : entryShardIndex(held);
+  }
+
+  #namesOwnShard(slot: number, agreed: AgreedVersion): boolean {
+    const { version } = agreed;
+    return version.kind !== 'object' || this.#recordedNumber(slot, agreed) === version.erasure.distribution[slot];
   }
 
   #found(agreed: AgreedVersion, isLatest: boolean): FoundVersion {

@@ -1,21 +1,15 @@
 /**
- * One drive's part files of a version, in pieces that were verified: each frame by its own hash, a file of before 2019 as a whole,
- * before anything of it is used.
+ * One drive's shard of a version, inline or in part files, in verified pieces: each frame by its own hash, a file from
+ * before 2019 as a whole, before any of it is used.
  */
-import { StorageError, isStorageError } from '../../base/index.js';
+import { StorageError } from '../../base/index.js';
 import type { DataReader } from '../../drive/index.js';
 import { FRAME_HASH_SIZE, shardFileSize, type Block } from '../../erasure/index.js';
-import {
-  LEGACY_DATA_DIR,
-  decodeVersion,
-  entryDataDir,
-  type FileHash,
-  type ObjectVersion,
-  type XlMeta,
-  type XlVersionEntry,
-} from '../../format/index.js';
+import type { FileHash, ObjectVersion } from '../../format/index.js';
 import { createFileHash } from '../../hash/index.js';
-import { recordOf, sameBytes } from '../same-version.js';
+import { sameBytes } from '../same-version.js';
+import type { DriveShard } from './drive-shard.js';
+import { intactPiece } from './inline-reader.js';
 
 /** Bytes hashed before other work gets its turn. */
 const SLICE_BYTES = 1024 * 1024;
@@ -27,12 +21,14 @@ export interface PartBlock extends Block {
 
 export class ShardReader {
   readonly #verified = new Map<number, Promise<void>>();
+  readonly #reader: DataReader;
+  readonly #own: ObjectVersion;
 
-  /** `own`: the version as the record of the drive itself has it. */
-  constructor(
-    private readonly reader: DataReader,
-    private readonly own: ObjectVersion,
-  ) {}
+  /** Pins the part files until `close`. */
+  constructor({ drive, own, inline }: DriveShard, volume: string, path: string) {
+    this.#reader = inline === undefined ? drive.openData(volume, path, own.dataDir) : inlineReader(inline);
+    this.#own = own;
+  }
 
   /**
    * Fills `piece` with the drive's piece of a block. `use` is told of each call that writes into it. Throws frame-corrupt, and what the drive
@@ -40,32 +36,32 @@ export class ShardReader {
    */
   async read(block: PartBlock, piece: Uint8Array, use: (call: Promise<void>) => Promise<void>): Promise<void> {
     const { partNumber, index, frameOffset } = block;
-    const part = this.own.parts.find(({ number }) => number === partNumber);
+    const part = this.#own.parts.find(({ number }) => number === partNumber);
     if (part?.fileHash === undefined) {
-      await use(this.reader.readFrame(partNumber, frameOffset, piece));
+      await use(this.#reader.readFrame(partNumber, frameOffset, piece));
       return;
     }
-    const isWhole = shardFileSize(part.size, this.own.erasure) === piece.length;
+    const isWhole = shardFileSize(part.size, this.#own.erasure) === piece.length;
     if (!isWhole) await this.#verify(partNumber, part.size, part.fileHash);
-    await use(this.reader.read(partNumber, frameOffset - index * FRAME_HASH_SIZE, piece));
+    await use(this.#reader.read(partNumber, frameOffset - index * FRAME_HASH_SIZE, piece));
     if (isWhole && !sameBytes(hashOf(piece, part.fileHash), part.fileHash.hash)) throw damaged(partNumber);
   }
 
   /** Shows that a part is there. */
   async check(partNumber: number): Promise<void> {
-    const part = this.own.parts.find(({ number }) => number === partNumber);
-    if (part?.fileHash === undefined) await this.reader.read(partNumber, 0, new Uint8Array(FRAME_HASH_SIZE));
+    const part = this.#own.parts.find(({ number }) => number === partNumber);
+    if (part?.fileHash === undefined) await this.#reader.read(partNumber, 0, new Uint8Array(FRAME_HASH_SIZE));
     else await this.#verify(partNumber, part.size, part.fileHash);
   }
 
   close(): void {
-    this.reader.close();
+    this.#reader.close();
   }
 
   #verify(partNumber: number, partSize: number, fileHash: FileHash): Promise<void> {
     let verified = this.#verified.get(partNumber);
     if (verified === undefined) {
-      verified = verifyFile(this.reader, partNumber, shardFileSize(partSize, this.own.erasure), fileHash);
+      verified = verifyFile(this.#reader, partNumber, shardFileSize(partSize, this.#own.erasure), fileHash);
       verified.catch(() => undefined);
       this.#verified.set(partNumber, verified);
     }
@@ -91,26 +87,19 @@ export async function verifyFile(
   if (!sameBytes(hasher.digest(), fileHash.hash)) throw damaged(partNumber);
 }
 
-/** The version as a drive's own record has it; undefined where the record is needed to read its files and is not there. */
-export function ownVersion(
-  meta: XlMeta | undefined,
-  entry: XlVersionEntry,
-  version: ObjectVersion,
-): ObjectVersion | undefined {
-  const own = recordOf(meta, version);
-  if (version.dataDir === LEGACY_DATA_DIR) return own?.header.type === 'legacy' ? decodeOwn(own) : undefined;
-  if (own === undefined || sameBytes(own.headerBytes, entry.headerBytes)) return version;
-  return { ...version, dataDir: entryDataDir(own) ?? version.dataDir };
-}
-
-function decodeOwn(entry: XlVersionEntry): ObjectVersion | undefined {
-  try {
-    const version = decodeVersion(entry);
-    return version.kind === 'object' ? version : undefined;
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+/** An inline stream has the same frames as a part file. */
+function inlineReader(stream: Uint8Array): DataReader {
+  const fill = (partNumber: number, target: Uint8Array, bytes: Uint8Array | undefined): Promise<void> => {
+    if (bytes?.length !== target.length) return Promise.reject(damaged(partNumber));
+    target.set(bytes);
+    return Promise.resolve();
+  };
+  return {
+    read: (partNumber, offset, target) => fill(partNumber, target, stream.subarray(offset, offset + target.length)),
+    readFrame: (partNumber, frameOffset, target) =>
+      fill(partNumber, target, intactPiece(stream, { frameOffset, shardSize: target.length })),
+    close: () => undefined,
+  };
 }
 
 function hashOf(bytes: Uint8Array, { algorithm }: FileHash): Uint8Array {

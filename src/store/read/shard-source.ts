@@ -15,10 +15,11 @@ export interface ShardSourceOptions {
   readonly reader: ShardReader;
   /** Told once of each kind. */
   readonly onDamage: (damage: Damage) => void;
-  /** Parts that it is known not to have. */
-  readonly lacks?: Iterable<number>;
-  /** Looks at the drive's record before anything is read; where that rejects, the drive is of no use. */
-  readonly checkRecord?: (() => Promise<void>) | undefined;
+  /**
+   * Reads the drive's record before its data. Resolves with another reader where the record describes another form of
+   * the shard, and rejects where the drive cannot be used.
+   */
+  readonly checkRecord?: (() => Promise<ShardReader | undefined>) | undefined;
 }
 
 export class ShardSource implements RaceEntrant {
@@ -31,12 +32,14 @@ export class ShardSource implements RaceEntrant {
   #lacks: Set<number> | undefined;
   #told: Set<Damage> | undefined;
   #checked: Promise<void> | undefined;
+  #reader: ShardReader;
+  #isClosed = false;
 
   constructor(options: ShardSourceOptions) {
     this.#options = options;
     this.drive = options.drive;
     this.shard = options.shard;
-    if (options.lacks !== undefined) this.#lacks = new Set(options.lacks);
+    this.#reader = options.reader;
   }
 
   mayHave(partNumber: number): boolean {
@@ -45,11 +48,11 @@ export class ShardSource implements RaceEntrant {
 
   /** The drive's piece of a block, verified. Throws frame-corrupt, and what the drive throws. */
   async read(block: PartBlock, memory: BlockMemory): Promise<{ readonly shard: number; readonly piece: Uint8Array }> {
-    const { reader, checkRecord } = this.#options;
+    const { checkRecord } = this.#options;
     if (checkRecord !== undefined) await this.#check(checkRecord);
     const piece = memory.piece(this.shard);
     try {
-      await reader.read(block, piece, (call) => memory.use(call));
+      await this.#reader.read(block, piece, (call) => memory.use(call));
     } catch (error) {
       this.#note(error, block.partNumber);
       throw error;
@@ -59,10 +62,10 @@ export class ShardSource implements RaceEntrant {
 
   /** Shows that a part is there. */
   async find(partNumber: number): Promise<void> {
-    const { reader, checkRecord } = this.#options;
+    const { checkRecord } = this.#options;
     if (checkRecord !== undefined) await this.#check(checkRecord);
     try {
-      await reader.check(partNumber);
+      await this.#reader.check(partNumber);
     } catch (error) {
       this.#note(error, partNumber);
       throw error;
@@ -70,14 +73,22 @@ export class ShardSource implements RaceEntrant {
   }
 
   close(): void {
-    this.#options.reader.close();
+    this.#isClosed = true;
+    this.#reader.close();
   }
 
-  #check(checkRecord: () => Promise<void>): Promise<void> {
-    this.#checked ??= checkRecord().catch((error: unknown) => {
-      this.failure = error;
-      throw error;
-    });
+  #check(checkRecord: () => Promise<ShardReader | undefined>): Promise<void> {
+    this.#checked ??= checkRecord().then(
+      (reader) => {
+        if (reader === undefined) return;
+        (this.#isClosed ? reader : this.#reader).close();
+        this.#reader = reader;
+      },
+      (error: unknown) => {
+        this.failure = error;
+        throw error;
+      },
+    );
     return this.#checked;
   }
 

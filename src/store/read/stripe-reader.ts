@@ -1,21 +1,21 @@
 /**
- * A version's bytes from its part files: block by block, the next one read ahead, every frame verified, whatever is
+ * A version's bytes from its shards: block by block, the next one read ahead, every frame verified, whatever is
  * missing, damaged or late rebuilt from other shards.
  */
 import { StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { LARGE_SLAB_SIZE, blockCount, shardSize as shardSizeOf } from '../../erasure/index.js';
-import { parseXlMeta, type ObjectVersion, type XlVersionEntry } from '../../format/index.js';
+import { parseXlMeta, type ObjectVersion } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
-import { isOwnAmong, recordOf } from '../same-version.js';
 import type { ByteRange } from '../types.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
+import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
 import { completeData, readShards, type Shards } from './good-shards.js';
+import { identifyShards } from './identify-shards.js';
 import type { Latency } from './latency.js';
 import { ReadMemory, type BlockMemory } from './read-memory.js';
-import type { FoundVersion } from './read-version.js';
 import { raceShards } from './shard-race.js';
-import { ShardReader, ownVersion } from './shard-reader.js';
+import { ShardReader } from './shard-reader.js';
 import { ShardSource } from './shard-source.js';
 
 /** Bytes as they are given out: slices of memory that `release` gives back. */
@@ -24,15 +24,19 @@ interface ReadyBytes {
   readonly release: () => void;
 }
 
+interface StripeReaderOptions {
+  /** Called once for each source whose files are missing or corrupt. */
+  readonly onDamage?: (scan: 'normal' | 'deep') => void;
+  /** Drives that are being healed are read last. */
+  readonly isHealing?: (drive: Drive) => boolean;
+}
+
 export class StripeReader {
   readonly #version: ObjectVersion;
-  readonly #place: { readonly volume: string; readonly path: string };
+  readonly #stored: StoredVersion;
   readonly #sources: readonly ShardSource[];
   readonly #latency: Latency;
-  /** Each drive's own of the version, by slot. */
-  readonly #records: (XlVersionEntry | undefined)[];
-  /** Told once of each source whose files are missing or damaged. */
-  readonly #onDamage: (scan: 'normal' | 'deep') => void;
+  readonly #onDamage: StripeReaderOptions['onDamage'];
   /** Memory of the blocks in flight, from the first read on. */
   #memory: Promise<ReadMemory> | undefined;
   /** Blocks that were read when it was opened, and not given out yet. */
@@ -40,44 +44,30 @@ export class StripeReader {
   #isClosed = false;
 
   /** Pins the version's data on every drive that may have it. */
-  constructor(
-    found: FoundVersion,
-    version: ObjectVersion,
-    volume: string,
-    path: string,
-    latency: Latency,
-    onDamage: (scan: 'normal' | 'deep') => void,
-  ) {
+  constructor(stored: StoredVersion, latency: Latency, { onDamage, isHealing }: StripeReaderOptions = {}) {
+    const { version, volume, path } = stored;
     this.#onDamage = onDamage;
     this.#version = version;
-    this.#place = { volume, path };
+    this.#stored = stored;
     this.#latency = latency;
-    this.#records = found.asked.drives.map((_, slot) => recordOf(found.metas[slot], version));
-    const { distribution, dataShards } = version.erasure;
-    const rank = (slot: number, drive: Drive): number => {
-      const shard = (distribution[slot] ?? 1) - 1;
-      // To bring a shard from another node costs more than to rebuild it from parity that is here.
-      return (
-        (found.set.isHealing(drive) ? 4000 : 0) + (drive.isLocal ? 0 : 2000) + (shard >= dataShards ? 1000 : 0) + shard
+    // Fetching a shard from another node costs more than rebuilding it from local parity.
+    const rank = ({ drive, index }: DriveShard): number =>
+      (isHealing?.(drive) === true ? 4000 : 0) +
+      (drive.isLocal ? 0 : 2000) +
+      (index >= version.erasure.dataShards ? 1000 : 0) +
+      index;
+    this.#sources = distinctShards(stored.shards)
+      .sort((a, b) => rank(a) - rank(b))
+      .map(
+        (shard) =>
+          new ShardSource({
+            drive: shard.drive,
+            shard: shard.index,
+            reader: new ShardReader(shard, volume, path),
+            onDamage: (damage) => onDamage?.(damage === 'file-not-found' ? 'normal' : 'deep'),
+            checkRecord: shard.meta === undefined ? () => this.#checkRecord(shard) : undefined,
+          }),
       );
-    };
-    const usable = found.asked.drives.flatMap((drive, slot) => {
-      if (drive?.state !== 'online' || !isOwnAmong(this.#records, version, slot)) return [];
-      const own = ownVersion(found.metas[slot], found.entry, version);
-      return own === undefined ? [] : [{ drive, slot, own }];
-    });
-    usable.sort((a, b) => rank(a.slot, a.drive) - rank(b.slot, b.drive));
-    this.#sources = usable.map(
-      ({ drive, slot, own }) =>
-        new ShardSource({
-          drive,
-          shard: (distribution[slot] ?? 1) - 1,
-          reader: new ShardReader(drive.openData(volume, path, own.dataDir), own),
-          onDamage: (damage) => onDamage(damage === 'file-not-found' ? 'normal' : 'deep'),
-          // A drive that was not asked for its record yet.
-          checkRecord: found.metas[slot] === undefined ? () => this.#checkRecord(drive, slot) : undefined,
-        }),
-    );
   }
 
   /**
@@ -190,15 +180,26 @@ export class StripeReader {
     }
   }
 
-  /** Rejects where the drive holds another drive's shard, which nothing in the data itself would tell. A record that cannot be read tells nothing. */
-  async #checkRecord(drive: Drive, slot: number): Promise<void> {
-    const { volume, path } = this.#place;
-    const meta = await outcomeOf(drive.readXlMeta(volume, path, { inline: false }).then(parseXlMeta));
-    if (!meta.ok) return;
-    this.#records[slot] = recordOf(meta.value, this.#version);
-    if (isOwnAmong(this.#records, this.#version, slot)) return;
-    this.#onDamage('normal');
-    throw new StorageError('frame-corrupt', `The drive ${drive.endpoint} holds the data of another drive`);
+  /**
+   * For a drive whose record has not been read yet. Rejects where it holds another shard than the one assumed, which
+   * its bitrot hashes would not reveal. Without a readable record, the assumption stands.
+   */
+  async #checkRecord(assumed: DriveShard): Promise<ShardReader | undefined> {
+    const { drive, source, index } = assumed;
+    const { volume, path, entry } = this.#stored;
+    const meta = await outcomeOf(drive.readXlMeta(volume, path, { inline: entry.header.isInline }).then(parseXlMeta));
+    const shard = meta.ok ? describeShard(this.#stored, { ...assumed, meta: meta.value }, source) : undefined;
+    if (shard === undefined) return undefined;
+    if (shard.index !== index) {
+      const shards = this.#stored.shards.map((other) => (other === assumed ? shard : other));
+      const identified = await identifyShards({ ...this.#stored, shards });
+      if (!identified.shards.some((other) => other.source === source && other.index === index)) {
+        this.#onDamage?.('normal');
+        throw new StorageError('frame-corrupt', `The drive ${drive.endpoint} holds the data of another drive`);
+      }
+    }
+    const isAsAssumed = shard.inline === undefined && shard.own.dataDir === assumed.own.dataDir;
+    return isAsAssumed ? undefined : new ShardReader(shard, volume, path);
   }
 }
 

@@ -1,31 +1,17 @@
 /** What is left of each version of one key: which drives have a good shard, and whether there are enough of them. */
-import {
-  entryDataDir,
-  entryShardIndex,
-  isPurged,
-  LEGACY_DATA_DIR,
-  tierAloneOf,
-  tierOf,
-  type ObjectVersion,
-  type Version,
-  type XlVersionEntry,
-} from '../../format/index.js';
+import { isPurged, tierAloneOf, tierOf, type ObjectVersion, type XlVersionEntry } from '../../format/index.js';
 import type { MetaAnswer } from '../heal/object-state.js';
-import { partShapes } from '../heal/object-state.js';
-import { inlineState, partsState } from '../heal/survey.js';
+import { checkShard, hasData, type CheckedShard } from '../heal/shard-check.js';
 import type { HealScan } from '../heal/types.js';
 import { decideVersion, heldVersions, type AgreedVersion, type DriveSays } from '../quorum.js';
-import { inlineStream } from '../read/inline-reader.js';
-import type { FoundVersion } from '../read/read-version.js';
-import { ownVersion } from '../read/shard-reader.js';
-import { areNumberedBySlot } from '../same-version.js';
+import { describeShards, distinctShards, isInPlace, type DriveShard } from '../read/drive-shard.js';
+import { isDecodable } from '../read/held-stripes.js';
+import { identifyShards } from '../read/identify-shards.js';
 import type { HeldKey } from './keys.js';
-import { seat } from './seats.js';
-import { isReadableInPieces } from './stripes.js';
 import type { SalvageSet, SalvageState, SalvageVerdict, SalvagedVersion } from './types.js';
 
 /** An object of a set as its drives have it. */
-export interface SalvageSubject {
+interface SalvageSubject {
   readonly set: SalvageSet;
   readonly volume: string;
   readonly held: HeldKey;
@@ -60,7 +46,7 @@ export async function judgeVersions(subject: SalvageSubject, scan: HealScan): Pr
       good: one.good,
       needed: one.needed,
       states: one.states,
-      seated: () => ({ ...one.seated(), isLatest }),
+      shards: one.shards,
     };
   });
 }
@@ -71,7 +57,7 @@ interface Judged {
   readonly good: number;
   readonly needed: number;
   readonly total: number;
-  readonly seated: () => FoundVersion;
+  readonly shards: readonly DriveShard[];
 }
 
 function verdictOf(
@@ -93,188 +79,65 @@ function sayOf(answer: MetaAnswer, set: SalvageSet, index: number): DriveSays {
   return answer.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
 }
 
-/** `keeping`: where its data is, if that is known already. */
-async function judge(
-  subject: SalvageSubject,
-  held: AgreedVersion,
-  scan: HealScan,
-  keeping = keepingOf(subject.held.answers, held, held.version),
-  mayBeBySlot = true,
-): Promise<Judged> {
+async function judge(subject: SalvageSubject, held: AgreedVersion, scan: HealScan): Promise<Judged> {
   const { set, held: key } = subject;
   const { version } = held;
-  const own = new Map(held.slots.map((index) => [index, ownEntry(key.answers[index], held)] as const));
-  const absent = (index: number): SalvageState => lackOf(key.answers[index], held.entry);
-  if (version.kind === 'delete-marker') {
-    const states = set.sources.map((_, i): SalvageState => (own.has(i) ? 'ok' : absent(i)));
-    return {
-      held,
-      states,
-      good: own.size,
-      needed: 1,
-      total: Math.min(set.size, set.sources.length),
-      seated: () => seat(subject, held, new Map()),
-    };
-  }
-  const { dataShards, parityShards, distribution } = version.erasure;
-  const total = dataShards + parityShards;
-  const isBySlot = mayBeBySlot && areNumberedBySlot(recordsBySlot(set, own), version);
-  const shards = new Map([...own].map(([index, entry]) => [index, shardOf(set, index, entry, version, isBySlot)]));
-  const states = await Promise.all(
-    set.sources.map(async (_, i): Promise<SalvageState> =>
-      own.has(i) ? dataState(subject, i, version, own.get(i), keeping, scan) : absent(i),
-    ),
-  );
-  const seats = new Map<number, number>();
-  const take = (index: number, shard: number | undefined, isGood: boolean): void => {
-    if (shard === undefined || shard < 1 || shard > total) return;
-    const before = seats.get(shard);
-    if (before === undefined || (isGood && states[before] !== 'ok')) seats.set(shard, index);
+  const byRecords: Judged = {
+    held,
+    states: set.sources.map((_, i) => (held.slots.includes(i) ? 'ok' : lackOf(key.answers[i], held.entry))),
+    good: held.slots.length,
+    needed: 1,
+    total:
+      version.kind === 'object'
+        ? version.erasure.dataShards + version.erasure.parityShards
+        : Math.min(set.size, set.sources.length),
+    shards: [],
   };
-  for (const [index, shard] of shards) take(index, shard, states[index] === 'ok');
-  const goodShards = new Set([...shards].flatMap(([index, shard]) => (states[index] === 'ok' ? [shard] : [])));
-  const needed = version.size === 0 || keeping === 'none' ? 1 : dataShards;
-  let good = version.size === 0 ? own.size : goodShards.size;
-  if (good < needed && keeping === 'parts' && version.dataDir !== LEGACY_DATA_DIR) {
-    // Part files whose record is gone: with another drive's record they can be read. Those of a legacy version need their own.
-    for (const [index, { homeSlot, drive }] of set.sources.entries()) {
-      const shard = homeSlot === undefined ? undefined : distribution[homeSlot];
-      if (own.has(index) || shard === undefined || goodShards.has(shard)) continue;
-      const state = await partsState(
-        { volume: subject.volume, path: key.path },
-        drive,
-        version,
-        partShapes(version),
-        'deep',
-      );
-      if (state !== 'ok' && state !== 'corrupt') continue;
-      take(index, shard, state === 'ok');
-      if (state === 'ok') goodShards.add(shard);
-    }
-    good = goodShards.size;
-  }
-  const ofOldRecords = good < needed && keeping === 'inline' ? besideOldRecords(subject, version, own) : [];
-  for (const [index, shard] of ofOldRecords) {
-    take(index, shard, true);
-    goodShards.add(shard);
-    good = goodShards.size;
-  }
-  const seated = (): FoundVersion =>
-    seat(subject, { ...held, slots: [...held.slots, ...ofOldRecords.map(([index]) => index)] }, seats);
-  // No k drives are good throughout, but each stretch of the object may still have k that are.
-  if (
-    good < needed &&
-    seats.size >= needed &&
-    (await isReadableInPieces({ found: seated(), version, volume: subject.volume, path: key.path }))
-  )
-    good = needed;
-  // Drives that hold each other's shards can look as if numbered by slot.
-  if (good < needed && isBySlot) return judge(subject, held, scan, keeping, false);
+  if (version.kind !== 'object' || tierAloneOf(version) !== undefined) return byRecords;
+  const judged = await judgeShards(subject, byRecords, version, scan);
   // Without the copy that was restored from a tier, the record still says where the data is.
-  if (good < needed && tierOf(version) !== undefined) return judge(subject, held, scan, 'none');
-  const shown = states.map((state, i): SalvageState =>
-    state === 'ok' && isMisplaced(set, i, shards.get(i), distribution) ? 'misplaced' : state,
-  );
-  return { held, states: shown, good, needed, total: Math.max(total, needed), seated };
+  return judged.good < judged.needed && tierOf(version) !== undefined ? byRecords : judged;
 }
 
-function recordsBySlot(
-  set: SalvageSet,
-  own: ReadonlyMap<number, XlVersionEntry>,
-): readonly (XlVersionEntry | undefined)[] {
-  const records = new Array<XlVersionEntry | undefined>(set.size).fill(undefined);
-  for (const [index, entry] of own) {
-    const slot = set.sources[index]?.homeSlot;
-    if (slot !== undefined) records[slot] = entry;
-  }
-  return records;
-}
-
-/** The shard that a source has: as its record says, or as the drive stands where records have the number of the slot. */
-function shardOf(
-  set: SalvageSet,
-  index: number,
-  entry: XlVersionEntry,
-  { erasure }: ObjectVersion,
-  isBySlot: boolean,
-): number {
-  const home = set.sources[index]?.homeSlot ?? -1;
-  const noted = entryShardIndex(entry);
-  return noted === 0 || (isBySlot && noted === home + 1) ? (erasure.distribution[home] ?? 0) : noted;
-}
-
-function isMisplaced(
-  set: SalvageSet,
-  index: number,
-  shard: number | undefined,
-  distribution: readonly number[],
-): boolean {
-  const slot = set.sources[index]?.homeSlot;
-  return slot !== undefined && shard !== undefined && distribution[slot] !== shard;
-}
-
-/** The drive's own record of the version. */
-function ownEntry(answer: MetaAnswer | undefined, { entry }: AgreedVersion): XlVersionEntry {
-  const { versionId, modTimeNs, type } = entry.header;
-  const own =
-    answer?.kind === 'meta'
-      ? answer.meta.versions.find(
-          ({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs && header.type === type,
-        )
-      : undefined;
-  return own ?? entry;
+async function judgeShards(
+  { set, volume, held: { path, answers } }: SalvageSubject,
+  byRecords: Judged,
+  version: ObjectVersion,
+  scan: HealScan,
+): Promise<Judged> {
+  const { entry, slots } = byRecords.held;
+  const holders = set.sources.map(({ drive, homeSlot }, i) => {
+    const answer = answers[i];
+    return { drive, slot: homeSlot, meta: answer?.kind === 'meta' ? answer.meta : undefined };
+  });
+  const described = describeShards({ entry, version }, holders);
+  const stored = await identifyShards({ entry, version, volume, path, shards: described });
+  // Unconfirmed shards are worth a try here: what is rescued is checked against its ETag.
+  const all = [...stored.shards, ...stored.unidentified];
+  const check = (isHolder: boolean, depth: HealScan): Promise<CheckedShard[]> =>
+    Promise.all(
+      all.filter(({ source }) => slots.includes(source) === isHolder).map((shard) => checkShard(stored, shard, depth)),
+    );
+  const checked = await check(true, scan);
+  const states = byRecords.states.map((state, i): SalvageState => {
+    const shard = checked.find(({ source }) => source === i);
+    if (shard === undefined) return state;
+    return shard.state === 'ok' && !isInPlace(shard, version) ? 'misplaced' : shard.state;
+  });
+  if (version.size === 0) return { ...byRecords, states };
+  const needed = version.erasure.dataShards;
+  const intact = (): CheckedShard[] => checked.filter(({ state }) => state === 'ok');
+  // Data whose record is gone or outdated can be read with another drive's record.
+  if (distinctShards(intact()).length < needed) checked.push(...(await check(false, 'deep')).filter(hasData));
+  const shards = distinctShards([...intact(), ...checked]);
+  const good = distinctShards(intact()).length;
+  // Too few shards are intact throughout, but each stripe may still have enough.
+  const isPiecewise = good < needed && shards.length >= needed && (await isDecodable({ ...stored, shards }));
+  return { ...byRecords, states, good: isPiecewise ? needed : good, needed, shards };
 }
 
 function lackOf(answer: MetaAnswer | undefined, { header }: XlVersionEntry): SalvageState {
   if (answer === undefined || answer.kind === 'absent') return 'missing';
   if (answer.kind !== 'meta') return answer.kind;
   return answer.meta.versions.some((other) => other.header.versionId === header.versionId) ? 'outdated' : 'missing';
-}
-
-type Keeping = 'none' | 'inline' | 'parts';
-
-function keepingOf(answers: readonly MetaAnswer[], { entry, slots }: AgreedVersion, version: Version): Keeping {
-  if (version.kind !== 'object' || version.size === 0) return 'none';
-  if (entry.header.type === 'legacy') return 'parts';
-  if (tierAloneOf(version) !== undefined) return 'none';
-  return slots.some((index) => inlineStream(metaOf(answers[index]), version) !== undefined) ? 'inline' : 'parts';
-}
-
-/** A copy onto itself changes the record alone: drives that missed it have the same data beside the old one. Their indexes and shards. */
-function besideOldRecords(
-  { set, held }: SalvageSubject,
-  version: ObjectVersion,
-  own: ReadonlyMap<number, XlVersionEntry>,
-): [index: number, shard: number][] {
-  return set.sources.flatMap(({ homeSlot }, index) => {
-    const answer = held.answers[index];
-    const shard = version.erasure.distribution[homeSlot ?? -1];
-    if (own.has(index) || shard === undefined || answer?.kind !== 'meta') return [];
-    const old = answer.meta.versions.find(({ header }) => header.versionId === version.versionId);
-    // Every write makes a data directory of its own, also where the data lies in the record.
-    const isSameData = old?.header.type === 'object' && entryDataDir(old) === version.dataDir;
-    return isSameData && inlineState(answer, version) === 'ok' ? [[index, shard]] : [];
-  });
-}
-
-function metaOf(answer: MetaAnswer | undefined) {
-  return answer?.kind === 'meta' ? answer.meta : undefined;
-}
-
-async function dataState(
-  subject: SalvageSubject,
-  index: number,
-  version: ObjectVersion,
-  entry: XlVersionEntry | undefined,
-  keeping: Keeping,
-  scan: HealScan,
-): Promise<SalvageState> {
-  const { set, held, volume } = subject;
-  const answer = held.answers[index];
-  const drive = set.sources[index]?.drive;
-  if (keeping === 'none' || answer === undefined || drive === undefined || entry === undefined) return 'ok';
-  if (keeping === 'inline') return inlineState(answer, version);
-  const own = ownVersion(metaOf(answer), entry, version) ?? version;
-  const dataDir = entryDataDir(entry) ?? own.dataDir;
-  return partsState({ volume, path: held.path }, drive, { ...own, dataDir }, partShapes(own), scan);
 }

@@ -1,32 +1,24 @@
 /** The bytes of a version that can be saved, read as the server reads them. */
-import { StorageError } from '../../base/index.js';
-import { entryShardIndex, type ObjectVersion } from '../../format/index.js';
-import { decodeInline, isInlineVersion } from '../read/inline-reader.js';
+import { distinctShards, type DriveShard, type StoredVersion } from '../read/drive-shard.js';
+import { possibleAssignments } from '../read/identify-shards.js';
+import { decodeInline } from '../read/inline-reader.js';
 import { Latency } from '../read/latency.js';
-import type { FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
-import { recordOf } from '../same-version.js';
 import type { ByteRange } from '../types.js';
-import type { SalvageRead } from './stripes.js';
 
-/** Each buffer is valid until the next is asked for. Throws read-quorum where too few shards are good, aborted. */
+/** Each buffer is valid until the next is requested. Throws read-quorum where too few shards are intact, aborted. */
 export async function* readSalvaged(
-  { found, version, volume, path }: SalvageRead,
+  stored: StoredVersion,
   options: { readonly range?: ByteRange; readonly signal?: AbortSignal | undefined } = {},
 ): AsyncGenerator<Uint8Array, void> {
-  const range = options.range ?? { start: 0, length: version.size };
+  const range = options.range ?? { start: 0, length: stored.version.size };
   if (range.length === 0) return;
-  if (isInlineVersion(found, version)) {
-    const body = decodeInline(found, version);
-    if (body === undefined)
-      throw new StorageError(
-        'read-quorum',
-        `Fewer than ${version.erasure.dataShards} drives have good data of ${volume}/${path}`,
-      );
+  const body = decodeInline(stored);
+  if (body !== undefined) {
     yield body.subarray(range.start, range.start + range.length);
     return;
   }
-  const reader = new StripeReader(found, version, volume, path, new Latency(), () => undefined);
+  const reader = new StripeReader(stored, new Latency());
   try {
     yield* reader.read(range, options.signal);
   } finally {
@@ -35,37 +27,18 @@ export async function* readSalvaged(
 }
 
 /**
- * The same version with each drive where its record says, then with each drive, then each two of them, left out, as long as enough are left:
- * where its bytes are not what they were, one of these may be.
+ * What to try where a version does not decode to the original bytes: the other assignments that its records allow,
+ * then the shards without each one, then without each pair, as long as enough are left.
  */
-export function* withoutDrives(found: FoundVersion, version: ObjectVersion): Generator<FoundVersion, void> {
-  const { dataShards } = version.erasure;
-  const seated = found.asked.drives.flatMap((drive, slot) => (drive === undefined ? [] : [slot]));
-  const without = (slots: readonly number[]): FoundVersion => ({
-    ...found,
-    slots: found.slots.filter((slot) => !slots.includes(slot)),
-    asked: {
-      ...found.asked,
-      drives: found.asked.drives.map((drive, slot) => (slots.includes(slot) ? undefined : drive)),
-    },
-  });
-  const asNoted = seatedAsNoted(found, version);
-  if (asNoted !== undefined) yield asNoted;
-  if (seated.length > dataShards) for (const slot of seated) yield without([slot]);
-  if (seated.length <= dataShards + 1) return;
-  for (const [i, one] of seated.entries()) for (const other of seated.slice(i + 1)) yield without([one, other]);
-}
-
-/** Undefined where that is what it is: nearly always. */
-function seatedAsNoted(found: FoundVersion, version: ObjectVersion): FoundVersion | undefined {
-  const { distribution } = version.erasure;
-  const notedSlot = (slot: number): number => {
-    const record = recordOf(found.metas[slot], version);
-    return record === undefined ? slot : distribution.indexOf(entryShardIndex(record));
+export function* alternativeShards(stored: StoredVersion): Generator<readonly DriveShard[], void> {
+  const { shards } = stored;
+  const isCurrent = ({ source, index }: DriveShard): boolean =>
+    shards.some((shard) => shard.source === source && shard.index === index);
+  for (const assignment of possibleAssignments(stored)) if (!assignment.every(isCurrent)) yield assignment;
+  const without = (...left: DriveShard[]): DriveShard[][] => {
+    const rest = shards.filter((shard) => !left.includes(shard));
+    return distinctShards(rest).length >= stored.version.erasure.dataShards ? [rest] : [];
   };
-  const order = distribution.map((_, slot) => distribution.findIndex((_, other) => notedSlot(other) === slot));
-  if (order.every((from, slot) => from === slot || found.metas[slot] === undefined)) return undefined;
-  const asked = { ...found.asked, drives: order.map((from) => found.asked.drives[from]) };
-  const slots = order.flatMap((from, slot) => (found.slots.includes(from) ? [slot] : []));
-  return { ...found, slots, asked, metas: order.map((from) => found.metas[from]) };
+  for (const one of shards) yield* without(one);
+  for (const [i, one] of shards.entries()) for (const other of shards.slice(i + 1)) yield* without(one, other);
 }

@@ -1,11 +1,11 @@
 /**
  * What can be saved from drives without a quorum: any number of drives of one set, in any order, with anything wrong with
- * them. Which drive a shard belongs to is taken from each record (its shard index), never from where the drive stands.
+ * them. Which shard a drive holds is taken from its record and its data, never from its position on the command line.
  */
 import type { Drive } from '../../drive/index.js';
 import type { Version, XlVersionEntry } from '../../format/index.js';
 import type { HealDriveState } from '../heal/types.js';
-import type { FoundVersion } from '../read/read-version.js';
+import type { DriveShard } from '../read/drive-shard.js';
 
 /** One drive of the set, or a second copy of one. */
 export interface SalvageSource {
@@ -42,6 +42,6 @@ export interface SalvagedVersion {
   readonly needed: number;
   /** In the order of the set's sources. */
   readonly states: readonly SalvageState[];
-  /** The version with each drive in the seat that its record names: what the readers of the store work on. */
-  seated(): FoundVersion;
+  /** The shards to read it from, intact ones first; `source` is the position among the set's sources. */
+  readonly shards: readonly DriveShard[];
 }

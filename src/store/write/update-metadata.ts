@@ -4,7 +4,6 @@ import { writeQuorum } from '../../cluster/index.js';
 import {
   LEGACY_DATA_DIR,
   encodeVersion,
-  tierAloneOf,
   tierOf,
   withLegacyMetadata,
   withShardIndex,
@@ -12,7 +11,9 @@ import {
 } from '../../format/index.js';
 import { lockName, objectRef, requireLocated, withLock, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
-import { isInlineVersion } from '../read/inline-reader.js';
+import { describeShards, indexOfSlot } from '../read/drive-shard.js';
+import { areNumberedBySlot } from '../read/identify-shards.js';
+import type { FoundVersion } from '../read/read-version.js';
 import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { runTransaction, type DriveChange } from './transaction.js';
@@ -31,25 +32,8 @@ export async function updateMetadata(
     const current = objectInfo(ref, found);
     const { metaUser, metaSys, modTimeNs } = change(current);
     const version: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
-    const { distribution, dataShards, parityShards } = current.erasure;
-    const isLegacy = version.dataDir === LEGACY_DATA_DIR;
-    const entry = isLegacy ? found.entry : encodeVersion(version, { shardIndex: 1 });
-    const isInline = isInlineVersion(found, current) && tierAloneOf(current) === undefined;
-    const changes = found.asked.drives.map((drive, slot): DriveChange => {
-      const inline = found.metas[slot]?.inline.get(version.versionId);
-      // A drive that missed the version has no data for it: to be healed, not to be given metadata alone.
-      if (!found.slots.includes(slot) || (isInline && inline === undefined)) {
-        return new StorageError('file-not-found', `The drive does not have this version of ${key}`, {
-          drive: drive?.endpoint,
-        });
-      }
-      // A legacy record says how this very drive's part files are checked: each keeps its own.
-      const own = found.metas[slot]?.versions.find(
-        ({ header }) => header.type === 'legacy' && header.modTimeNs === current.modTimeNs,
-      );
-      if (isLegacy && own !== undefined) return { kind: 'put', entry: withLegacyMetadata(own, version) };
-      return { kind: 'put', entry: withShardIndex(entry, distribution[slot] ?? 0), ...(inline && { inline }) };
-    });
+    const { dataShards, parityShards } = current.erasure;
+    const changes = driveChanges(found, current, version, key);
     // What it has on a tier would go with the other copy.
     const versionId = tierOf(version) === undefined ? version.versionId : undefined;
     await writeOnlyCopy(context, { ref, set: found.set, lock, versionId }, () =>
@@ -69,5 +53,31 @@ export async function updateMetadata(
       ),
     );
     return { ...current, ...version };
+  });
+}
+
+/** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */
+function driveChanges(found: FoundVersion, current: ObjectVersion, next: ObjectVersion, key: string): DriveChange[] {
+  const { drives } = found.asked;
+  const holders = drives.map((drive, slot) =>
+    drive !== undefined && found.slots.includes(slot) ? { drive, slot, meta: found.metas[slot] } : undefined,
+  );
+  const shards = describeShards({ entry: found.entry, version: current }, holders);
+  const isBySlot = areNumberedBySlot(shards, current);
+  const common = next.dataDir === LEGACY_DATA_DIR ? undefined : encodeVersion(next, { shardIndex: 1 });
+  return drives.map((drive, slot): DriveChange => {
+    const shard = shards.find(({ source }) => source === slot);
+    // A drive that missed the version has no data for it: it needs a heal, not metadata alone.
+    if (shard?.record === undefined) {
+      return new StorageError('file-not-found', `The drive does not have this version of ${key}`, {
+        drive: drive?.endpoint,
+      });
+    }
+    if (common === undefined) return { kind: 'put', entry: withLegacyMetadata(shard.record, next) };
+    const { inline, own } = shard;
+    const index = (isBySlot ? indexOfSlot(current, slot) : undefined) ?? shard.index;
+    const entry =
+      own.dataDir === next.dataDir ? common : encodeVersion({ ...next, dataDir: own.dataDir }, { shardIndex: 1 });
+    return { kind: 'put', entry: withShardIndex(entry, index + 1), ...(inline && { inline }) };
   });
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../../src/base/index.js';
+import { healWholeDrive } from '../../../src/store/heal/tracker-file.js';
 import { createStore, type Store } from '../../../src/store/index.js';
 import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
 import { hurry, until } from './healing-life.js';
@@ -113,5 +114,53 @@ describe('a drive that is older than it looks', () => {
     await until(() => existsSync(join(life.paths[SLOT]!, BUCKET, 'missed/xl.meta')));
     expect(isHealing(life)).toBe(false);
     await store.healing.close();
+  });
+});
+
+describe('drives that MinIO replaced and healed, which have no generation', () => {
+  /** Drives 0 and 1 are complete without a generation; the drive in SLOT is empty. */
+  async function replaceDrives(life: Life): Promise<void> {
+    for (const path of life.paths) rmSync(join(path, BUCKET), { recursive: true });
+    const store = storeOver(life);
+    await store.recover();
+    await store.makeBucket(BUCKET, {});
+    store.healing.start();
+    await put(store, 'key');
+    await until(() =>
+      life.paths.every((path) => [0, 1, 2, 3].every((slot) => existsSync(join(generationOn(path), `../${slot}`)))),
+    );
+    await store.healing.close();
+    await store.idle();
+    for (const slot of [0, 1]) rmSync(join(life.paths[slot]!, '.minio.sys/mts'), { recursive: true });
+    rmSync(life.paths[SLOT]!, { recursive: true });
+    mkdirSync(join(life.paths[SLOT]!, '.minio.sys'), { recursive: true });
+    await life.restart();
+  }
+
+  async function expectAllHealed(life: Life, store: Store): Promise<void> {
+    const set = life.context.deployment.pools[0]!.sets[0]!;
+    store.healing.start();
+    await until(() => !set.drives.some((drive) => set.isHealing(drive!)));
+    await store.healing.close();
+    expect(existsSync(join(life.paths[SLOT]!, BUCKET, 'key/xl.meta'))).toBe(true);
+  }
+
+  it('count as complete where the set cannot spare them', async () => {
+    await using life = await Life.begin(4);
+    await replaceDrives(life);
+    const store = storeOver(life);
+    await store.recover();
+    await expect(life.get('absent')).rejects.toMatchObject({ code: 'object-not-found' });
+    await expectAllHealed(life, store);
+  });
+
+  it('finish their heals where most drives of the set are already marked for healing', async () => {
+    await using life = await Life.begin(4);
+    await replaceDrives(life);
+    const set = life.context.deployment.pools[0]!.sets[0]!;
+    for (const slot of [0, 1]) await healWholeDrive(set, slot, life.context.clock);
+    const store = storeOver(life);
+    await store.recover();
+    await expectAllHealed(life, store);
   });
 });

@@ -4,9 +4,10 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 
-import { compareKeys, keyAfterPrefix, StorageError } from '../../../base/index.js';
+import { compareKeys, keyAfter, keyAfterPrefix, StorageError } from '../../../base/index.js';
 import {
   briefOf,
+  isHidden,
   isUuid,
   LEGACY_DATA_DIR,
   parseXlMetaIndex,
@@ -19,6 +20,7 @@ import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { readOldFolder } from '../old/old-folders.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from '../transactions/version-change.js';
+import { leadsToKey } from './first-key.js';
 import { DIRECTORY_SUFFIX, firstFrom, isPlain, sortNames, type FolderNames, type SortedNames } from './folder-names.js';
 import type { ObjectNotes } from './object-notes.js';
 
@@ -57,6 +59,8 @@ interface Frame {
 export class Walk {
   readonly #frames: Frame[] = [];
   #first: WalkStep | undefined;
+  /** The search for a key below a directory, which is a prefix only if it has one. */
+  #search: { readonly prefix: string; readonly walk: Walk } | undefined;
 
   constructor(
     private readonly root: DriveRoot,
@@ -91,6 +95,7 @@ export class Walk {
       this.#first = undefined;
       return first;
     }
+    if (this.#search !== undefined) return this.#searchOn(this.#search.prefix, this.#search.walk);
     const frame = this.#frames.at(-1);
     if (frame === undefined) return undefined;
     const keyPart = frame.next < frame.end ? frame.children.keyParts[frame.next] : undefined;
@@ -142,21 +147,36 @@ export class Walk {
     return meta === undefined ? 'nothing' : { key, meta: this.#detail(meta) };
   }
 
-  /** Goes into a folder, or (in a walk that is not recursive) gives it as a prefix if keys may lie below it. */
+  /** Goes into a folder, or (in a walk that is not recursive) gives it as a prefix if a key lies below it. */
   #goBelow(frame: Frame, below: Below): WalkStep | 'nothing' {
     const folder = `${frame.folder}/${below.name}`;
     const keyPrefix = `${frame.keyPrefix}${below.name}/`;
     if (!this.options.recursive) {
-      const holdsKeys =
-        below.names !== undefined ||
-        this.#holdsFolders(folder) ||
-        readOldFolder(this.root, folder + DIRECTORY_SUFFIX) !== undefined;
-      return holdsKeys ? { key: keyPrefix, meta: undefined } : 'nothing';
+      const prefix = { key: keyPrefix, meta: undefined };
+      if (below.names === undefined && !this.#holdsFolders(folder))
+        return readOldFolder(this.root, folder + DIRECTORY_SUFFIX) === undefined ? 'nothing' : prefix;
+      if (leadsToKey(folder, (path) => this.#isListedKey(path))) return prefix;
+      // Empty directories, data that is still being read after its deletion, or a key further on.
+      const options = { prefix: keyPrefix, from: keyAfter(keyPrefix), recursive: true, detail: 'records' } as const;
+      this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.folders, this.volume, options) };
+      return 'nothing';
     }
     const children = below.names === undefined ? this.#children(folder) : sortNames(below.names);
     if (children.names.length === 0) return this.#oldFolder(folder, keyPrefix);
     this.#enter(folder, keyPrefix, children);
     return 'nothing';
+  }
+
+  #searchOn(prefix: string, walk: Walk): WalkStep | 'nothing' {
+    const step = walk.step();
+    const isFound = typeof step === 'object' && step.meta !== undefined && isListed(step.meta);
+    if (isFound || step === undefined) this.#search = undefined;
+    return isFound ? { key: prefix, meta: undefined } : 'nothing';
+  }
+
+  #isListedKey(folder: string): boolean {
+    const meta = this.#readMeta(folder);
+    return meta instanceof Uint8Array && isListed(meta);
   }
 
   /** An empty folder: a key by itself on some old drives. */
@@ -313,6 +333,16 @@ export function indexLength(bytes: Uint8Array): number {
     return xlMetaIndexLength(bytes);
   } catch (error) {
     if (error instanceof StorageError) return bytes.length;
+    throw error;
+  }
+}
+
+/** False for a key that has only versions that clients never see. Other drives may know an unreadable one. */
+function isListed(meta: Uint8Array): boolean {
+  try {
+    return !parseXlMetaIndex(meta).versions.every(isHidden);
+  } catch (error) {
+    if (error instanceof StorageError) return true;
     throw error;
   }
 }

@@ -1,7 +1,8 @@
 /** Whether the shards of one stripe fit each other: each has its own hash, but only parity shows that they are of one write. */
 import { erasureCodec } from '../../erasure/index.js';
 import { sameBytes } from '../same-version.js';
-import { heldStripes, type SalvageRead } from './stripes.js';
+import type { StoredVersion } from './drive-shard.js';
+import { heldStripes } from './held-stripes.js';
 
 /**
  * `fits`: all that are there agree. `odd`: without these (0-based) the others agree. `unclear`: they disagree and too few are left to
@@ -15,7 +16,7 @@ export type StripeVerdict =
  * nothing to tell which is wrong, and whether all that are there agree in each.
  */
 export async function judgeStripes(
-  read: SalvageRead,
+  read: StoredVersion,
 ): Promise<{ readonly odd: ReadonlySet<number>; readonly isUnclear: boolean; readonly isProven: boolean }> {
   const odd = new Set<number>();
   let [isUnclear, isProven] = [false, true];

@@ -35,6 +35,11 @@ export class EtagCheck {
     this.#partLeft = this.#partSizes[0] ?? 0;
   }
 
+  /** False where the ETag is not an MD5 of the content, so that nothing is compared. */
+  get isKnown(): boolean {
+    return this.#etag !== '';
+  }
+
   update(bytes: Uint8Array): void {
     if (this.#etag === '') return;
     for (let at = 0; at < bytes.length;) {

@@ -1,0 +1,36 @@
+/** A quick search for one key below a directory, without reading a directory of a hundred thousand names. */
+import { opendirSync } from 'node:fs';
+
+import { isErrno } from '../../failures.js';
+
+const DEPTH_MAX = 16;
+
+/**
+ * Follows the first subdirectory of each level, in the file system's order. True where that leads to a key; false
+ * proves nothing. Throws what the file system throws.
+ */
+export function leadsToKey(folder: string, isKey: (folder: string) => boolean): boolean {
+  let path = folder;
+  for (let depth = 0; depth < DEPTH_MAX; depth++) {
+    const name = firstSubdirectory(path);
+    if (name === undefined) return false;
+    path = `${path}/${name}`;
+    if (isKey(path)) return true;
+  }
+  return false;
+}
+
+/** Looks at two entries only: an object's directory has one file, its xl.meta. */
+function firstSubdirectory(folder: string): string | undefined {
+  try {
+    const directory = opendirSync(folder, { bufferSize: 2 });
+    try {
+      return [directory.readSync(), directory.readSync()].find((entry) => entry?.isDirectory() === true)?.name;
+    } finally {
+      directory.closeSync();
+    }
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'EACCES')) return undefined;
+    throw error;
+  }
+}
