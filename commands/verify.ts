@@ -101,7 +101,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
       ? this.paint.good(`No problems found in ${plural(versions, 'version')}, ${formatSize(bytes)}.`)
       : this.paint.bad(`Problems found in ${wrongVersions} of ${plural(versions, 'version')}, ${formatSize(bytes)}.`);
     return [
-      await renderTable(['Drive', 'Is', 'Good', 'Corrupt', 'Missing', 'Outdated', 'Unfit', 'Verdict'], rows, {
+      await renderTable(['Drive', 'Position', 'Good', 'Corrupt', 'Missing', 'Outdated', 'Inconsistent', 'Result'], rows, {
         alignments: ['left', 'left', 'right', 'right', 'right', 'right', 'right', 'left'],
       }),
       ...gone,

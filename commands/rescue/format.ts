@@ -62,7 +62,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
       deploymentId === ''
         ? 'The deployment has no ID (format from before August 2018).'
         : `Deployment ${deploymentId}${isNewDeployment ? ' (new drive table)' : ''}.`;
-    return [await renderTable(['Drive', 'Becomes', 'Evidence', 'Action'], rows), id, ...notes].join('\n');
+    return [await renderTable(['Drive', 'New position', 'Evidence', 'Action'], rows), id, ...notes].join('\n');
   }
 }
 

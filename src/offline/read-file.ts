@@ -16,7 +16,7 @@ export async function readIfThere(path: string, sizeMax: number): Promise<Uint8A
     if (size > sizeMax)
       throw new StorageError(
         'metadata-corrupt',
-        `${path} takes ${size} bytes; ${sizeMax} are the most that make sense`,
+        `${path} is ${size} bytes, which exceeds the limit of ${sizeMax} bytes`,
       );
     return await file.readFile();
   } finally {

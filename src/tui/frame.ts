@@ -52,7 +52,10 @@ function pane(key: string, width: number, height: number, lines: readonly Line[]
 }
 
 function tooSmall({ columns, rows }: State): Frame {
-  const words = line(`${columns}x${rows} is too small: ${COLUMNS_MIN}x${ROWS_MIN} is needed, 80x24 is better.`, 'bad');
+  const words = line(
+    `${columns}x${rows} is too small: ${COLUMNS_MIN}x${ROWS_MIN} is required, 80x24 is recommended.`,
+    'bad',
+  );
   return { header: pane('header', columns, rows, [words]), columns: [], footer: pane('footer', columns, 0, []) };
 }
 
@@ -86,7 +89,7 @@ function headerLines(state: State): Line[] {
   if (cluster === undefined)
     return [
       spread([name], time, columns),
-      failure === '' ? line('Waiting for the first answer.') : line(`${shortFailure(failure)}. Trying again.`, 'bad'),
+      failure === '' ? line('Waiting for the server to respond.') : line(`${shortFailure(failure)}. Retrying.`, 'bad'),
     ];
   const tone = HEALTH_TONES[cluster.health];
   return [
@@ -106,7 +109,7 @@ function headerLines(state: State): Line[] {
           span(`${verdict(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone),
           span(usageSentence(cluster), 'dim'),
         ]
-      : line(`${shortFailure(failure)}. Trying again; shown is ${clock(atMs)}.`, 'bad'),
+      : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
   ];
 }
 
@@ -120,30 +123,27 @@ function footerLines(state: State): Line[] {
   if (question?.kind === 'heal')
     return [
       line(
-        `Heal ${question.target.label} of ${state.alias}? Each object is looked at; what drives lack is brought.`,
+        `Heal ${question.target.label} of ${state.alias}? This checks every object and rebuilds missing data.`,
         'warn',
       ),
-      line('y heal   any other key: no', 'strong'),
+      line('y heal   any other key: cancel', 'strong'),
     ];
   if (question?.kind === 'quit')
     return [
-      line(
-        `The heal of ${runningHeals(state)[0]?.target.label ?? ''} stops when the dashboard is closed. Quit?`,
-        'warn',
-      ),
-      line('y quit   any other key: no', 'strong'),
+      line(`Quitting the dashboard stops the heal of ${runningHeals(state)[0]?.target.label ?? ''}. Quit?`, 'warn'),
+      line('y quit   any other key: cancel', 'strong'),
     ];
   if (typing !== undefined)
     return [
       [span('Filter: ', 'strong'), span(state.filters[typing]), span('_', 'chosen')],
-      line('enter keep   esc show everything', 'dim'),
+      line('enter apply   esc clear filter', 'dim'),
     ];
   const words =
     state.view === 'trace'
-      ? 't back  / filter  arrows choose  ? help  q quit'
+      ? 't back  / filter  arrows select  ? help  q quit'
       : state.view === 'help'
         ? 'any key: back  q quit'
-        : 'tab panel  arrows choose  enter zoom  / filter  h heal  t trace  ? help  q quit';
+        : 'tab panel  arrows select  enter zoom  / filter  h heal  t trace  ? help  q quit';
   return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];
 }
 

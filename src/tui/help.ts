@@ -4,14 +4,14 @@ import { DRIVE_MARKS } from './drive-letters.js';
 import { line, span, type Line } from './line.js';
 
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
-  ['arrows, j k, b w', 'choose up and down, left and right'],
-  ['g G, ctrl-d ctrl-u', 'first, last, half a page down, up'],
-  ['tab, shift-tab', 'next panel, panel before'],
-  ['enter', 'this panel on the whole screen, and back'],
-  ['/', 'show only what holds all these words; esc shows everything'],
-  ['h', 'heal the chosen set, drive (with its set) or bucket; asks first'],
-  ['t', 'live trace of S3 requests, and back'],
-  ['?', 'this help, and back'],
+  ['arrows, j k, b w', 'move up, down, left and right'],
+  ['g G, ctrl-d ctrl-u', 'first row, last row, half a page down or up'],
+  ['tab, shift-tab', 'next or previous panel'],
+  ['enter', 'toggle full screen for this panel'],
+  ['/', 'filter rows by words (all must match); esc clears the filter'],
+  ['h', 'heal the selected set, drive (with its set) or bucket; prompts first'],
+  ['t', 'toggle the live trace of S3 requests'],
+  ['?', 'toggle this help'],
   ['q, ctrl-c', 'quit'],
 ];
 const KEY_COLUMNS = 20;
@@ -20,12 +20,12 @@ const MEANINGS: Readonly<Record<DriveState, string>> = {
   offline: 'offline',
   healing: 'healing',
   unformatted: 'unformatted',
-  foreign: 'of another deployment',
-  doubled: 'doubled',
+  foreign: 'from another deployment',
+  doubled: 'duplicate identity',
   misplaced: 'misplaced',
   full: 'full',
   'read-only': 'read-only',
-  denied: 'permissions are wrong',
+  denied: 'permission denied',
   slow: 'slow',
   faulty: 'faulty (errors)',
   corrupt: 'corrupt',
@@ -42,10 +42,7 @@ export function helpLines(width: number): Line[] {
   return [
     ...KEYS.map(([keys, meaning]): Line => [span(keys.padEnd(KEY_COLUMNS), 'accent'), span(meaning)]),
     line(''),
-    line(
-      'Letters of drives; the number is how full they are, in the map of a healing drive how far it is healed',
-      'strong',
-    ),
+    line('Drive states; the number is the space used, or the progress of a healing drive', 'strong'),
     ...Array.from({ length: Math.ceil(letters.length / perLine) }, (_, index) =>
       letters.slice(index * perLine, (index + 1) * perLine).flat(),
     ),

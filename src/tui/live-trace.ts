@@ -30,7 +30,7 @@ export async function followTrace(admin: Admin, listener: TraceListener, signal:
         batch.push(line);
         if (batch.length > BATCH_MAX) batch.shift();
       }
-      if (!signal.aborted) listener.failed('the server ended it');
+      if (!signal.aborted) listener.failed('the server closed the stream');
     } catch (error) {
       if (!signal.aborted) listener.failed(error instanceof Error ? error.message : String(error));
     }

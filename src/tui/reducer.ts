@@ -108,12 +108,12 @@ function askToQuit(state: State): Step {
 function askToHeal(state: State): State {
   const target = healTarget(state);
   if (target === undefined)
-    return { ...state, notice: 'Choose a drive, a set or a bucket first: tab goes to the next panel.' };
+    return { ...state, notice: 'Select a drive, set or bucket first; press tab for the next panel.' };
   const running = runningHeals(state).find(
     (job) => job.target.path === target.path || job.target.path === '' || target.path === '',
   );
   if (running !== undefined)
-    return { ...state, notice: `The heal of ${running.target.label} is running; wait for its end.` };
+    return { ...state, notice: `The heal of ${running.target.label} is still running; wait for it to finish.` };
   return { ...state, question: { kind: 'heal', target } };
 }
 
@@ -140,7 +140,7 @@ function onEscape(state: State): Step {
 function startTyping(state: State): State {
   const list = listOf(state);
   return list === undefined
-    ? { ...state, notice: 'There is nothing to filter in this panel: tab goes to the next.' }
+    ? { ...state, notice: 'This panel cannot be filtered; press tab for the next panel.' }
     : { ...state, typing: list };
 }
 

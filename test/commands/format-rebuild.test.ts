@@ -72,7 +72,7 @@ describe('format rebuild with two free slots', () => {
       [/Write this identity\?/, 'y\r'],
     ]);
     expect(code, screen).toBe(0);
-    expect(screen).toContain('you named it');
+    expect(screen).toContain('specified explicitly');
     expect(readFileSync(formatFile(drives[2]!)).toString()).toBe(identity);
   });
 });

@@ -40,7 +40,7 @@ describe('format inspect', () => {
     expect(code).toBe(0);
     expect(stdout).toContain('pool 1, set 1, drive 4');
     expect(stdout.trimEnd()).toMatch(
-      /\nAll 4 drives agree: they are deployment [0-9a-f-]{36}, 1 set of 4 drives, and none is missing\.$/,
+      /\nAll 4 drives agree: they belong to deployment [0-9a-f-]{36}, 1 set of 4 drives, and none is missing\.$/,
     );
   });
 

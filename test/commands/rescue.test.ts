@@ -32,7 +32,7 @@ describe('a target on a drive that is read is refused, and the drive stays as it
     const before = witness(drive);
     const { code, stderr } = await runMts(words(), {});
     expect(code).toBe(1);
-    expect(stderr).toMatch(/is on the drive|is a drive/);
+    expect(stderr).toMatch(/is on drive|is a server drive/);
     expect(witness(drive)).toEqual(before);
   });
 });

@@ -90,7 +90,7 @@ describe('the dashboard', { timeout: 180_000 }, () => {
     await cluster.node(3).kill();
     await terminal.shows([
       /SERVER LOST/,
-      /http:\/\/[\d.:]+: connection refused\. Trying again; shown is/,
+      /http:\/\/[\d.:]+: connection refused\. Retrying; data is from/,
       /6 drives online/,
     ]);
     await cluster.node(3).start();
@@ -146,7 +146,7 @@ describe('the dashboard', { timeout: 180_000 }, () => {
     expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
 
     terminal.keys('?');
-    await terminal.shows(/heal the chosen set, drive[^]*X offline/);
+    await terminal.shows(/heal the selected set, drive[^]*X offline/);
     terminal.keys('?');
     await terminal.shows(/▶ Drives \(6\)/);
 

@@ -155,7 +155,7 @@ it('with drives left out, it says how many there were and how to name those that
   const [first = '', second = '', third = ''] = fixture.drives;
   const target = join(root, 'left-out-new');
   await expect(run({ ...fixture, layout: [first, second, third] }, target)).rejects.toThrow(
-    /in sets of 4, and 3 are given/,
+    /erasure sets of 4 drives, but 3 are specified/,
   );
   const layout = [first, second, third, join(root, 'nowhere')];
   expect(await run({ ...fixture, layout }, target)).toMatchObject({ failures: [] });

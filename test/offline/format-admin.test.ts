@@ -96,12 +96,12 @@ describe('format rebuild from the admin API of a running server', () => {
     [
       'keys that the server does not know',
       () => ({ credentials: { accessKey: 'nobody', secretKey: 'nobody-secret' } }),
-      /the server did not tell: The Access Key Id .*keys come from the alias or from MINIO_ROOT_USER/,
+      /the server request failed: The Access Key Id .*credentials are read from the alias or from MINIO_ROOT_USER/,
     ],
     [
       'a server that is down',
       async () => ({ from: [`http://127.0.0.1:${await freePort()}`] }),
-      /the server did not tell: .*connection refused/,
+      /the server request failed: .*connection refused/,
     ],
     [
       'a folder that is not the one that the server misses',
@@ -110,12 +110,12 @@ describe('format rebuild from the admin API of a running server', () => {
         mkdirSync(elsewhere);
         return { drives: [elsewhere] };
       },
-      /other-host\/drive told nothing .*the only slot that looks free may be its own/,
+      /other-host\/drive could not be read .*the only apparently free slot may belong to that peer/,
     ],
     [
       'a machine that is not the one that the server misses',
       () => ({ host: '127.0.0.3' }),
-      /the only slot that looks free may be its own/,
+      /the only apparently free slot may belong to that peer/,
     ],
   ])('says of %s what is wrong, and writes nothing', async (_, arrange, message) => {
     const asked = wish(await arrange());
@@ -182,7 +182,9 @@ describe('format rebuild from the admin API of a real MinIO', () => {
     expect(await rebuilt(['ok', 'offline', 'ok', 'offline'])).toBe(identity);
     await expect(rebuilt(['ok', 'offline', 'ok', 'ok'], '127.0.0.3')).rejects.toMatchObject({
       name: 'UsageError',
-      message: expect.stringMatching(/127\.0\.0\.1:9000\/mnt\/d2 told nothing \(its server says: offline\)/) as string,
+      message: expect.stringMatching(
+        /127\.0\.0\.1:9000\/mnt\/d2 could not be read \(the server reports: offline\)/,
+      ) as string,
     });
   });
 });

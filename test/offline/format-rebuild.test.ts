@@ -139,22 +139,22 @@ describe('format rebuild refuses, and writes nothing', () => {
     [
       'a folder that is not there',
       ({ drives }) => ({ drives: [join(root, 'nowhere')], from: drives.slice(1) }),
-      /no such folder/,
+      /directory does not exist/,
     ],
     [
       'two lost drives that nothing tells apart, naming the candidates',
       ({ drives }) => (drives.slice(0, 2).forEach(emptyDrive), { drives: drives.slice(0, 2), from: drives.slice(2) }),
-      /any of 2 drives that no peer has: 1\/1\/1 \(.*1\/1\/2/,
+      /any of 2 drives that were not found among the peers: 1\/1\/1 \(.*1\/1\/2/,
     ],
     [
       'a slot that a living drive has',
       ({ drives }) => (emptyDrive(drives[0]!), { drives: [drives[0]!], from: drives, slots: ['1/1/2'] }),
-      /slot 1\/1\/2 .* is taken: .*d2 carries its identity/,
+      /slot 1\/1\/2 .* is already in use: .*d2 is present and has identity/,
     ],
     [
       'a slot that does not exist',
       ({ drives }) => (emptyDrive(drives[0]!), { drives: [drives[0]!], from: drives, slots: ['1/2/1'] }),
-      /no slot 1\/2\/1/,
+      /slot 1\/2\/1 does not exist/,
     ],
     [
       'a drive where none is lost',
@@ -168,7 +168,7 @@ describe('format rebuild refuses, and writes nothing', () => {
         mkdirSync(join(drives[0]!, '../new'));
         return { drives: [join(drives[0]!, '../new')], from: drives };
       },
-      /d3 told nothing .*the only slot that looks free may be its own/,
+      /d3 could not be read .*the only apparently free slot may belong to that peer/,
     ],
     [
       'one slot for two drives',
@@ -176,7 +176,7 @@ describe('format rebuild refuses, and writes nothing', () => {
         drives.slice(0, 2).forEach(emptyDrive),
         { drives: drives.slice(0, 2), from: drives, slots: ['1/1/1', '1/1/1'] }
       ),
-      /would both be the drive 1\/1\/1/,
+      /would both be assigned slot 1\/1\/1/,
     ],
     [
       'an objection of the objects on the drive',
@@ -185,7 +185,7 @@ describe('format rebuild refuses, and writes nothing', () => {
         rmSync(formatFile(drives[1]!)),
         { drives: [drives[0]!], from: drives, slots: ['1/1/2'] }
       ),
-      /does not agree: the object .* slot 1\/1\/1; you named it, slot 1\/1\/2/,
+      /conflicting evidence .*: slot 1\/1\/1 \(derived from object .* and slot 1\/1\/2 \(specified explicitly\)/,
     ],
     [
       'two peers with one identity',
@@ -194,7 +194,7 @@ describe('format rebuild refuses, and writes nothing', () => {
         cpSync(formatFile(drives[1]!), formatFile(drives[2]!)),
         { drives: [drives[0]!], from: drives }
       ),
-      /carry the same identity/,
+      /have the same identity/,
     ],
     [
       'peers with different tables',
@@ -215,7 +215,7 @@ describe('format rebuild refuses, and writes nothing', () => {
       /different deployments/,
     ],
     [
-      'a lost drive of another deployment',
+      'a lost drive from another deployment',
       ({ drives }) => ({ drives: [unpack('2025-sets').drives[0]!], from: drives }),
       /belongs to another deployment/,
     ],
@@ -227,7 +227,7 @@ describe('format rebuild refuses, and writes nothing', () => {
     [
       'an FS or single drive as peer',
       ({ drives }) => (emptyDrive(drives[0]!), { drives: [drives[0]!], from: unpack('2025-xl1').drives }),
-      /is a drive alone/,
+      /is a standalone drive/,
     ],
     [
       'a layout of several pools that has no peer',
@@ -235,9 +235,9 @@ describe('format rebuild refuses, and writes nothing', () => {
         emptyDrive(drives[0]!),
         { drives: [drives[0]!], from: drives, layout: ['/nowhere/a{1...4}', '/nowhere/b{1...4}'] }
       ),
-      /the layout has 2 pools, and nothing tells which of them/,
+      /the layout has 2 pools; cannot determine which of them/,
     ],
-    ['a folder given twice', ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }), /given twice/],
+    ['a folder given twice', ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }), /directory was specified twice/],
   ])('%s', async (_, arrange, message) => {
     const fixture = _.includes('objects') ? unpack('2025-xl4') : identities();
     const wish = await arrange(fixture);

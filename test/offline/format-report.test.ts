@@ -69,7 +69,7 @@ describe('format inspect of real drives', () => {
     expect(report.missing).toHaveLength(1);
     expect(report.missing[0]).toMatchObject({ pool: 1, set: 0, slot: 3 });
     expect(report.isWhole).toBe(false);
-    expect(report.summary).toContain('7 of its 8 drives agree, 1 of its drives is not among the folders given');
+    expect(report.summary).toContain('7 of its 8 drives agree, 1 of its drives is not among the specified directories');
   });
 
   it('an emptied, a copied and a foreign drive stand out, and the rest keeps its places', async () => {
@@ -93,7 +93,7 @@ describe('format inspect of real drives', () => {
     expect(report.drives[5]!.pool).toBeUndefined();
     expect(report.missing).toEqual([expect.objectContaining({ pool: 0, set: 0, slot: 3 })]);
     expect(report.summary).toMatch(
-      /2 of its 4 drives agree, .*2 carry the same identity, 1 is of another deployment, 1 is not formatted and 1 is no folder\.$/,
+      /2 of its 4 drives agree, .*2 have the same identity, 1 belongs to another deployment, 1 is not formatted and 1 is not a directory\.$/,
     );
   });
 
@@ -122,8 +122,8 @@ describe('format inspect of made-up drives', () => {
   });
 
   it.each<[string, Partial<FormatJson>, string]>([
-    ['another order', { sets: [[uuid(2), uuid(1), uuid(3), uuid(4)]] }, 'in another order'],
-    ['another member', { sets: [[uuid(1), uuid(2), uuid(3), uuid(9)]] }, 'lists other drives'],
+    ['another order', { sets: [[uuid(2), uuid(1), uuid(3), uuid(4)]] }, 'a different drive order'],
+    ['another member', { sets: [[uuid(1), uuid(2), uuid(3), uuid(9)]] }, 'lists different drives'],
     ['another algorithm', { algorithm: 'CRCMOD' }, 'CRCMOD'],
   ])('a table with %s disagrees', async (_, changes, remark) => {
     const report = await inspectFormats([
@@ -144,7 +144,7 @@ describe('format inspect of made-up drives', () => {
       JSON.stringify({ version: '1', format: 'xl', xl: { version: '1', disk: uuid(number), jbod: SET } });
     const all = await inspectFormats([1, 2, 3, 4].map((number) => drive(old(number))));
     expect(all).toMatchObject({ isWhole: true, deploymentId: '' });
-    expect(all.summary).toContain('a deployment without an id');
+    expect(all.summary).toContain('a deployment without an ID');
     const mixed = await inspectFormats([drive(old(1)), drive(formatOf(2)), drive(formatOf(3)), drive(formatOf(4))]);
     expect(mixed.drives[0]).toMatchObject({
       condition: 'different',
@@ -190,14 +190,14 @@ describe('format inspect of made-up drives', () => {
   it('a folder alone is told about in a sentence of its own', async () => {
     const path = drive();
     expect((await inspectFormats([path])).summary).toBe(
-      `${path} is not a drive that can be read: there is no .minio.sys/format.json.`,
+      `${path} is not a readable drive: .minio.sys/format.json is missing.`,
     );
     expect((await inspectFormats([path, drive()])).summary).toBe(
-      'None of the 2 folders is a drive that can be read: 2 are not formatted.',
+      'None of the 2 directories is a readable drive: 2 are not formatted.',
     );
     const file = join(root, 'a-file');
     writeFileSync(file, '');
-    expect((await inspectFormats([file])).summary).toContain('a drive is a folder');
+    expect((await inspectFormats([file])).summary).toContain('a file, not a directory');
   });
 
   it('a drive that is being healed is said to be, one that was is not', async () => {
@@ -215,7 +215,7 @@ describe('format inspect of made-up drives', () => {
     );
     const report = await inspectFormats(paths);
     expect(report.drives.map(({ isHealing }) => isHealing)).toEqual([true, false, false, false]);
-    expect(report.drives[0]).toMatchObject({ condition: 'ok', remark: 'is being healed' });
+    expect(report.drives[0]).toMatchObject({ condition: 'ok', remark: 'is healing' });
     expect(report.isWhole).toBe(true);
   });
 });

@@ -186,7 +186,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     [
       'a folder that the host does not have',
       () => ({ from: [`${server.url}/no/such/drive`] }),
-      /there is no folder \/no\/such\/drive on 127\.0\.0\.1/,
+      /directory \/no\/such\/drive does not exist on 127\.0\.0\.1/,
     ],
     [
       'a host that is down',

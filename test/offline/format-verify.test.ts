@@ -71,7 +71,7 @@ describe('format verify', () => {
   it('says of old drives what the server does with them', async () => {
     expect(await verify(...unpackFixture('2017-fs', root).drives)).toMatchObject({
       wouldStart: true,
-      pools: [{ drives: [{ remark: expect.stringContaining('read only') as string }] }],
+      pools: [{ drives: [{ remark: expect.stringContaining('read-only') as string }] }],
     });
     // Their format.json names no drive any more, but their objects do.
     expect(await verify(...unpackFixture('2017-spoilt-by-2025', root).drives)).toMatchObject({

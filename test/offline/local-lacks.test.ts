@@ -22,8 +22,8 @@ it('drives of a stopped server are not called whole where others know or show wh
   const found = await withLacks(drives);
   expect(found.map(({ remark }) => remark)).toEqual([
     '',
-    'lacks the folder of the bucket photos: it is healed when the server runs',
-    'lacks 2 changes that it missed: it is healed when the server runs',
+    'missing the directory of bucket photos: healing starts when the server runs',
+    'missing 2 writes: healing starts when the server runs',
     '',
   ]);
   expect(found.map(({ missedChanges }) => missedChanges)).toEqual([0, 0, 2, 0]);

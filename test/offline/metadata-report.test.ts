@@ -127,6 +127,6 @@ describe('files of metadata', () => {
     await expect(inspectMetadata(file)).rejects.toThrow('erasure format version "9"');
     const other = join(root, 'noise.bin');
     writeFileSync(other, Buffer.from([9, 9, 9, 9]));
-    await expect(inspectMetadata(other)).rejects.toThrow('none of the files of metadata that can be shown');
+    await expect(inspectMetadata(other)).rejects.toThrow('not a recognized metadata file');
   });
 });

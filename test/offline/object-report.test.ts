@@ -119,8 +119,8 @@ describe('inspect', () => {
     const { versions, isSound } = await inspectObject(folder);
     expect(isSound).toBe(false);
     expect(versions[0]!.object!.faults.toSorted()).toEqual([
-      'part.1 has 5 bytes, 2621600 belong there',
-      'part.2 has 2621642 bytes, 2621641 belong there',
+      'part.1 has 5 bytes, expected 2621600',
+      'part.2 has 2621642 bytes, expected 2621641',
       'part.3 is missing',
     ]);
     expect(versions[0]!.object!.parts.map(({ foundSize }) => foundSize)).toEqual([5, 2_621_642, -1]);
@@ -129,7 +129,7 @@ describe('inspect', () => {
   it('finds inline data that was cut off', async () => {
     const metaFile = join(folderOf('one-byte', 3), 'xl.meta');
     truncateSync(metaFile, readFileSync(metaFile).length - 1);
-    expect((await inspectObject(metaFile)).versions[0]!.object!.faults).toEqual(['its inline data is missing']);
+    expect((await inspectObject(metaFile)).versions[0]!.object!.faults).toEqual(['inline data is missing']);
   });
 
   it('names what no version accounts for', async () => {
@@ -164,7 +164,7 @@ describe('inspect', () => {
     const bucket = join(fixture.drives[0]!, Object.keys(fixture.manifest.buckets)[0]!);
     await expect(inspectObject(bucket)).rejects.toMatchObject({
       code: 'file-not-found',
-      message: expect.stringContaining('folder of one object') as string,
+      message: expect.stringContaining('directory of a single object') as string,
     });
     await expect(inspectObject(join(bucket, 'nowhere'))).rejects.toMatchObject({ code: 'file-not-found' });
     const old = join(root, 'old-object');

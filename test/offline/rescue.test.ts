@@ -144,8 +144,8 @@ describe('drives with wrong names', () => {
         .filter(({ remark }) => remark !== '')
         .map(({ path, remark }) => [path, remark]),
     ).toEqual([
-      [drives[0], 'its format.json is that of another drive'],
-      [drives[5], 'its format.json is that of another drive'],
+      [drives[0], 'format.json belongs to another drive'],
+      [drives[5], 'format.json belongs to another drive'],
     ]);
     rmSync(into, { recursive: true });
   });
@@ -180,13 +180,13 @@ describe('drives with wrong names', () => {
       ]);
       expect(rescue.sets.flatMap(({ drives }) => drives.map(({ remark }) => remark))).toEqual([
         ...fixture.drives.map(() => ''),
-        ...others.drives.map(() => 'it belongs to another deployment than most of these drives'),
+        ...others.drives.map(() => 'belongs to a different deployment than the majority of these drives'),
       ]);
       const results = await saveAll(paths, join(into, 'saved'));
       expectAll(fixture, results);
       expectAll(others, results);
       await expect(prepareFormats(paths, undefined)).rejects.toThrow(
-        `${others.drives[0]!}: it belongs to another deployment`,
+        `${others.drives[0]!}: belongs to a different deployment`,
       );
       rmSync(into, { recursive: true });
     },
@@ -198,7 +198,7 @@ describe('drives with wrong names', () => {
     const stray = join(into, 'empty');
     mkdirSync(stray);
     const { notes } = await prepareFormats([...drives, stray], undefined);
-    expect(notes).toEqual([`${stray} is left as it is: there is no .minio.sys/format.json.`]);
+    expect(notes).toEqual([`${stray} is left unchanged: .minio.sys/format.json is missing.`]);
     rmSync(into, { recursive: true });
   });
 
@@ -239,7 +239,7 @@ describe('a drive of another deployment among the drives', () => {
     const all = await saveAll([stranger, ...fixture.drives], join(into, 'all'));
     const ofStranger = all.filter((result) => result.bucket === bucket && result.outcome === 'failed');
     expect(ofStranger.length).toBeGreaterThan(5);
-    for (const { why } of ofStranger) expect(why).toContain(`another deployment than most of these drives`);
+    for (const { why } of ofStranger) expect(why).toContain(`a different deployment than the majority of the drives`);
     expect(all.map(factsOf)).toEqual(expect.arrayContaining(own.map(factsOf)));
     const rescue = await openRescue([stranger, ...fixture.drives]);
     const report = await scanDrives(rescue, { scan: 'normal', onProblem: () => undefined, onFailure: () => undefined });
@@ -286,7 +286,7 @@ describe('names that a folder cannot have as they are', () => {
     expect(results.find(({ key }) => key === longest)?.outcome).toBe('copied');
     const inTheWay = results.filter(({ outcome }) => outcome === 'failed');
     expect(inTheWay).toHaveLength(1);
-    expect(inTheWay[0]!.why).toMatch(/one a folder of the other; copy to a server/);
+    expect(inTheWay[0]!.why).toMatch(/one key is a prefix of another\); copy to a server/);
   });
 });
 
@@ -371,7 +371,7 @@ describe('more drives lost than there is parity', () => {
     expect(
       results
         .filter(({ outcome }) => outcome === 'lost')
-        .every(({ target, why }) => target === '' && why.includes('1 of 2 needed shards are good')),
+        .every(({ target, why }) => target === '' && why.includes('1 of 2 required shards are intact')),
     ).toBe(true);
     expect(results.some(({ outcome }) => outcome === 'copied')).toBe(true);
     expect(existsSync(join(into, 'saved'))).toBe(true);

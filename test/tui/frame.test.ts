@@ -99,7 +99,7 @@ describe('the screen of a cluster', () => {
   });
 
   it('lists buckets by size and when they were counted', () => {
-    expect(textOf()).toMatch(/Buckets \(2\), counted 1 minute ago/);
+    expect(textOf()).toMatch(/Buckets \(2\), scanned 1 minute ago/);
     expect(textOf()).toMatch(/ photos +2\.9MiB +5 obj +████████/);
   });
 
@@ -118,11 +118,11 @@ describe('the screen of a cluster', () => {
   });
 
   it('says what the scanner does and what was healed in passing', () => {
-    expect(textOf({ columns: 120 })).toContain('Scanner: cycle 5, 300 seen, 20 checked, in photos');
+    expect(textOf({ columns: 120 })).toContain('Scanner: cycle 5, 300 scanned, 20 checked, in photos');
     expect(textOf({ value: { scanner: { isRunning: false, cycle: 4, finishedMs: NOW_MS - 5000 } } })).toContain(
       'Scanner: idle, 4 cycles done, 5 secon',
     );
-    expect(textOf({ value: { scanner: undefined } })).toContain('Scanner: the server does not say');
+    expect(textOf({ value: { scanner: undefined } })).toContain('Scanner: status not reported');
     expect(textOf()).toContain('In passing: 12 versions, 3.0MiB');
   });
 
@@ -135,7 +135,7 @@ describe('the screen of a cluster', () => {
     };
     const [first, second] = linesOf(lost).map(plainText);
     expect(first).toContain('SERVER LOST 12 seconds ago');
-    expect(second).toMatch(/^http:\/\/m1:9000: connection refused\. Trying again; shown is \d\d:\d\d:\d\d\./);
+    expect(second).toMatch(/^http:\/\/m1:9000: connection refused\. Retrying; data is from \d\d:\d\d:\d\d\./);
   });
 
   it('shows all that is known of what is chosen below the panels', () => {
@@ -151,7 +151,7 @@ describe('the screen of a cluster', () => {
 
   it('says how large a terminal it needs in one that is too small', () => {
     expect(plainText(linesOf(dashboard({ columns: 59, rows: 30 }))[0] ?? [])).toMatch(
-      /^59x30 is too small: 60x18 is needed/,
+      /^59x30 is too small: 60x18 is required/,
     );
   });
 });

@@ -87,7 +87,7 @@ describe('keys', () => {
 
   it('show the help and leave it', () => {
     const help = after(['?']);
-    expect(textOf(help)).toMatch(/h +heal the chosen set/);
+    expect(textOf(help)).toMatch(/h +heal the selected set/);
     expect(textOf(help)).toContain('X offline');
     expect(press(help, 'h').state).toMatchObject({ view: 'panels', question: undefined });
   });
@@ -114,13 +114,13 @@ describe('a filter', () => {
     const { state, effects } = press(dashboard(), 'tab', 'tab', '/', 'q', 'h', '?', 't');
     expect(effects).toEqual([]);
     expect(state.filters.buckets).toBe('qh?t');
-    expect(textOf(state)).toContain('Nothing matches the filter');
+    expect(textOf(state)).toContain('No matches.');
   });
 
   it('belongs to lists', () => {
     expect(after(['tab', 'tab', 'tab', '/'])).toMatchObject({
       typing: undefined,
-      notice: expect.stringContaining('nothing to filter') as string,
+      notice: expect.stringContaining('cannot be filtered') as string,
     });
   });
 });
@@ -148,7 +148,7 @@ describe('a heal', () => {
   it('needs something that can be healed', () => {
     expect(after(['tab', 'h'])).toMatchObject({
       question: undefined,
-      notice: expect.stringContaining('Choose a drive') as string,
+      notice: expect.stringContaining('Select a drive') as string,
     });
     expect(after(['tab', 'h', 'j']).notice).toBe('');
   });
@@ -169,7 +169,7 @@ describe('a heal', () => {
     const running = reduce(dashboard(), { kind: 'heal', job: job() }).state;
     expect(press(running, 'h').state).toMatchObject({
       question: undefined,
-      notice: 'The heal of bucket photos is running; wait for its end.',
+      notice: 'The heal of bucket photos is still running; wait for it to finish.',
     });
     expect(press(running, 'tab', 'tab', 'down', 'h').state.question?.kind).toBe('heal');
   });
@@ -179,7 +179,7 @@ describe('a heal', () => {
     const running = reduce(dashboard(), { kind: 'heal', job: job({ target }) }).state;
     const asked = press(running, 'q');
     expect(asked.effects).toEqual([]);
-    expect(textOf(asked.state)).toContain('The heal of bucket photos stops when the dashboard is closed. Quit?');
+    expect(textOf(asked.state)).toContain('Quitting the dashboard stops the heal of bucket photos. Quit?');
     expect(press(asked.state, 'y').effects).toEqual([{ kind: 'quit', isInterrupted: false }]);
     const ended = reduce(running, { kind: 'heal', job: job({ target, end: { atMs: NOW_MS, failure: '' } }) }).state;
     expect(press(ended, 'q').effects).toEqual([{ kind: 'quit', isInterrupted: false }]);
@@ -208,7 +208,7 @@ describe('a trace', () => {
 
   it('says that it ended, until it goes on', () => {
     const ended = reduce(after(['t']), { kind: 'trace-failed', failure: 'connection reset by peer' }).state;
-    expect(textOf(ended)).toContain('The trace ended: connection reset by peer. Trying again.');
+    expect(textOf(ended)).toContain('The trace ended: connection reset by peer. Retrying.');
     expect(textOf(reduce(ended, { kind: 'trace', lines: [request()] }).state)).not.toContain('The trace ended');
   });
 });

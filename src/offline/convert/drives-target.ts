@@ -64,7 +64,7 @@ async function takeVersion(version: VersionInfo, { source, target, bucket }: Wor
     !sameObject(await target.stat(bucket, key, { versionId }), version) ||
     (await digestOf(target, bucket, key, versionId)) !== digest
   ) {
-    throw new StorageError('checksum-mismatch', 'what was read back is not what was written');
+    throw new StorageError('checksum-mismatch', 'the data read back from the target does not match the data written');
   }
   return isThere;
 }
@@ -88,7 +88,7 @@ async function* tapped(
   // Before anything is visible at the target.
   const isLast = range.start + range.length === size;
   if (isLast && !check.isFine() && (await source.isConsistent?.(bucket, key, versionId)) !== true)
-    throw new StorageError('checksum-mismatch', 'what was read does not match the ETag it was written with');
+    throw new StorageError('checksum-mismatch', 'the source data does not match its ETag');
 }
 
 /** What is encrypted or compressed goes as it is stored, which no ETag tells of. */

@@ -42,7 +42,8 @@ export async function bringIam(
     if (bytes === undefined) {
       skip(
         path,
-        'it is sealed with the root credential of the old server: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD as it had them',
+        "encrypted with the old server's root credentials: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD to " +
+          'those credentials',
       );
       continue;
     }
@@ -69,8 +70,8 @@ export async function bringIam(
       skip(
         path,
         there === undefined
-          ? 'what was read back is not what was written'
-          : 'the target has another one, which is not overwritten',
+          ? 'the data read back from the target does not match the data written'
+          : 'a different entry already exists on the target and was not overwritten',
       );
   }
   return notes;

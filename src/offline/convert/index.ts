@@ -49,8 +49,8 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
     const around = await driveAround(path, sources);
     if (around !== undefined)
       throw new UsageError(
-        `${path} is on the drive ${around}, which cannot be source and target at once`,
-        'give other drives as the target',
+        `${path} is on drive ${around}, which cannot be both source and target`,
+        'specify different drives as the target',
       );
   }
   const source = await openSource(sources, log);

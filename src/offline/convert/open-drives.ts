@@ -81,8 +81,9 @@ async function setSizeOf(paths: readonly string[]): Promise<string | undefined> 
   if (size === undefined || others.length > 0) return undefined;
   if (places.length % size > 0)
     throw new UsageError(
-      `these drives were in sets of ${size}, and ${places.length} ${places.length === 1 ? 'is' : 'are'} given`,
-      'name those that are lost as well: any path will do for them, and nothing needs to be there',
+      `these drives belong to erasure sets of ${size} drives, but ${places.length} ` +
+        `${places.length === 1 ? 'is' : 'are'} specified`,
+      'also specify the lost drives, using any placeholder path; the path does not need to exist',
     );
   return String(size);
 }
@@ -152,8 +153,8 @@ async function openDrives(
   });
   if (nodes.length > 0)
     throw new UsageError(
-      'drives of other machines cannot be converted from here',
-      'run it on the machine that has the drives, or give the alias of a running server',
+      'drives on other machines cannot be converted remotely',
+      'run the command on the machine that has the drives, or specify the alias of a running server',
     );
   const tools = { clock: new SystemClock(), random: systemRandom, log };
   const folders = new NewFolders();

@@ -168,7 +168,7 @@ async function* keysOf(
   let current: VersionInfo[] = [];
   for (;;) {
     if (signal.aborted)
-      throw new StorageError('aborted', 'The conversion was stopped; the same command goes on with it');
+      throw new StorageError('aborted', 'The conversion was interrupted; run the same command again to resume');
     const page = await source.listVersions(bucket, { prefix: '', delimiter: '', limit: PAGE_SIZE, ...marker });
     for (const version of page.versions) {
       if (current.length > 0 && current[0]?.key !== version.key) {

@@ -31,7 +31,10 @@ export async function bringSettings(s3: S3, bucket: string, settings: BucketSett
   for (const [document, bytes] of settings.documents) {
     if (bytes.length === 0 || SET_ELSEWHERE.has(document)) continue;
     const resource = RESOURCES[document];
-    const reason = resource === undefined ? 'S3 has no call that takes it' : await bring(s3, bucket, resource, bytes);
+    const reason =
+      resource === undefined
+        ? 'the S3 API has no operation for this setting'
+        : await bring(s3, bucket, resource, bytes);
     if (reason !== undefined) notes.push({ bucket, document, reason });
   }
   return notes;

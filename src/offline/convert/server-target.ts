@@ -94,7 +94,7 @@ class NamedVersions implements KeyTarget {
         },
       });
       if ((await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing)) !== 'marker')
-        throw new StorageError('checksum-mismatch', 'the server did not keep the delete marker');
+        throw new StorageError('checksum-mismatch', 'the server did not store the delete marker');
       return { isFound: false, differences: [] };
     }
     if (there === 'marker') throw occupied(this.work);
@@ -153,7 +153,8 @@ async function versionsThere(s3: S3, bucket: string, key: string): Promise<Versi
 function occupied({ bucket, key }: Work): StorageError {
   return new StorageError(
     'precondition-failed',
-    `the target has something else as ${bucket}/${key}, which is not overwritten: remove it there, or give another target`,
+    `a different object already exists at ${bucket}/${key} on the target and was not overwritten: remove it, ` +
+      'or use another target',
   );
 }
 
@@ -193,7 +194,7 @@ async function writeChecked(
   const id = versionId ?? written.versionId;
   const back = await s3.get(bucket, key, { versionId: id, signal });
   if ((await digestsOf(back.body, sizes)).join() !== sent.join())
-    throw new StorageError('checksum-mismatch', 'what was read back is not what was sent');
+    throw new StorageError('checksum-mismatch', 'the data read back from the server does not match the data sent');
   return id;
 }
 

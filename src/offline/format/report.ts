@@ -148,18 +148,18 @@ function judge(sighting: Sighting, { reference, tables, byId, isAlone }: Compari
   const exact = isReference ? tables.findIndex((table) => tableKey(table) === tableKey(format)) : -1;
   const pool = exact >= 0 ? exact : tables.findIndex((table) => sharesDrives(table, format));
   if (format.sets.length === 0)
-    return isAlone ? found('ok', '', 0) : found('foreign', 'an FS drive is a deployment of its own');
+    return isAlone ? found('ok', '', 0) : found('foreign', 'an FS-mode drive is a separate deployment');
   if (driveId === '')
-    return found('nameless', 'a release of 2025 erased its id; its slot follows from the objects on it');
+    return found('nameless', "a 2025 release erased the drive ID; the slot was derived from the drive's objects");
   const twins = (byId.get(driveId) ?? []).filter((other) => other !== sighting);
   if (twins.length > 0)
     return found(
       'doubled',
-      `carries the same identity as ${twins.map((other) => other.path).join(', ')}`,
+      `has the same identity as ${twins.map((other) => other.path).join(', ')}`,
       pool < 0 ? undefined : pool,
     );
-  if (isReference && exact >= 0) return found('ok', isHealing ? 'is being healed' : '', exact);
-  if (pool < 0) return found('foreign', `of deployment ${deploymentId || 'without an id'}`);
+  if (isReference && exact >= 0) return found('ok', isHealing ? 'is healing' : '', exact);
+  if (pool < 0) return found('foreign', `belongs to deployment ${deploymentId || 'without an ID'}`);
   return found('different', differenceOf(format, tables[pool]), pool);
 }
 
@@ -173,10 +173,11 @@ function placeOf(
 
 function differenceOf(format: FormatJson, table: FormatJson | undefined): string {
   if (table === undefined) return '';
-  if (format.generation !== table.generation) return `is of another generation: ${generationName(format.generation)}`;
-  if (format.deploymentId !== table.deploymentId) return `names the deployment ${format.deploymentId || 'nothing'}`;
-  if (format.algorithm !== table.algorithm) return `names the distribution algorithm ${format.algorithm}`;
-  return 'lists other drives, or in another order, than most drives of its pool';
+  if (format.generation !== table.generation)
+    return `uses a different format version: ${generationName(format.generation)}`;
+  if (format.deploymentId !== table.deploymentId) return `has deployment ID ${format.deploymentId || '(none)'}`;
+  if (format.algorithm !== table.algorithm) return `uses distribution algorithm ${format.algorithm}`;
+  return 'lists different drives, or a different drive order, than the majority of its pool';
 }
 
 function missingFrom(table: FormatJson, pool: number, byId: ReadonlyMap<string, unknown>): MissingDrive[] {

@@ -38,12 +38,12 @@ export async function seeServer(
     const sightings =
       drive === undefined ? all : all.filter(({ path }) => path === drive || path === place || path.endsWith(drive));
     return {
-      sightings: sightings.length > 0 ? sightings : [unseen(place, 'missing', 'the server has no such drive')],
+      sightings: sightings.length > 0 ? sightings : [unseen(place, 'missing', 'the server does not report this drive')],
       layout: layoutOf(drives),
     };
   } catch (error) {
     const reason = limit.aborted
-      ? `no answer within ${timeoutMs / 1000} s`
+      ? `no response within ${timeoutMs / 1000} s`
       : error instanceof Error
         ? error.message
         : String(error);
@@ -52,7 +52,8 @@ export async function seeServer(
         unseen(
           place,
           'offline',
-          `the server did not tell: ${reason}; keys come from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD`,
+          `the server request failed: ${reason}; credentials are read from the alias or from MINIO_ROOT_USER ` +
+            'and MINIO_ROOT_PASSWORD',
         ),
       ],
     };
@@ -68,12 +69,12 @@ function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive
     if (drive !== undefined) told.add(drive);
     const path = drive?.endpoint ?? folder;
     return bytes === undefined
-      ? unseen(path, conditionOf(error), `its server says: ${error ?? 'nothing'}`)
+      ? unseen(path, conditionOf(error), `the server reports: ${error ?? 'no details'}`)
       : sightingOf(path, bytes);
   });
   const silent = drives
     .filter((drive) => !told.has(drive))
-    .map(({ endpoint, state }) => unseen(endpoint, conditionOf(state), `its server says: ${state}`));
+    .map(({ endpoint, state }) => unseen(endpoint, conditionOf(state), `the server reports: ${state}`));
   return [...seen, ...silent];
 }
 

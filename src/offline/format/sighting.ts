@@ -27,18 +27,18 @@ export function expandPlaces(places: readonly string[]): string[] {
 /** A folder of this machine. Never rejects. */
 export async function lookAt(path: string): Promise<Sighting> {
   try {
-    if (!(await stat(path)).isDirectory()) return unseen(path, 'missing', 'this is a file; a drive is a folder');
+    if (!(await stat(path)).isDirectory()) return unseen(path, 'missing', 'the path is a file, not a directory');
     const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'format.json'), FORMAT_SIZE_MAX);
     return sightingOf(path, bytes, await isBeingHealed(path));
   } catch (error) {
-    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return unseen(path, 'missing', 'there is no such folder');
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return unseen(path, 'missing', 'the directory does not exist');
     return unseen(path, 'unreadable', error instanceof Error ? error.message : String(error));
   }
 }
 
 /** `bytes`: of format.json; undefined where there is none. */
 export function sightingOf(path: string, bytes: Uint8Array | undefined, isHealing = false): Sighting {
-  if (bytes === undefined) return unseen(path, 'unformatted', `there is no ${SYSTEM_VOLUME}/format.json`, isHealing);
+  if (bytes === undefined) return unseen(path, 'unformatted', `${SYSTEM_VOLUME}/format.json is missing`, isHealing);
   try {
     return { path, format: decodeFormatJson(bytes), bytes, isHealing };
   } catch (error) {

@@ -95,7 +95,7 @@ async function see(place: string, access: Access): Promise<SeenPlace> {
 
 async function seeUrl(place: string, access: Access): Promise<SeenPlace> {
   if (!URL.canParse(place))
-    throw new UsageError(`"${place}" is no URL`, 'write for instance http://192.168.2.151:9000');
+    throw new UsageError(`"${place}" is not a valid URL`, 'use a URL such as http://192.168.2.151:9000');
   const url = new URL(place);
   const drive = url.pathname.replace(/\/+$/, '');
   return seeServer(
@@ -109,7 +109,10 @@ async function seeUrl(place: string, access: Access): Promise<SeenPlace> {
 async function seeSshUrl(place: string, access: Access): Promise<SeenPlace> {
   const match = /^ssh:\/\/([^/]+)(\/.*)?$/.exec(place);
   if (match === null)
-    throw new UsageError(`"${place}" is no SSH place`, 'write for instance ssh://root@192.168.2.151:22/mnt/drive1');
+    throw new UsageError(
+      `"${place}" is not a valid SSH location`,
+      'use a location such as ssh://root@192.168.2.151:22/mnt/drive1',
+    );
   const folder = match[2]?.replace(/\/+$/, '');
   return seeOverSsh(match[1] ?? '', folder === '' ? undefined : folder, place, access);
 }
@@ -163,14 +166,15 @@ async function seeOverSsh(
           unseen(
             place,
             'offline',
-            `neither MINIO_VOLUMES nor a unit file on ${target.host} says which drives it has: give --from ${login}:/FOLDER, or --layout`,
+            `no drives were found in MINIO_VOLUMES or a systemd unit file on ${target.host}: specify --from ` +
+              `${login}:/FOLDER, or --layout`,
           ),
         ],
       };
     const folders = await foldersOn(target.host, volumes);
     if (folders.length === 0)
       return {
-        sightings: [unseen(place, 'offline', `the layout (${volumes.join(' ')}) names no drive of ${target.host}`)],
+        sightings: [unseen(place, 'offline', `the layout (${volumes.join(' ')}) contains no drive on ${target.host}`)],
         volumes,
       };
     return { sightings: await Promise.all(folders.map((one) => lookOver(files, target.host, one))), volumes };
@@ -184,7 +188,7 @@ async function lookOver(files: SshFiles, host: string, folder: string): Promise<
   try {
     const bytes = await files.read(`${folder}/${SYSTEM_VOLUME}/format.json`, FORMAT_SIZE_MAX);
     if (bytes === undefined && !(await files.isFolder(folder)))
-      return unseen(path, 'missing', `there is no folder ${folder} on ${host}`);
+      return unseen(path, 'missing', `directory ${folder} does not exist on ${host}`);
     return sightingOf(path, bytes);
   } catch (error) {
     return unseen(path, 'unreadable', sentenceOf(error));

@@ -3,12 +3,12 @@ import type { DriveCondition, FormatReport } from './report.js';
 
 const FAULTS: readonly (readonly [condition: DriveCondition, one: string, many: string])[] = [
   ['different', 'disagrees with the others', 'disagree with the others'],
-  ['doubled', 'carries the identity of another', 'carry the same identity'],
-  ['foreign', 'is of another deployment', 'are of other deployments'],
-  ['nameless', 'lost its id', 'lost their ids'],
+  ['doubled', "duplicates another drive's identity", 'have the same identity'],
+  ['foreign', 'belongs to another deployment', 'belong to other deployments'],
+  ['nameless', 'has no drive ID', 'have no drive ID'],
   ['unformatted', 'is not formatted', 'are not formatted'],
-  ['missing', 'is no folder', 'are no folders'],
-  ['offline', 'does not answer', 'do not answer'],
+  ['missing', 'is not a directory', 'are not directories'],
+  ['offline', 'is unreachable', 'are unreachable'],
   ['unreadable', 'cannot be read', 'cannot be read'],
 ];
 
@@ -16,19 +16,22 @@ export function summarize({ drives, deploymentId, pools, missing, isWhole }: Omi
   const [pool] = pools;
   const [drive] = drives;
   if (pool === undefined && drives.length === 1)
-    return `${drive?.path ?? ''} is not a drive that can be read: ${drive?.remark ?? ''}.`;
+    return `${drive?.path ?? ''} is not a readable drive: ${drive?.remark ?? ''}.`;
   if (pool === undefined)
-    return `None of the ${drives.length} folders is a drive that can be read: ${listed(faults(drives))}.`;
-  const name = deploymentId === '' ? 'a deployment without an id' : `deployment ${deploymentId}`;
+    return `None of the ${drives.length} directories is a readable drive: ${listed(faults(drives))}.`;
+  const name = deploymentId === '' ? 'a deployment without an ID' : `deployment ${deploymentId}`;
   if (isWhole)
-    return `${drives.length === 1 ? 'The drive is' : `All ${drives.length} drives agree: they are`} ${name}, ${shape(pools)}, and none is missing.`;
+    return `${drives.length === 1 ? 'The drive belongs to' : `All ${drives.length} drives agree: they belong to`} ${name}, ${shape(pools)}, and none is missing.`;
   const good = drives.filter(({ condition }) => condition === 'ok').length;
   const total = pools.reduce((sum, { setCount, drivesPerSet }) => sum + setCount * drivesPerSet, 0);
   const absent =
     missing.length === 0
       ? []
-      : [`${missing.length} of its drives ${missing.length === 1 ? 'is' : 'are'} not among the folders given`];
-  return `${capital(name)} (${shape(pools)}) is not whole here: ${good} of its ${counted(total, 'drive')} agree, ${listed([...absent, ...faults(drives)])}.`;
+      : [`${missing.length} of its drives ${missing.length === 1 ? 'is' : 'are'} not among the specified directories`];
+  return (
+    `${capital(name)} (${shape(pools)}) is incomplete: ${good} of its ${counted(total, 'drive')} agree, ` +
+    `${listed([...absent, ...faults(drives)])}.`
+  );
 }
 
 function faults(drives: FormatReport['drives']): string[] {

@@ -70,7 +70,7 @@ function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
     drivesPerSet: 1,
     isNew: false,
     deploymentId,
-    drives: [{ path, condition: 'ok', remark: 'without erasure coding (FS): would be served read only' }],
+    drives: [{ path, condition: 'ok', remark: 'no erasure coding (FS mode): would be served read-only' }],
   };
 }
 
@@ -80,7 +80,7 @@ async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions
       if (node === undefined || node.isThisNode) return localAnswer(path);
       const sighting = seen.find((one) => placeKey(one.path) === placeKey(name));
       return sighting === undefined
-        ? { kind: 'offline', reason: `it is a drive of ${node.name}, which was not asked` }
+        ? { kind: 'offline', reason: `the drive is on ${node.name}, which was not queried` }
         : answerOf(sighting);
     }),
   );
@@ -122,7 +122,7 @@ function answerOf({ bytes, failure }: Sighting): FormatAnswer {
     case 'missing':
       return { kind: 'missing' };
     default:
-      return { kind: 'offline', reason: failure?.remark ?? 'it was not seen' };
+      return { kind: 'offline', reason: failure?.remark ?? 'the drive was not inspected' };
   }
 }
 
@@ -132,7 +132,8 @@ function refuseMixture(pools: readonly VerifiedPool[]): void {
   const other = known.find(({ deploymentId }) => deploymentId !== first?.deploymentId);
   if (first === undefined || other === undefined) return;
   throw new UsageError(
-    `"${first.commandLine}" is deployment ${first.deploymentId} and "${other.commandLine}" is deployment ${other.deploymentId}; the pools of one server belong to one deployment`,
-    'give the pools of one deployment only, and start another server for the other',
+    `"${first.commandLine}" belongs to deployment ${first.deploymentId}, but "${other.commandLine}" belongs to ` +
+      `deployment ${other.deploymentId}; all pools of a server must belong to one deployment`,
+    'specify the pools of one deployment only, and start a separate server for the other',
   );
 }

@@ -22,12 +22,12 @@ export async function withLacks(drives: readonly DriveView[]): Promise<DriveView
       );
       const missedChanges = Math.max(...notes.map(({ length }) => length));
       if (lost === undefined && missedChanges === 0) return drive;
-      const what = lost === undefined ? `${missedChanges} changes that it missed` : `the folder of the bucket ${lost}`;
+      const what = lost === undefined ? `${missedChanges} writes` : `the directory of bucket ${lost}`;
       return {
         ...drive,
         missedChanges,
         isHindered: true,
-        remark: `lacks ${what}: it is healed when the server runs`,
+        remark: `missing ${what}: healing starts when the server runs`,
       };
     }),
   );

@@ -97,8 +97,8 @@ export async function inspectMetadata(path: string): Promise<MetadataReport | un
     return isOldObject(json) ? undefined : reportOf(path, 'json', bytes, json);
   if (named.length > 0 && failure instanceof Error) throw failure;
   if (isSealed(bytes))
-    return reportOf(path, 'encrypted', bytes, { note: 'sealed with the root credential or a KMS key' });
-  throw new StorageError('metadata-corrupt', `${path} is none of the files of metadata that can be shown`);
+    return reportOf(path, 'encrypted', bytes, { note: 'encrypted with the root credentials or a KMS key' });
+  throw new StorageError('metadata-corrupt', `${path} is not a recognized metadata file`);
 }
 
 function reportOf(path: string, kind: MetadataKind, bytes: Uint8Array, content: unknown): MetadataReport {

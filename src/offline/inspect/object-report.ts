@@ -166,7 +166,7 @@ async function inspectData(
   const faults: string[] = [];
   const shardIndex = entryShardIndex(entry);
   if (entry.header.type === 'object' && (shardIndex < 1 || shardIndex > erasure.distribution.length))
-    faults.push(`there is no shard ${shardIndex} of ${erasure.distribution.length}`);
+    faults.push(`shard index ${shardIndex} is out of range for ${erasure.distribution.length} shards`);
   const tier = tierOf(version);
   const place =
     tierAloneOf(version) !== undefined
@@ -217,7 +217,7 @@ async function inspectParts(version: ObjectVersion, folder: string, faults: stri
         : [framedFileSize(part.size, erasure)];
       const fileSize = sizes.find((size) => size === foundSize) ?? sizes[0] ?? 0;
       if (foundSize === -1) faults.push(`${name} is missing`);
-      else if (foundSize !== fileSize) faults.push(`${name} has ${foundSize} bytes, ${fileSize} belong there`);
+      else if (foundSize !== fileSize) faults.push(`${name} has ${foundSize} bytes, expected ${fileSize}`);
       return { number: part.number, size: part.size, actualSize: part.actualSize, fileSize, foundSize };
     }),
   );
@@ -226,16 +226,16 @@ async function inspectParts(version: ObjectVersion, folder: string, faults: stri
 /** Checks the inline shard; gives the number of its frames. */
 function checkInline({ size, erasure }: ObjectVersion, inline: Uint8Array | undefined, faults: string[]): number {
   if (inline === undefined) {
-    faults.push('its inline data is missing');
+    faults.push('inline data is missing');
     return 0;
   }
   const wanted = framedFileSize(size, erasure);
-  if (inline.length !== wanted) faults.push(`its inline data has ${inline.length} bytes, ${wanted} belong there`);
+  if (inline.length !== wanted) faults.push(`inline data has ${inline.length} bytes, expected ${wanted}`);
   try {
     return unframeShard(inline, shardSize(erasure.blockSizeBytes, erasure.dataShards)).length;
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    faults.push(`its inline data is damaged: ${error.message}`);
+    faults.push(`inline data is corrupted: ${error.message}`);
     return 0;
   }
 }
@@ -271,9 +271,10 @@ async function metaFileIn(folder: string): Promise<string> {
 function notThere(path: string, file: string): StorageError {
   const hint =
     file === path
-      ? 'give the path of a file of metadata, or of the folder of an object on a drive'
-      : 'give the folder of one object, <drive>/<bucket>/<key>; the objects below a prefix have folders of their own';
-  return new StorageError('file-not-found', `there is no ${file}; ${hint}`);
+      ? "specify a metadata file, or an object's directory on a drive"
+      : 'specify the directory of a single object, <drive>/<bucket>/<key>; each object under a prefix has its ' +
+        'own directory';
+  return new StorageError('file-not-found', `${file} does not exist; ${hint}`);
 }
 
 async function isFolder(path: string): Promise<boolean> {

@@ -31,8 +31,7 @@ export function assign(
   if (open >= 0) {
     const path = lost[open]?.sighting.path ?? '';
     const candidates = (left[open] ?? []).map(({ slot }) => ({ ...slot, place: places.get(slot.driveId) }));
-    if (candidates.length === 0)
-      throw new UsageError(`${path} is one drive more than slots are free`, 'give fewer drives');
+    if (candidates.length === 0) throw new UsageError(`no free slot remains for ${path}`, 'specify fewer drives');
     return { index: open, path, candidates, silent };
   }
   return chosen.map((option) => option ?? fail());
@@ -44,7 +43,8 @@ export function assign(
 
 function twice(lost: readonly LostDrive[], one: number, other: number, { slot }: Option): UsageError {
   return new UsageError(
-    `${lost[one]?.sighting.path ?? ''} and ${lost[other]?.sighting.path ?? ''} would both be the drive ${slotText(slot)} (${slot.driveId})`,
-    'say which is which with one --slot for each, in the order of the drives; nothing was written',
+    `${lost[one]?.sighting.path ?? ''} and ${lost[other]?.sighting.path ?? ''} would both be assigned slot ` +
+      `${slotText(slot)} (${slot.driveId})`,
+    'specify one --slot per drive, in the same order as the drives; nothing was written',
   );
 }

@@ -30,10 +30,10 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
   const { path, format, failure } = sighting;
   if (failure !== undefined && failure.condition !== 'unformatted' && sighting.bytes === undefined) {
     throw new UsageError(
-      `${path} cannot be given an identity: ${failure.remark}`,
+      `cannot assign an identity to ${path}: ${failure.remark}`,
       failure.condition === 'missing'
-        ? `mount the drive; where a folder is meant: mkdir -p ${path}`
-        : 'see to it that this user can read and write the folder',
+        ? `mount the drive, or create the directory: mkdir -p ${path}`
+        : 'make sure that the current user can read and write the directory',
     );
   }
   const all = tables.flatMap((table, index) => slotsOf(table, pools[index] ?? fail()));
@@ -41,48 +41,52 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
     format !== undefined && format.driveId !== '' ? all.find(({ driveId }) => driveId === format.driveId) : undefined;
   if (format !== undefined && own === undefined && !tables.some((table) => sharesDrives(table, format))) {
     throw new UsageError(
-      `${path} belongs to another deployment (${describe(format)}) and is not touched`,
-      'give the right folder; if what is on it is not needed any more, empty it first',
+      `${path} belongs to another deployment (${describe(format)}) and was not modified`,
+      'specify the correct directory; if its data is no longer needed, empty it first',
     );
   }
   if (format !== undefined && format.driveId !== '' && own === undefined)
     throw new UsageError(
-      `${path} has the identity ${format.driveId}, which its peers do not know`,
-      'look at both with `mts format inspect`; if what is on it is not needed any more, empty it first',
+      `${path} has identity ${format.driveId}, which is unknown to its peers`,
+      "compare the drives with `mts format inspect`; if the drive's data is no longer needed, empty it first",
     );
   const told = evidence.flatMap((seen, index) =>
     seen === undefined
       ? []
       : all
           .filter((slot) => slot.pool === pools[index] && slot.set === seen.setIndex && slot.slot === seen.slot)
-          .map((slot) => ({ slot, because: `the object ${seen.object} on it says so` })),
+          .map((slot) => ({ slot, because: `derived from object ${seen.object} on the drive` })),
   );
   const named = wanted === undefined ? undefined : all.find((slot) => slotText(slot) === slotText(wanted));
   if (wanted !== undefined && named === undefined)
     throw new UsageError(
-      `there is no slot ${slotText(wanted)}: the deployment is ${tables.map(({ sets }) => `${sets.length} set${sets.length === 1 ? '' : 's'} of ${sets[0]?.length ?? 0} drives`).join(' and ')}`,
-      'give --slot POOL/SET/DRIVE, all counted from 1',
+      `slot ${slotText(wanted)} does not exist: the deployment has ` +
+        `${tables.map(({ sets }) => `${sets.length} set${sets.length === 1 ? '' : 's'} of ${sets[0]?.length ?? 0} drives`).join(' and ')}`,
+      'specify --slot POOL/SET/DRIVE, each numbered from 1',
     );
   const place = layoutName === undefined ? undefined : places.get(placeKey(layoutName));
   const certain: Option[] = [
-    ...(own === undefined ? [] : [{ slot: own, because: 'its own format.json names it' }]),
+    ...(own === undefined ? [] : [{ slot: own, because: "recorded in the drive's format.json" }]),
     ...(told.length === 1 ? told : []),
-    ...(named === undefined ? [] : [{ slot: named, because: 'you named it' }]),
-    ...(place === undefined ? [] : [{ slot: place, because: 'the layout names it there' }]),
+    ...(named === undefined ? [] : [{ slot: named, because: 'specified explicitly' }]),
+    ...(place === undefined ? [] : [{ slot: place, because: 'derived from the layout' }]),
   ];
   const [first] = certain;
   if (first === undefined) {
     if (free.length === 0)
       throw new UsageError(
-        `no slot is free: every drive of ${describe(tables[0] ?? fail())} was found among its peers, so ${path} was none of it`,
-        'give the folder of the drive that is lost, and --from with drives of its deployment',
+        `no slot is free: every drive of ${describe(tables[0] ?? fail())} was found among the peers, so ` +
+          `${path} was not part of it`,
+        'specify the directory of the lost drive, and drives of the same deployment with --from',
       );
     const [quiet] = silent;
     // A peer that did not answer has one of the slots that look free.
     if (quiet !== undefined && free.length <= silent.length) {
       throw new UsageError(
-        `nothing tells which slot ${path} had: ${quiet.path} told nothing (${quiet.remark}), and ${free.length === 1 ? 'the only slot that looks free may be its own' : 'the slots that look free may be those of silent peers'}`,
-        `see to it that ${quiet.path} can be read and try again, leave it out of --from if it is gone for good, or say which slot it is with --slot ${slotText(free[0] ?? fail())}`,
+        `cannot determine the slot of ${path}: ${quiet.path} could not be read (${quiet.remark}), and ` +
+          `${free.length === 1 ? 'the only apparently free slot may belong to that peer' : 'the apparently free slots may belong to unreadable peers'}`,
+        `make ${quiet.path} readable and retry, omit it from --from if it is permanently lost, or specify the ` +
+          `slot with --slot ${slotText(free[0] ?? fail())}`,
       );
     }
     return free
@@ -90,10 +94,10 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         slot,
         because:
           free.length === 1
-            ? 'it is the only one that no peer has'
+            ? 'the only slot not used by a peer'
             : told.length > 1
-              ? 'its objects allow it'
-              : 'no peer has it',
+              ? "consistent with the drive's objects"
+              : 'not used by any peer',
       }))
       .filter(
         ({ slot }) =>
@@ -103,14 +107,16 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
   const rival = certain.find(({ slot }) => slot.driveId !== first.slot.driveId);
   if (rival !== undefined)
     throw new UsageError(
-      `what is known of ${path} does not agree: ${first.because}, slot ${slotText(first.slot)}; ${rival.because}, slot ${slotText(rival.slot)}`,
-      'look at the drive with `mts inspect` and at the layout before you go on; nothing was written',
+      `conflicting evidence for ${path}: slot ${slotText(first.slot)} (${first.because}) and slot ` +
+        `${slotText(rival.slot)} (${rival.because})`,
+      'check the drive with `mts inspect` and review the layout before you continue; nothing was written',
     );
   const taken = claims.get(first.slot.driveId);
   if (taken !== undefined)
     throw new UsageError(
-      `the slot ${slotText(first.slot)} of ${path} (${first.because}) is taken: ${taken} carries its identity ${first.slot.driveId} and is there`,
-      'check which drive is lost; an identity must not be given twice',
+      `slot ${slotText(first.slot)} for ${path} (${first.because}) is already in use: ${taken} is present and ` +
+        `has identity ${first.slot.driveId}`,
+      'check which drive is lost; two drives must not have the same identity',
     );
   return [first];
 }

@@ -16,13 +16,14 @@ export function peerTables(peers: readonly Sighting[]): readonly FormatJson[] {
   const [first] = formatted;
   if (first === undefined)
     throw new UsageError(
-      `no peer could be read, so that nothing tells who the lost drive was (${reasonsOf(peers)})`,
-      'give --from with a drive of the same deployment that is well, or with a host that has one',
+      `cannot identify the lost drive because no peer could be read (${reasonsOf(peers)})`,
+      'use --from to specify a healthy drive of the same deployment, or a host that has one',
     );
   const alone = formatted.find(({ format }) => format.isSingle);
   if (alone !== undefined)
     throw new UsageError(
-      `${alone.path} is a drive alone (${generationName(alone.format.generation)}): it has no peers that could tell of one another`,
+      `${alone.path} is a standalone drive (${generationName(alone.format.generation)}) and has no peers to ` +
+        'rebuild from',
       'restore its .minio.sys/format.json from a backup',
     );
   const tables: FormatJson[] = [];
@@ -34,13 +35,15 @@ export function peerTables(peers: readonly Sighting[]): readonly FormatJson[] {
     const rival = tables.find((table) => sharesDrives(table, format));
     if (rival !== undefined)
       throw new UsageError(
-        `the peers disagree: ${path} has another table of drives, deployment or format (${describe(format)}) than ${first.path} (${describe(rival)})`,
-        `compare them with \`mts format inspect\`, and leave out of --from those that are wrong`,
+        `the peers disagree: the drive table, deployment or format of ${path} (${describe(format)}) differs ` +
+          `from that of ${first.path} (${describe(rival)})`,
+        'compare them with `mts format inspect`, and omit the incorrect ones from --from',
       );
     if (deploymentKey(format) !== deploymentKey(first.format))
       throw new UsageError(
-        `the peers are of different deployments: ${first.path} is of ${describe(first.format)}, ${path} of ${describe(format)}`,
-        'give --from only drives of the deployment that the lost drive was of',
+        `the peers belong to different deployments: ${first.path} to ${describe(first.format)}, and ${path} to ` +
+          `${describe(format)}`,
+        'use --from only with drives of the deployment that the lost drive belonged to',
       );
     tables.push(format);
   }
@@ -64,8 +67,9 @@ export function poolsOf({ layout, peers }: RebuildRequest, tables: readonly Form
   const lostAt = pools.findIndex((pool, index) => pool < 0 || pools.indexOf(pool) < index);
   if (lostAt >= 0)
     throw new UsageError(
-      `the layout has ${layout.length} pools, and nothing tells which of them is that of ${describe(tables[lostAt] ?? fail())}`,
-      'give --from with a drive or a host as the layout names it, and the layout as the server has it',
+      `the layout has ${layout.length} pools; cannot determine which of them matches ` +
+        `${describe(tables[lostAt] ?? fail())}`,
+      'use --from with a drive or host exactly as it appears in the layout, and use the same layout as the server',
     );
   return pools;
 }
@@ -87,8 +91,8 @@ export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readon
     const other = claims.get(id);
     if (other !== undefined && placeKey(other) !== placeKey(peer.path)) {
       throw new UsageError(
-        `${other} and ${peer.path} carry the same identity ${id}: one of them is a copy`,
-        'find out which is the true one, take the other away, and try again',
+        `${other} and ${peer.path} have the same identity ${id}: one of them is a copy`,
+        'determine which is the original, detach the copy and retry',
       );
     }
     claims.set(id, other ?? peer.path);
@@ -139,9 +143,9 @@ export function isSpoilt(format: FormatJson): boolean {
 }
 
 export function describe(format: FormatJson): string {
-  return `${format.deploymentId === '' ? 'a deployment without an id' : `deployment ${format.deploymentId}`}, ${format.sets.flat().length} drives, ${generationName(format.generation)}`;
+  return `${format.deploymentId === '' ? 'a deployment without an ID' : `deployment ${format.deploymentId}`}, ${format.sets.flat().length} drives, ${generationName(format.generation)}`;
 }
 
 function reasonsOf(peers: readonly Sighting[]): string {
-  return peers.map(({ path, failure }) => `${path}: ${failure?.remark ?? ''}`).join('; ') || 'none was given';
+  return peers.map(({ path, failure }) => `${path}: ${failure?.remark ?? ''}`).join('; ') || 'none was specified';
 }

@@ -34,17 +34,19 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   const paths = expandPlaces(options.drives);
   if (from.length === 0)
     throw new UsageError(
-      'no peer is given',
-      'say with --from who knows the deployment: a host, ALIAS, user@host:/drive, or the folder of another drive',
+      'no peer was specified',
+      'use --from to specify a peer of the deployment: a host, ALIAS, user@host:/drive, or the directory of ' +
+        'another drive',
     );
   if (slots.length > 0 && slots.length !== paths.length)
     throw new UsageError(
-      `${paths.length} drives and ${slots.length} slots are given`,
-      'give one --slot for each drive, in their order',
+      `${paths.length} drives but ${slots.length} slots were specified`,
+      'specify one --slot per drive, in the same order as the drives',
     );
   const lost = await Promise.all(paths.map(lookAt));
   const own = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
-  if (new Set(own).size < own.length) throw new UsageError('one folder is given twice', 'name each drive once');
+  if (new Set(own).size < own.length)
+    throw new UsageError('the same directory was specified twice', 'specify each drive once');
   for (const path of own) await refuseRunningServer(path);
   const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
   const seen = await seePlaces(from, { ...access, layout: options.layout });

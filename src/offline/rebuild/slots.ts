@@ -19,7 +19,7 @@ export function parseSlot(text: string): DriveSlot {
   if (match === null)
     throw new UsageError(
       `--slot "${text}" is not POOL/SET/DRIVE`,
-      'all three count from 1, for instance --slot 1/1/4; `mts format inspect` shows them',
+      'each number starts from 1, for example --slot 1/1/4; `mts format inspect` shows the slots',
     );
   return { pool: Number(match[1]) - 1, set: Number(match[2]) - 1, slot: Number(match[3]) - 1 };
 }
@@ -32,9 +32,11 @@ export function candidateText(candidate: SlotCandidate): string {
 /** For where there is nobody to ask. */
 export function openSlotError({ path, candidates, silent }: OpenSlot): UsageError {
   const [first] = candidates;
-  const unheard = silent.map((peer) => `; ${peer.path} told nothing (${peer.remark})`).join('');
+  const unheard = silent.map((peer) => `; ${peer.path} could not be read (${peer.remark})`).join('');
   return new UsageError(
-    `${path} can have been any of ${candidates.length} drives that no peer has: ${candidates.map(candidateText).join(', ')}${unheard}`,
-    `say which with --slot ${slotText(first ?? fail())} (pool/set/drive), or give the server's arguments with --layout, or more peers with --from`,
+    `${path} could be any of ${candidates.length} drives that were not found among the peers: ` +
+      `${candidates.map(candidateText).join(', ')}${unheard}`,
+    `choose one with --slot ${slotText(first ?? fail())} (pool/set/drive), specify the server's drive ` +
+      'arguments with --layout, or add peers with --from',
   );
 }

@@ -54,7 +54,8 @@ async function writeClaimed(
   const written = await lookAt(path);
   if (written.format?.driveId !== driveId)
     throw new Error(
-      `${path} was written and does not read back as it should: ${written.failure?.remark ?? 'another id'}`,
+      `${path} was written but failed read-back verification: ` +
+        `${written.failure?.remark ?? 'the drive ID differs'}`,
     );
   return backup;
 }
@@ -105,7 +106,7 @@ export async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'pat
   if (now.failure?.condition === 'unreadable' && now.bytes === undefined)
     throw new UsageError(
       `${path} cannot be read: ${now.failure.remark}`,
-      'run this as the user of the server, or as root',
+      "run the command as the server's user or as root",
     );
   const isSame =
     replaces === undefined
@@ -113,8 +114,8 @@ export async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'pat
       : now.bytes !== undefined && Buffer.compare(now.bytes, replaces) === 0;
   if (!isSame)
     throw new UsageError(
-      `${path} has changed since it was looked at`,
-      'a server may be working on it: look with `mts format inspect`, then try again; nothing was written',
+      `${path} has changed since it was inspected`,
+      'a server may be using the drive: check with `mts format inspect`, then retry; nothing was written',
     );
 }
 
@@ -134,8 +135,9 @@ export async function refuseRunningServer(path: string): Promise<void> {
     );
     if (real.includes(path))
       throw new UsageError(
-        `a running server (process ${pid}) has ${path} among its drives`,
-        'it gives an empty drive its identity back by itself and heals it (see `mts cluster status`); to do it by hand, stop it first',
+        `${path} is in use by a running server (process ${pid})`,
+        'the server formats and heals an empty drive automatically (see `mts cluster status`); to rebuild it ' +
+          'manually, stop the server first',
       );
   }
 }

@@ -82,10 +82,11 @@ export async function readAround(read: RescueRead, signal?: AbortSignal): Promis
 }
 
 export function wrongBytes({ volume, path, version, content }: RescueRead): StorageError {
-  const why = content === undefined ? `do not match its ETag ${etagOf(version)}` : 'do not open: they are damaged';
+  const why =
+    content === undefined ? `do not match its ETag ${etagOf(version)}` : 'cannot be decoded because they are corrupted';
   return new StorageError(
     'checksum-mismatch',
-    `the bytes of ${volume}/${path} ${why}: shards of different writes are mixed up`,
+    `the bytes of ${volume}/${path} ${why}: shards from different writes are mixed`,
     { bucket: volume },
   );
 }

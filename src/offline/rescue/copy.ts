@@ -122,7 +122,9 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
           : {
               ...result,
               outcome: 'older',
-              why: `the version of ${timeOf(newest.salvaged).toISOString()} is lost (${whyOf(newest.place.set, newest.salvaged)}); this is the one before`,
+              why:
+                `the version from ${timeOf(newest.salvaged).toISOString()} is lost ` +
+                `(${whyOf(newest.place.set, newest.salvaged)}); this is the previous version`,
             },
       ];
     }
@@ -174,7 +176,10 @@ async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<Co
             outcome: 'failed',
             target: '',
             holes: [],
-            why: `it is on ${candidate.place.set.drives.map(({ path }) => path).join(', ')}, of another deployment than most of these drives, which have an object of that name too; copy it from there alone, into another folder`,
+            why:
+              `the object is on ${candidate.place.set.drives.map(({ path }) => path).join(', ')}, from a ` +
+              'different deployment than the majority of the drives, which have an object with the same name; ' +
+              'copy it separately to another directory',
           },
     ),
   );
@@ -248,7 +253,7 @@ function unreadable({ bucket, key, places }: RescuedKey): CopyResult[] {
       metaUser: new Map(),
       target: '',
       holes: [],
-      why: `no drive has metadata that can be read: ${faults.join('; ')}`,
+      why: `no drive has readable metadata: ${faults.join('; ')}`,
     },
   ];
 }

@@ -27,10 +27,8 @@ export async function refuseDriveAsTarget(folder: string, drives: readonly strin
     around !== undefined || (await stat(join(folder, SYSTEM_VOLUME)).catch(() => undefined)) !== undefined;
   if (isDrive)
     throw new UsageError(
-      around === undefined || around === folder
-        ? `${folder} is a drive of a server`
-        : `${folder} is on the drive ${around}`,
-      'nothing is saved onto such drives: give a folder elsewhere as the last argument',
+      around === undefined || around === folder ? `${folder} is a server drive` : `${folder} is on drive ${around}`,
+      'objects cannot be saved onto a server drive: specify a different directory as the last argument',
     );
 }
 
@@ -58,7 +56,9 @@ export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink 
       const path = pathOf(job);
       if (job.key.endsWith('/')) {
         if (job.read.size > 0)
-          throw new Error('its key ends with a slash: no file can have that name; copy it to a server');
+          throw new Error(
+            'the key ends with a slash and cannot be used as a file name; copy the object to a server instead',
+          );
         await mkdir(path, { recursive: true });
         return { target: path, isPresent: false };
       }
@@ -88,7 +88,8 @@ async function makeFolder(path: string): Promise<boolean> {
   } catch (error) {
     if (!isErrno(error, 'EEXIST', 'ENOTDIR')) throw error;
     throw new Error(
-      `a file stands where the folder ${path} must be: two keys, one a folder of the other; copy to a server, or this prefix into another folder`,
+      `cannot create directory ${path} because a file has that name (one key is a prefix of another); copy to ` +
+        'a server, or copy this prefix to another directory',
     );
   }
 }
@@ -120,7 +121,8 @@ async function storeAs(path: string, { modTime }: CopyJob, write: (fresh: string
 
 function folderInTheWay(path: string): Error {
   return new Error(
-    `a folder stands where the file ${path} must be: two keys, one a folder of the other; copy to a server, or this prefix into another folder`,
+    `cannot create file ${path} because a directory has that name (one key is a prefix of another); copy to a ` +
+      'server, or copy this prefix to another directory',
   );
 }
 
@@ -192,7 +194,7 @@ async function writeStoredRanges(path: string, { read, signal }: CopyJob): Promi
   try {
     await file.truncate(read.version.size);
     for await (const { start, length, bytes } of salvagedRanges(read)) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was stopped');
+      if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was interrupted');
       const last = holes.at(-1);
       if (bytes !== undefined) await file.write(bytes, 0, length, start);
       else if (last !== undefined && last.start + last.length === start) last.length += length;

@@ -53,14 +53,15 @@ export interface FormatPlanOptions {
 /** Throws a UsageError where two folders stand in one place, or the id that is given does not fit the objects. */
 export function planFormats({ sets, deploymentId: remembered, knownId }: FormatPlanOptions): FormatPlan {
   if (sets.length === 0)
-    throw new UsageError('nothing on these drives tells what they are', 'look at them with `mts rescue scan`');
+    throw new UsageError('none of these drives could be identified', 'inspect them with `mts rescue scan`');
   if (knownId !== undefined && !isUuid(knownId))
     throw new UsageError(
-      `"${knownId}" is no deployment id`,
-      'it looks like 34985dc1-0b5b-41f9-9ce6-59a6b67f56ac; servers send it with every answer, in the header x-minio-deployment-id',
+      `"${knownId}" is not a valid deployment ID`,
+      'use a UUID such as 34985dc1-0b5b-41f9-9ce6-59a6b67f56ac; servers return it in the x-minio-deployment-id ' +
+        'header of every response',
     );
   if (knownId !== undefined && remembered !== '' && knownId !== remembered)
-    throw new UsageError(`the drives remember the deployment ${remembered}`, 'leave out --deployment-id');
+    throw new UsageError(`the drives already record deployment ID ${remembered}`, 'omit --deployment-id');
   refuseForeign(sets);
   refuseDoubles(sets);
   const known = sets.filter(({ table }) => table !== undefined);
@@ -102,8 +103,8 @@ export function planFormats({ sets, deploymentId: remembered, knownId }: FormatP
       if (slot === undefined || driveId === undefined) continue;
       if (driveId === OFFLINE_DRIVE_ID)
         throw new UsageError(
-          `the table of drives has no id for the place of ${drive.path}`,
-          'leave that drive out: a server heals what it holds onto a new one',
+          `the drive table has no ID for the position of ${drive.path}`,
+          'omit that drive; the server will heal its data onto a replacement drive',
         );
       const row = paths[pool]?.sets[set];
       if (row !== undefined) row[slot] = drive.path;
@@ -142,7 +143,8 @@ function identityOf(
     peer?.sighting.bytes === undefined
       ? encodeFormatJson({ ...table, driveId })
       : withDriveId(peer.sighting.bytes, driveId);
-  const because = sampled > 0 ? `${agreeing} of ${sampled} objects looked at say so` : 'its format.json says so';
+  const because =
+    sampled > 0 ? `${agreeing} of ${sampled} sampled objects agree` : "recorded in the drive's format.json";
   return { path, driveId, bytes, replaces: sighting.bytes, because, isDone };
 }
 
@@ -167,11 +169,13 @@ function newPools(sets: readonly IdentifiedSet[], deploymentId: string, notes: s
   if (ordered !== undefined) return [{ sets: ordered, algorithm: 'SIPMOD+PARITY' }];
   if (deploymentId !== '')
     notes.push(
-      `The keys do not fall into these ${sets.length} sets under the deployment ${deploymentId}: more sets may have been there, or they are pools.`,
+      `The key distribution does not match these ${sets.length} sets under deployment ${deploymentId}: some ` +
+        'sets may be missing, or the sets may be separate pools.',
     );
   if (sets.length > 1) {
     notes.push(
-      'No drive remembers how keys were spread over the sets. Each set becomes a pool of its own: a server looks in all pools for a key, so that nothing is hidden.',
+      'No drive records how keys were distributed across the sets. Each set becomes a separate pool; the ' +
+        'server searches all pools for a key, so every object remains accessible.',
     );
   }
   return sets.map((one) => ({ sets: [one], algorithm: one.isLegacy ? 'CRCMOD' : 'SIPMOD+PARITY' }));
@@ -195,7 +199,10 @@ function refuseForeign(sets: readonly IdentifiedSet[]): void {
     foreign === undefined ? [] : drives.map((drive) => `${drive.path}: ${foreign}`),
   );
   if (path !== undefined)
-    throw new UsageError(path, 'give the drives of one deployment at a time; `mts rescue scan` tells which these are');
+    throw new UsageError(
+      path,
+      'specify the drives of one deployment at a time; `mts rescue scan` shows the deployment of each drive',
+    );
 }
 
 function refuseDoubles(sets: readonly IdentifiedSet[]): void {
@@ -205,8 +212,8 @@ function refuseDoubles(sets: readonly IdentifiedSet[]): void {
         slot === undefined ? undefined : drives.find((other) => other.path !== path && other.slot === slot);
       if (double !== undefined)
         throw new UsageError(
-          `${path} and ${double.path} are the same drive of the set`,
-          'leave one of them out: the older copy, or the one with fewer objects (`mts rescue scan` counts them)',
+          `${path} and ${double.path} have the same position in the set`,
+          'omit one of them: the older copy, or the one with fewer objects (`mts rescue scan` counts them)',
         );
     }
   }

@@ -10,7 +10,7 @@ export async function prepareFormats(places: readonly string[], knownId: string 
   try {
     for (const { endpoint } of rescue.drives) await refuseRunningServer(await realpath(endpoint).catch(() => endpoint));
     const plan = planFormats({ sets: rescue.sets, deploymentId: rescue.deploymentId, knownId });
-    const left = rescue.strays.map(({ path, remark }) => `${path} is left as it is: ${remark}.`);
+    const left = rescue.strays.map(({ path, remark }) => `${path} is left unchanged: ${remark}.`);
     return { ...plan, notes: [...plan.notes, ...left] };
   } finally {
     await rescue.close();

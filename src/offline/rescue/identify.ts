@@ -80,7 +80,7 @@ export async function identify(
       strays.push(
         ...members.map((member) => ({
           ...identified(member, undefined, undefined),
-          remark: foreign ?? member.sighting.failure?.remark ?? 'nothing on it tells what it is',
+          remark: foreign ?? member.sighting.failure?.remark ?? 'the drive could not be identified',
         })),
       );
     else sets.push(setOf(members, place, size, foreign));
@@ -150,7 +150,7 @@ function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): 
   const named = mostFrequent(formats.map(deploymentKey));
   if (table === undefined || named === undefined || named === deploymentKey(table)) return undefined;
   const id = formats.find((format) => deploymentKey(format) === named)?.deploymentId ?? '';
-  return `it belongs to another deployment than most of these drives${id === '' ? '' : `: ${id}`}`;
+  return `belongs to a different deployment than the majority of these drives${id === '' ? '' : `: ${id}`}`;
 }
 
 /** The pool that most of the drives name and the set that their keys hash to; without any format.json, the free place that the keys fit. */
@@ -210,7 +210,7 @@ function setOf(
   for (const { slot } of drives) if (slot !== undefined) counted.set(slot, (counted.get(slot) ?? 0) + 1);
   const noted = drives.map((drive) =>
     (counted.get(drive.slot ?? -1) ?? 0) > 1
-      ? { ...drive, remark: joinRemarks(drive.remark, 'another folder stands in the same place: both are used') }
+      ? { ...drive, remark: joinRemarks(drive.remark, 'another directory has the same position: both are used') }
       : drive,
   );
   return {
@@ -239,14 +239,14 @@ function identified(
     sighting.failure?.remark ?? '',
     sighting.format !== undefined && byObjects !== undefined && byFormat !== byObjects
       ? byFormat === undefined
-        ? 'its format.json is that of another drive'
-        : `its format.json says drive ${byFormat + 1}, its objects say drive ${byObjects + 1}`
+        ? 'format.json belongs to another drive'
+        : `format.json indicates drive ${byFormat + 1}, but the objects indicate drive ${byObjects + 1}`
       : '',
-    sighting.isHealing ? 'it was being healed' : '',
+    sighting.isHealing ? 'healing was in progress' : '',
     samples.size === 0
-      ? 'it holds no objects'
+      ? 'contains no objects'
       : agreeing < samples.size
-        ? `${samples.size - agreeing} of ${samples.size} objects looked at belong to other drives`
+        ? `${samples.size - agreeing} of ${samples.size} sampled objects belong to other drives`
         : '',
   ];
   return {

@@ -26,16 +26,20 @@ export async function findObject(
   const name = `${bucket}/${key}`;
   if (chosen === undefined) {
     const code = versionId === undefined ? 'object-not-found' : 'version-not-found';
-    throw new StorageError(code, `no drive holds ${versionId === undefined ? '' : `version ${versionId} of `}${name}`, {
-      bucket,
-      key,
-      versionId,
-    });
+    throw new StorageError(
+      code,
+      `${versionId === undefined ? '' : `version ${versionId} of `}${name} was not found on any drive`,
+      {
+        bucket,
+        key,
+        versionId,
+      },
+    );
   }
   const { set, path, salvaged } = chosen;
   const { version, good, needed } = salvaged;
   if (version.kind === 'delete-marker')
-    throw new StorageError('delete-marker', `${name} was deleted; its versions: mts rescue ls --versions`, {
+    throw new StorageError('delete-marker', `${name} was deleted; to list its versions, use mts rescue ls --versions`, {
       bucket,
       key,
       versionId: version.versionId,
@@ -43,7 +47,7 @@ export async function findObject(
   if (good < needed)
     throw new StorageError(
       'read-quorum',
-      `${name} is lost: ${whyOf(set, salvaged)}; the ranges that are left: mts rescue cp --partial`,
+      `${name} is lost: ${whyOf(set, salvaged)}; to recover the readable ranges, use mts rescue cp --partial`,
       { bucket, key },
     );
   return { entry: salvaged.entry, version, volume: bucket, path, shards: salvaged.shards };

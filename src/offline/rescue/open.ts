@@ -31,13 +31,14 @@ const THREADS_MAX = 4;
 export async function openRescue(places: readonly string[]): Promise<Rescue> {
   const paths = expandPlaces(places);
   if (paths.length === 0)
-    throw new UsageError('no drive is given', 'name the folders of all drives that are left, in any order');
-  if (new Set(paths).size < paths.length) throw new UsageError('one folder is given twice', 'name each drive once');
+    throw new UsageError('no drive was specified', 'specify the directories of all surviving drives, in any order');
+  if (new Set(paths).size < paths.length)
+    throw new UsageError('the same directory was specified twice', 'specify each drive once');
   for (const path of paths) {
     if ((await stat(path).catch(() => undefined))?.isDirectory() !== true)
       throw new UsageError(
-        `there is no folder ${path}`,
-        'mount the drive, or leave it out: what the others hold is saved without it',
+        `directory ${path} does not exist`,
+        'mount the drive, or omit it to recover from the remaining drives',
       );
   }
   const threads = new DriveThreads(THREADS_MAX);

@@ -34,7 +34,7 @@ export async function writeOpened(
     const end = start + part.size;
     const isSought = !compressed || part.index !== undefined;
     for (let at = start; at < end;) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was stopped');
+      if (signal?.aborted === true) throw new StorageError('aborted', 'The copy was interrupted');
       const length = compressed ? end - at : Math.min(PACKAGE_BYTES, end - at);
       const done = await writeUntilHole(file, read.content, source, { start: at, length });
       if (done === at + length) {
@@ -95,5 +95,5 @@ async function* storedBytes(
     yield buffer.subarray(0, bytesRead);
     at += bytesRead;
   }
-  if (end < start + length) throw new StorageError('read-quorum', 'What comes next is lost');
+  if (end < start + length) throw new StorageError('read-quorum', 'The next range is lost');
 }

@@ -142,12 +142,12 @@ function unreadable({ bucket, key, set, faults }: KeyInSet): ScanProblem {
 }
 
 const WORDS: Readonly<Record<Exclude<SalvageState, 'ok'>, string>> = {
-  misplaced: 'has it from another drive',
-  missing: 'lacks it',
-  corrupt: 'has it damaged',
-  outdated: 'has another state of it',
-  offline: 'does not answer',
-  unknown: 'cannot be read there',
+  misplaced: "has another drive's shard",
+  missing: 'is missing the version',
+  corrupt: 'has a corrupted copy',
+  outdated: 'has an outdated copy',
+  offline: 'is unreachable',
+  unknown: 'has an unreadable copy',
 };
 
 /** What is wrong with a version, drive by drive. */
@@ -159,11 +159,11 @@ export function whyOf(
   const drives = states.flatMap((state, i) => (state === 'ok' ? [] : [`${set.drives[i]?.path ?? ''} ${WORDS[state]}`]));
   const head =
     verdict === 'lost'
-      ? [`${good} of ${needed} needed shards are good`]
+      ? [`${good} of ${needed} required shards are intact`]
       : verdict === 'leftover'
-        ? ['never finished, overwritten or removed']
+        ? ['incomplete, overwritten or deleted']
         : [];
   const away =
-    gone === 0 || version.kind === 'delete-marker' ? [] : [`${gone} drive${gone === 1 ? ' is' : 's are'} not here`];
+    gone === 0 || version.kind === 'delete-marker' ? [] : [`${gone} drive${gone === 1 ? ' is' : 's are'} missing`];
   return [...head, ...away, ...drives].join('; ');
 }

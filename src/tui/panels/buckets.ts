@@ -20,12 +20,12 @@ export function bucketsPanel(state: State, { width, height }: Place): PanelConte
   const nameColumns = width - MARK_COLUMNS - SIZE_COLUMNS - COUNT_COLUMNS - (hasBars ? BAR_COLUMNS + 2 : 0);
   const counted = state.value.countedMs;
   return {
-    title: `${listTitle('Buckets', items.length, state.filters.buckets)}${counted === undefined ? '' : `, counted ${formatRoughDuration(state.value.atMs - counted)} ago`}`,
+    title: `${listTitle('Buckets', items.length, state.filters.buckets)}${counted === undefined ? '' : `, scanned ${formatRoughDuration(state.value.atMs - counted)} ago`}`,
     lines:
       items.length === 0
         ? emptyList(
             state.filters.buckets,
-            counted === undefined ? 'The server has not counted its objects yet.' : 'No bucket was counted.',
+            counted === undefined ? 'The server has not scanned its objects yet.' : 'No bucket usage data.',
           )
         : rowsAround({
             items,

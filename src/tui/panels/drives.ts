@@ -32,7 +32,7 @@ export function drivesPanel(state: State, { width, height }: Place): PanelConten
     ),
     lines:
       lines.length === 0
-        ? emptyList(state.filters.drives, 'The server did not name its drives.')
+        ? emptyList(state.filters.drives, 'The server did not report its drives.')
         : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width)),
   };
 }
@@ -53,7 +53,7 @@ function driveLine(line: DriveLine, mark: string | undefined, width: number): Li
 }
 
 function setRow({ set }: DriveGroup, width: number): Line {
-  if (set === undefined) return [span('Drives without a place', 'bad')];
+  if (set === undefined) return [span('Unassigned drives', 'bad')];
   const { pool, size, parity, online, readFailuresLeft, writeFailuresLeft, health, drives } = set;
   const used = drives.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0);
   const total = drives.reduce((sum, { totalBytes = 0 }) => sum + totalBytes, 0);
@@ -65,7 +65,8 @@ function setRow({ set }: DriveGroup, width: number): Line {
       ? []
       : [
           span(
-            `, ${formatPercent(used, total)} of ${formatSize(total)}; survives ${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
+            `, ${formatPercent(used, total)} of ${formatSize(total)}; tolerates ` +
+              `${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
             'dim',
           ),
         ]),
@@ -142,7 +143,10 @@ export function driveDetail(state: State): string {
   const group = driveGroups(state).find((candidate) => candidate.id === id);
   if (group?.set !== undefined) {
     const { readQuorum, writeQuorum, readFailuresLeft, writeFailuresLeft, pool, set } = group.set;
-    return `Pool ${pool + 1} set ${set + 1}: survives ${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes; quorum ${readQuorum} and ${writeQuorum}`;
+    return (
+      `Pool ${pool + 1} set ${set + 1}: tolerates ${Math.max(0, readFailuresLeft)} for reads, ` +
+      `${Math.max(0, writeFailuresLeft)} for writes; quorum ${readQuorum} and ${writeQuorum}`
+    );
   }
   const drive = driveGroups(state)
     .flatMap(({ drives }) => drives)
@@ -153,7 +157,7 @@ export function driveDetail(state: State): string {
     `${endpoint === '' ? '(none)' : endpoint}: ${stateText(drive)}`,
     ...(remark === '' ? [] : [remark]),
     ...(totalBytes === undefined ? [] : [`${formatSize(usedBytes ?? 0)} of ${formatSize(totalBytes)}`]),
-    ...(latencyMs === undefined ? [] : [`${formatCallTime(latencyMs)} a call`]),
+    ...(latencyMs === undefined ? [] : [`${formatCallTime(latencyMs)} latency`]),
     ...(healing === undefined ? [] : [`${plural(healing.itemsHealed, 'version')} healed`]),
   ].join('; ');
 }

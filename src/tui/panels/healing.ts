@@ -19,7 +19,7 @@ export function healingPanel(state: State, { width, height }: Place): PanelConte
     .reduce((sum, { missedChanges }) => sum + missedChanges, 0);
   const { itemsHealed, bytesHealed, itemsFailed, queued } = state.value.healing;
   const passing = [
-    `In passing: ${plural(itemsHealed, 'version')}, ${formatTightSize(bytesHealed)}`,
+    `Background: ${plural(itemsHealed, 'version')}, ${formatTightSize(bytesHealed)}`,
     ...(itemsFailed > 0 ? [`${itemsFailed} failed`] : []),
     ...(queued > 0 ? [`${queued} queued`] : []),
     ...(missed > 0 ? [`${missed} missed`] : []),
@@ -80,13 +80,13 @@ function jobRow({ target, startedMs, objects, healed, failed, bytes, end }: Heal
 
 function scannerText({ value }: State): string {
   const { scanner } = value;
-  if (scanner === undefined) return 'Scanner: the server does not say';
+  if (scanner === undefined) return 'Scanner: status not reported';
   const { isRunning, cycle = 0, scanned, checked, bucket = '', finishedMs } = scanner;
   if (isRunning !== true)
     return `Scanner: idle, ${plural(cycle, 'cycle')} done${finishedMs === undefined ? '' : `, ${formatRoughDuration(value.atMs - finishedMs)} ago`}`;
   return [
     `Scanner: cycle ${cycle + 1}`,
-    ...(scanned === undefined ? [] : [`${scanned} seen`]),
+    ...(scanned === undefined ? [] : [`${scanned} scanned`]),
     ...(checked === undefined ? [] : [`${checked} checked`]),
     ...(bucket === '' ? [] : [`in ${bucket}`]),
   ].join(', ');

@@ -18,7 +18,7 @@ export function nodesPanel(state: State, { width, height }: Place): PanelContent
     title: listTitle('Nodes', items.length, state.filters.nodes),
     lines:
       items.length === 0
-        ? emptyList(state.filters.nodes, 'The server did not name its nodes.')
+        ? emptyList(state.filters.nodes, 'The server did not report its nodes.')
         : rowsAround({
             items,
             width,

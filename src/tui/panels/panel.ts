@@ -14,5 +14,5 @@ export function listTitle(name: string, shown: number, filter: string): string {
 
 /** What stands in a list that is empty. */
 export function emptyList(filter: string, why: string): Line[] {
-  return [line(filter === '' ? why : 'Nothing matches the filter: esc shows everything.', 'dim')];
+  return [line(filter === '' ? why : 'No matches. Press esc to clear the filter.', 'dim')];
 }

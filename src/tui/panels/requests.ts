@@ -21,8 +21,7 @@ export function requestsPanel(state: State, { width, height }: Place): PanelCont
 
 export function tracePanel(state: State, { width, height }: Pick<Place, 'width' | 'height'>): PanelContent {
   const items = traceItems(state);
-  const failure =
-    state.traceFailure === '' ? [] : [line(`The trace ended: ${state.traceFailure}. Trying again.`, 'bad')];
+  const failure = state.traceFailure === '' ? [] : [line(`The trace ended: ${state.traceFailure}. Retrying.`, 'bad')];
   return {
     title: listTitle('Live trace of S3 requests, newest first', items.length, state.filters.trace),
     lines: [

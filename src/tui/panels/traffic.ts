@@ -30,7 +30,7 @@ const VALUE_COLUMNS = 11;
 export function trafficPanel({ value }: State, { width, height }: Place): PanelContent {
   const { traffic, trafficHistory } = value;
   const title = traffic === undefined ? 'Traffic' : `Traffic (${traffic.inflight} in flight)`;
-  if (traffic === undefined) return { title, lines: [line('Waiting for the second look at the metrics.', 'dim')] };
+  if (traffic === undefined) return { title, lines: [line('Waiting for a second metrics sample.', 'dim')] };
   const sparkColumns = width - NAME_COLUMNS - VALUE_COLUMNS - 1;
   const lines = CURVES.slice(0, height - 1).map(({ name, of, show, tone }): Line => {
     const now = of(traffic);
