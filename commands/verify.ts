@@ -84,7 +84,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
       `${set}${slot === undefined ? '' : `, drive ${slot + 1}`}`,
       String(states.ok ?? 0),
       ...(['corrupt', 'missing', 'outdated', 'unfit'] as const).map((state) => this.#count(states[state] ?? 0)),
-      wrong === 0 ? this.paint.good('good') : this.paint.bad('wrong'),
+      wrong === 0 ? this.paint.good('ok') : this.paint.bad('errors'),
     ]);
     const gone = missing.map(({ set, slots }) =>
       this.paint.bad(`Not specified: ${set}, drive ${slots.map((slot) => slot + 1).join(', ')}.`),
@@ -101,9 +101,13 @@ export default class Verify extends RescueCommand<typeof Verify> {
       ? this.paint.good(`No problems found in ${plural(versions, 'version')}, ${formatSize(bytes)}.`)
       : this.paint.bad(`Problems found in ${wrongVersions} of ${plural(versions, 'version')}, ${formatSize(bytes)}.`);
     return [
-      await renderTable(['Drive', 'Position', 'Good', 'Corrupt', 'Missing', 'Outdated', 'Inconsistent', 'Result'], rows, {
-        alignments: ['left', 'left', 'right', 'right', 'right', 'right', 'right', 'left'],
-      }),
+      await renderTable(
+        ['Drive', 'Position', 'Good', 'Corrupt', 'Missing', 'Outdated', 'Inconsistent', 'Result'],
+        rows,
+        {
+          alignments: ['left', 'left', 'right', 'right', 'right', 'right', 'right', 'left'],
+        },
+      ),
       ...gone,
       ...note,
       ...elsewhere,

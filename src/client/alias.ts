@@ -21,7 +21,7 @@ export function checkAliasName(name: string): void {
   if (!ALIAS_NAME.test(name)) {
     throw new UsageError(
       `Invalid alias \`${name}\`.`,
-      'An alias starts with a letter; letters, digits, hyphens and underscores follow.',
+      'An alias must start with a letter and contain only letters, digits, hyphens and underscores.',
     );
   }
 }
@@ -37,8 +37,8 @@ export function parseEndpoint(text: string): string {
     url.username !== ''
   ) {
     const hint = /^[^/@\s]+\/?$/.test(text)
-      ? `It does not say how to speak with the server: write http://${text}, or https://${text} where the server has TLS.`
-      : 'It must look like https://host or http://host:9000.';
+      ? `The URL has no scheme: use http://${text}, or https://${text} if the server uses TLS.`
+      : 'Expected format: https://host or http://host:9000.';
     throw new UsageError(`Invalid URL \`${text}\`.`, hint);
   }
   return url.origin;
@@ -48,20 +48,20 @@ export function parseEndpoint(text: string): string {
 export function parseAlias(name: string, stored: unknown, source: string, where: string): Alias {
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored))
     throw new UsageError(
-      `${where} is no object with url, accessKey and secretKey.`,
-      `Set it again: mts alias set ${name} URL`,
+      `${where} must be an object with url, accessKey and secretKey.`,
+      `Set the alias again: mts alias set ${name} URL`,
     );
   const field = (key: string): string => {
     const value = (stored as Record<string, unknown>)[key] ?? '';
-    if (typeof value !== 'string') throw new UsageError(`${where}: "${key}" must be a text.`);
+    if (typeof value !== 'string') throw new UsageError(`${where}: "${key}" must be a string.`);
     return value;
   };
   const choice = <T extends string>(key: string, values: Readonly<Record<string, T>>): T => {
     const value = values[field(key).trim().toLowerCase()];
     if (value === undefined)
       throw new UsageError(
-        `${where}: "${key}" is \`${field(key)}\`.`,
-        `It can be ${Object.keys(values).filter(Boolean).join(', ')}.`,
+        `${where}: "${key}" has the invalid value \`${field(key)}\`.`,
+        `Valid values: ${Object.keys(values).filter(Boolean).join(', ')}.`,
       );
     return value;
   };
@@ -96,7 +96,7 @@ export function parseAliasUrl(name: string, value: string, source: string, where
   // This is no URL for the URL class: the last "@" ends the keys, and "%41" in them is no "A".
   const match = /^(https?:\/\/)(?:(.*)@)?([^@/]+)\/?$/i.exec(value.trim());
   if (match === null || !URL.canParse(`${match[1]}${match[3]}`))
-    throw new UsageError(`${where} must look like https://ACCESSKEY:SECRETKEY@host:port.`);
+    throw new UsageError(`${where} must have the format https://ACCESSKEY:SECRETKEY@host:port.`);
   const [, scheme = '', keys = '', host = ''] = match;
   const [accessKey = '', secretKey = '', ...token] = keys.split(':');
   return {

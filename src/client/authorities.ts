@@ -41,7 +41,10 @@ function ownAuthorities(settingsFolder: string): string[] {
       return (found ?? [bytes]).map((certificate) => new X509Certificate(certificate).toString());
     } catch {
       if (found === null && !/\.(crt|cer|der|pem)$/i.test(file)) return [];
-      throw new UsageError(`${file} is no certificate.`, 'Replace it with one in PEM or DER, or remove it.');
+      throw new UsageError(
+        `${file} is not a valid certificate.`,
+        'Replace it with a PEM or DER certificate, or remove it.',
+      );
     }
   });
 }

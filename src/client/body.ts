@@ -11,7 +11,7 @@ export async function readText(body: Readable): Promise<string> {
   for await (const chunk of body as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > DOCUMENT_BYTES_MAX)
-      throw new Error(`the answer is longer than ${DOCUMENT_BYTES_MAX} bytes; this is not an S3 server's document`);
+      throw new Error(`the response exceeds ${DOCUMENT_BYTES_MAX} bytes and is not a valid S3 document`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

@@ -72,7 +72,7 @@ export class Encryption {
     if (!isSecure && (sourceKey ?? rule?.key) !== undefined && Object.keys(all).length > 0)
       throw new UsageError(
         'Requests specifying Server Side Encryption with Customer provided keys must be made over a secure connection.',
-        `Give the alias ${alias} an address that begins with https://.`,
+        `Set the alias ${alias} to an https:// URL.`,
       );
     return all;
   }
@@ -91,7 +91,7 @@ export class Encryption {
 function parseKms(text: string): Rule {
   const at = text.lastIndexOf('=');
   if (at < 1 || at === text.length - 1)
-    throw new UsageError(`--enc-kms "${text}" names no key`, 'write ALIAS/BUCKET/PREFIX=KEYID');
+    throw new UsageError(`--enc-kms "${text}" has no key ID`, 'use the format ALIAS/BUCKET/PREFIX=KEYID');
   return {
     prefix: text.slice(0, at),
     write: { [SSE]: 'aws:kms', [`${SSE}-aws-kms-key-id`]: text.slice(at + 1) },
@@ -108,8 +108,8 @@ export function parseCustomerKey(text: string): { readonly prefix: string; reado
   const bytes = /^[0-9a-f]{64}$/i.test(word) ? Buffer.from(word, 'hex') : Buffer.from(word, 'base64');
   if (at < 0 || bytes.length !== KEY_BYTES)
     throw new UsageError(
-      'a key for objects of SSE-C cannot be read',
-      'write BUCKET/PREFIX=KEY, the key being 32 bytes in base64 or as 64 hexadecimal digits',
+      'invalid SSE-C key',
+      'use the format BUCKET/PREFIX=KEY, where KEY is 32 bytes in base64 or as 64 hexadecimal digits',
     );
   return { prefix: text.slice(0, at).replace(/^\/+/, ''), bytes };
 }

@@ -158,7 +158,8 @@ function wordsForRedirect(answer: ErrorAnswer): readonly [string, string] | unde
   const { origin } = new URL(location);
   return [
     'Redirect',
-    `The server sends this request on to ${origin}. If that is its S3 address, give it to the alias: mts alias set ALIAS ${origin}`,
+    `The server redirects this request to ${origin}. If that is its S3 endpoint, update the alias: mts alias ` +
+      `set ALIAS ${origin}`,
   ];
 }
 
@@ -166,7 +167,7 @@ function wordsForStatus(answer: ErrorAnswer): readonly [string, string] {
   const redirect = wordsForRedirect(answer);
   if (redirect !== undefined) return redirect;
   if (answer.status === 400 && /HTTP request (was sent )?to (an )?HTTPS/i.test(answer.body))
-    return ['BadRequest', 'The server speaks TLS here: give the alias its address with https:// instead of http://.'];
+    return ['BadRequest', 'The server requires TLS: use https:// instead of http:// in the alias URL.'];
   const told = header(answer, 'x-minio-error-code');
   if (told !== '') return [told, header(answer, 'x-minio-error-desc').replace(/^"|"$/g, '') || told];
   if (answer.status === 404) {
@@ -184,24 +185,26 @@ const NETWORK_WORDS: Readonly<Record<string, string>> = {
   ECONNRESET: 'connection reset by peer',
   EPIPE: 'the server closed the connection',
   ENOTFOUND: 'no such host',
-  EAI_AGAIN: 'the name could not be looked up',
+  EAI_AGAIN: 'DNS lookup failed',
   ETIMEDOUT: 'timed out',
   EHOSTUNREACH: 'no route to host',
   ENETUNREACH: 'network is unreachable',
   DEPTH_ZERO_SELF_SIGNED_CERT:
-    'the certificate is self-signed; add it to the certs/CAs folder of the configuration or use --insecure',
+    'the certificate is self-signed; add it to certs/CAs in the configuration directory or use --insecure',
   SELF_SIGNED_CERT_IN_CHAIN:
-    'the certificate chain holds a self-signed certificate; add it to the certs/CAs folder of the configuration or use --insecure',
+    'the certificate chain contains a self-signed certificate; add it to certs/CAs in the configuration ' +
+    'directory or use --insecure',
   UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    'the certificate is signed by an unknown authority; add it to the certs/CAs folder of the configuration or use --insecure',
+    'the certificate is signed by an unknown certificate authority (CA); add the CA certificate to certs/CAs ' +
+    'in the configuration directory or use --insecure',
   CERT_HAS_EXPIRED: 'the certificate has expired',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'the certificate is for another host name',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'the certificate does not match the host name',
 };
 
 /** For http:// where the server speaks TLS. */
 export const tlsWanted = ({ host }: URL): ConnectionError =>
   new ConnectionError(
-    `The server at ${host} speaks TLS: give the alias its address with https:// (mts alias set ALIAS https://${host})`,
+    `The server at ${host} requires TLS: use https:// in the alias URL (mts alias set ALIAS https://${host})`,
     'ETLS',
     undefined,
   );
@@ -212,7 +215,8 @@ export function connectionError(error: unknown, what: string): ConnectionError {
   const known = typeof code === 'string' ? code : 'EUNKNOWN';
   const text =
     (error instanceof Error && /wrong version number|packet length too long/.test(error.message)
-      ? 'the server does not speak TLS here; if that is meant, give the alias its address with http:// instead of https://'
+      ? 'the server does not use TLS on this port; if that is intended, use http:// instead of https:// in the ' +
+        'alias URL'
       : NETWORK_WORDS[known]) ?? (error instanceof Error && error.message !== '' ? error.message : known);
   return new ConnectionError(`${what}: ${text}`, known, error);
 }

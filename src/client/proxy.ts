@@ -21,7 +21,7 @@ export function proxyFor(url: URL): Proxy | undefined {
   const proxy = URL.canParse(address) ? new URL(address) : undefined;
   if (proxy?.protocol !== 'http:')
     throw new UsageError(
-      `The proxy for ${url.origin} is not one that is spoken to by http://.`,
+      `The proxy for ${url.origin} must be an http:// URL.`,
       `Correct ${url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'}, or add ${url.hostname} to NO_PROXY.`,
     );
   const credentials = `${decodeURIComponent(proxy.username)}:${decodeURIComponent(proxy.password)}`;
@@ -70,7 +70,9 @@ export function tunnelThrough(
         done(null, secured);
       } else {
         socket.destroy();
-        done(new Error(`the proxy ${proxy.hostname} refused the tunnel with ${answer.statusCode ?? 0}`));
+        done(
+          new Error(`the proxy ${proxy.hostname} rejected the CONNECT request with status ${answer.statusCode ?? 0}`),
+        );
       }
     });
     ask.end();

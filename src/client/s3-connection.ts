@@ -140,7 +140,7 @@ export class S3Connection {
         const { headers, body } = await this.#sendOnce(request);
         const text = await readText(body).catch((error: unknown) => {
           throw typeof (error as { code?: unknown }).code === 'string'
-            ? connectionError(error, `The answer of ${this.alias.url} broke off`)
+            ? connectionError(error, `The response from ${this.alias.url} was interrupted`)
             : error;
         });
         // Blanks keep a connection alive while a server works.
@@ -168,12 +168,13 @@ export class S3Connection {
     const { root, text, headers } = await this.finish(request);
     if (root !== undefined && names.includes(root.name)) return { headers, root };
     throw new UsageError(
-      `The answer is not that of an S3 server: ${
-        root === undefined
-          ? `it begins with ${JSON.stringify(text.slice(0, 40))}`
-          : `it is a <${root.name}> where <${names[0]}> was asked for`
-      }.`,
-      `Is ${this.alias.url} the address of its S3 port?`,
+      'The response is not a valid S3 response: ' +
+        `${
+          root === undefined
+            ? `it begins with ${JSON.stringify(text.slice(0, 40))}`
+            : `expected <${names[0]}> but received <${root.name}>`
+        }.`,
+      `Check that ${this.alias.url} is the server's S3 endpoint.`,
     );
   }
 

@@ -21,7 +21,10 @@ export function keyDecoder(root: XmlElement): Decoder {
     try {
       return decodeURIComponent(isPlusPlain ? text : text.replaceAll('+', ' '));
     } catch {
-      throw new UsageError(`The server lists the key ${JSON.stringify(text)}, which is not URL-encoded as it says.`);
+      throw new UsageError(
+        `The server listed the key ${JSON.stringify(text)}, which is not URL-encoded although the response ` +
+          'declares URL encoding.',
+      );
     }
   };
 }

@@ -82,8 +82,9 @@ export class S3Listings extends S3Connection {
     );
     if (child(root, 'Contents') !== undefined)
       throw new UsageError(
-        `${this.alias.url} does not list versions: it answers with the objects of \`${bucket}\`.`,
-        'Leave out what asks for versions.',
+        `${this.alias.url} does not support listing versions: it returned an object listing of \`${bucket}\` ` +
+          'instead.',
+        'Omit the flags that require versions.',
       );
     const decode = keyDecoder(root);
     const entries = root.children
@@ -199,7 +200,8 @@ export class S3Listings extends S3Connection {
     );
     if (stranger !== undefined)
       throw new UsageError(
-        `${this.alias.url} was asked for keys that begin with ${JSON.stringify(prefix)} and lists ${JSON.stringify(stranger)}; such a listing is not used.`,
+        `${this.alias.url} returned the key ${JSON.stringify(stranger)} for the prefix ` +
+          `${JSON.stringify(prefix)}; the listing was rejected.`,
       );
     // Going on after a folder, some servers begin with that folder again.
     return { entries, prefixes: prefixes.filter((name) => name !== marker?.query['marker']) };
@@ -213,8 +215,9 @@ export class S3Listings extends S3Connection {
     const query = told ?? afterLast();
     if (query === undefined)
       throw new UsageError(
-        `${this.alias.url} says that its listing goes on, but not where: it cannot be told what else there is.`,
-        'Nothing was decided by the part that came.',
+        `${this.alias.url} returned a truncated listing without a continuation marker, so the listing cannot ` +
+          'be completed.',
+        'The partial listing was not acted on.',
       );
     return this.#advance(asked, query);
   }
@@ -224,7 +227,8 @@ export class S3Listings extends S3Connection {
     const place = JSON.stringify(query);
     if (place === asked?.landmark)
       throw new UsageError(
-        `${this.alias.url} repeats itself: its listing comes back to ${JSON.stringify(Object.values(query)[0])} and would never end.`,
+        `${this.alias.url} repeated the continuation marker ${JSON.stringify(Object.values(query)[0])}, so the ` +
+          'listing would never end.',
       );
     const steps = (asked?.steps ?? 0) + 1;
     return { query, steps, landmark: Number.isInteger(Math.log2(steps)) ? place : (asked?.landmark ?? place) };

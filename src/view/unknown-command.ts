@@ -40,12 +40,13 @@ export default unknownCommand;
 
 function absentCommand(typed: string): UsageError | undefined {
   const renamed = RENAMED[typed];
-  if (renamed !== undefined) return new UsageError(`\`${typed}\` has another name.`, `Use \`mts ${renamed}\`.`);
+  if (renamed !== undefined) return new UsageError(`\`${typed}\` has been renamed.`, `Use \`mts ${renamed}\`.`);
   const isOnAll = MC_ON_ALL.includes(typed);
   if (!isOnAll && !MC_ON_MINIO.includes(typed)) return undefined;
   return new UsageError(
-    `mts does not have \`${typed}\` yet.`,
-    `MinIO's client does it: \`mc ${typed}\`${isOnAll ? '' : ', with a MinIO server. Servers of mts do not have it yet either'}.`,
+    `mts does not support \`${typed}\`.`,
+    'Use the MinIO client: `mc ' +
+      `${typed}\`${isOnAll ? '' : ', with a MinIO server. The mts server does not support this feature either'}.`,
   );
 }
 

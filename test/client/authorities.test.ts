@@ -30,7 +30,7 @@ test('an authority of the configuration is trusted, in PEM or DER', () => {
   writeFileSync(file, Buffer.from(pem.replace(/-----.*-----|\s/g, ''), 'base64'));
   expect(isTrusted([dir])).toBe(true);
   writeFileSync(file, 'nonsense');
-  expect(() => isTrusted([dir])).toThrow(`${file} is no certificate`);
+  expect(() => isTrusted([dir])).toThrow(`${file} is not a valid certificate`);
 });
 
 test.each([

@@ -96,17 +96,17 @@ describe('a listing is the whole, or an error', () => {
   });
 
   test.each([
-    ['more, and nothing to go on from', [listing(MORE)], /not where/],
-    ['more after keys in no order', [listing(MORE, row('b'), row('a'))], /not where/],
-    ['the same token for ever', [listing(token('t'), row('a'))], /repeats itself/],
-    ['the same page whatever the marker', [listing(MORE, row('a'))], /repeats itself/],
+    ['more, and nothing to go on from', [listing(MORE)], /without a continuation marker/],
+    ['more after keys in no order', [listing(MORE, row('b'), row('a'))], /without a continuation marker/],
+    ['the same token for ever', [listing(token('t'), row('a'))], /repeated the continuation marker/],
+    ['the same page whatever the marker', [listing(MORE, row('a'))], /repeated the continuation marker/],
     ['an error with status 200', [refusal(200, 'AccessDenied')], /words/],
     [
       'the list of buckets',
       [answer(200, '<ListAllMyBucketsResult/>')],
-      /<ListAllMyBucketsResult> where <ListBucketResult>/,
+      /expected <ListBucketResult> but received <ListAllMyBucketsResult>/,
     ],
-    ['a page of the web', [answer(200, '<html><body/></html>')], /<html> where/],
+    ['a page of the web', [answer(200, '<html><body/></html>')], /but received <html>/],
     ['half a document', [answer(200, `<ListBucketResult>${row('a')}<Contents>`)], /begins with/],
   ])('%s: is refused', async (_, replies, words) => {
     await withServer(replies, async (s3) => void (await expect(objects(s3)).rejects.toThrow(words)));
@@ -115,26 +115,31 @@ describe('a listing is the whole, or an error', () => {
   test('tokens in a circle end', async () => {
     let count = 0;
     const circle: Reply = (asked, response) => listing(token(`t${(count += 1) % 5}`))(asked, response);
-    await withServer([circle], async (s3) => void (await expect(objects(s3)).rejects.toThrow(/repeats itself/)));
+    await withServer(
+      [circle],
+      async (s3) => void (await expect(objects(s3)).rejects.toThrow(/repeated the continuation marker/)),
+    );
   });
 
   test('keys outside the prefix that was asked for are not taken for what is in it', async () => {
     await withServer([listing(row('other'))], async (s3) => {
-      await expect(s3.listObjects('bkt', { prefix: 'tmp/' })).rejects.toThrow(/begin with "tmp\/" and lists "other"/);
+      await expect(s3.listObjects('bkt', { prefix: 'tmp/' })).rejects.toThrow(
+        /returned the key "other" for the prefix "tmp\/"/,
+      );
     });
   });
 
   test('nothing is compared with keys in another order than S3 has', async () => {
     await withServer([listing(row('b'), row('a'))], async (s3) => {
       const walk = walkObjectsInOrder(s3, 'bkt', '', new AbortController().signal);
-      await expect(walk.next()).rejects.toThrow(/order of its keys/);
+      await expect(walk.next()).rejects.toThrow(/in key order/);
       expect(await objects(s3)).toEqual(['b', 'a']);
     });
   });
 
   test('a server that answers with objects when asked for versions has none to remove', async () => {
     await withServer([listing(row('a'))], async (s3) => {
-      await expect(versions(s3)).rejects.toThrow(/does not list versions/);
+      await expect(versions(s3)).rejects.toThrow(/does not support listing versions/);
     });
   });
 
@@ -259,11 +264,11 @@ test('a server that names only what it refused has removed the rest', async () =
 test('http to a server that speaks TLS, and https to one that does not, say so', async () => {
   await withServer([answer(400, 'Client sent an HTTP request to an HTTPS server.')], async (s3) => {
     await expect(s3.headBucket('bkt')).rejects.toMatchObject({ code: 'BadRequest' });
-    await expect(s3.listObjects('bkt')).rejects.toThrow(/speaks TLS here: .* https:\/\//);
+    await expect(s3.listObjects('bkt')).rejects.toThrow(/requires TLS: .* https:\/\//);
   });
   await withServer([], async (s3) => {
     const https = new S3({ ...s3.alias, url: s3.alias.url.replace('http:', 'https:') });
-    await expect(https.listObjects('bkt')).rejects.toThrow(/does not speak TLS here; .* http:\/\//);
+    await expect(https.listObjects('bkt')).rejects.toThrow(/does not use TLS on this port; .* http:\/\//);
   });
   const server = createServer(one).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -278,14 +283,14 @@ test('http to a server that speaks TLS, and https to one that does not, say so',
     source: '',
   });
   await expect(plain.request({ method: 'GET', attempts: 1 })).rejects.toThrow(
-    `The server at ${host} speaks TLS: give the alias its address with https://`,
+    `The server at ${host} requires TLS: use https://`,
   );
   server.close();
 });
 
 test('a redirect to https says where to, and is not called another region', async () => {
   await withServer([answer(301, '<html>moved', { location: 'https://h:9000/bkt/' })], async (s3) => {
-    await expect(s3.headBucket('bkt')).rejects.toThrow(/sends this request on to https:\/\/h:9000\..*mts alias set/);
-    await expect(s3.listObjects('bkt')).rejects.toThrow(/sends this request on/);
+    await expect(s3.headBucket('bkt')).rejects.toThrow(/redirects this request to https:\/\/h:9000\..*mts alias set/);
+    await expect(s3.listObjects('bkt')).rejects.toThrow(/redirects this request/);
   });
 });

@@ -13,5 +13,5 @@ test('an empty variable does not hide the one in small letters', () => {
 
 test.each(['socks5://p:1080', 'https://p', 'http://'])('the proxy %s is refused, with what to do', (proxy) => {
   vi.stubEnv('HTTPS_PROXY', proxy);
-  expect(() => proxyFor(server)).toThrow(/The proxy for https:\/\/s3.example.com is not one/);
+  expect(() => proxyFor(server)).toThrow(/The proxy for https:\/\/s3.example.com must be an http:\/\/ URL/);
 });

@@ -54,8 +54,8 @@ test.each([
   ['nothing', ''],
 ])('%s is not taken for an empty bucket', async (_, body) => {
   await withServer([answer(200, body)], async (s3) => {
-    await expect(s3.listObjects('bkt')).rejects.toThrow(/not that of an S3 server/);
-    await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(/not that of an S3 server/);
+    await expect(s3.listObjects('bkt')).rejects.toThrow(/not a valid S3 response/);
+    await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(/not a valid S3 response/);
   });
 });
 

@@ -58,7 +58,7 @@ describe('heal', () => {
     const healed = await run('admin', 'heal', '-r', 'loc');
     expect(healed).toMatchObject({ code: 0, stderr: '' });
     expect(healed.stdout).toContain('[Yellow -> Green] photos/c/d\n');
-    expect(healed.stdout).toContain(`${admin.drives[1] ?? ''}: 1 item missing or damaged, all healed`);
+    expect(healed.stdout).toContain(`${admin.drives[1] ?? ''}: 1 item missing or corrupted, all healed`);
     const again = await run('heal', '-r', '--scan', 'deep', '--json', 'loc/photos');
     expect(again.objects.filter(({ type }) => type === 'object')).toHaveLength(3);
     expect(again.objects.at(-1)).toMatchObject({

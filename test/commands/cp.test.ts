@@ -47,7 +47,7 @@ describe('cp, mv, put and get', () => {
     writeFileSync(Buffer.concat([Buffer.from(h.path('odd/a')), Buffer.from([0xff])]), '2');
     const { code, stderr } = await h.run('cp', '-r', 'odd', 'loc/bkt/');
     expect([code, await h.keys('bkt', 'odd/')]).toEqual([1, ['odd/b']]);
-    expect(stderr).toMatch(/Failed to copy .*not UTF-8/);
+    expect(stderr).toMatch(/Failed to copy .*not valid UTF-8/);
   });
 
   // Where things end up, as mc has it.
@@ -82,7 +82,7 @@ describe('cp, mv, put and get', () => {
   });
 
   it.each([
-    [['a.txt', 'data/b.txt', 'loc/bkt/nofolder'], /must be a folder/],
+    [['a.txt', 'data/b.txt', 'loc/bkt/nofolder'], /must be a directory or prefix/],
     [['data', 'loc/bkt/'], /To copy or move 'data' the --recursive flag is required\./],
     [['loc/bkt', '.'], /the --recursive flag is required/],
     [['nothere', 'loc/bkt/'], /Requested path `.*nothere` not found/],
@@ -103,7 +103,7 @@ describe('cp, mv, put and get', () => {
     h.file('mixdown/file/in-the-way', 'x');
     const { code, stderr } = await h.run('cp', '-r', 'loc/bkt/mixed/', 'mixdown');
     expect([code, existsSync(h.path('mixdown/ok'))]).toEqual([1, true]);
-    expect(stderr).toMatch(/`.*mixdown\/file` is a folder/);
+    expect(stderr).toMatch(/`.*mixdown\/file` is a directory/);
   });
 
   it('brings a tree down, and never outside the folder named', async () => {

@@ -31,7 +31,7 @@ it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async 
     { op: 'info', status: 'success', url: 'loc/photos', encryption: { algorithm: 'aws:kms', keyId: 'my-key' } },
   ]);
   expect((await run('encrypt', 'set', 'sse-s3', 'my-key', 'loc/photos')).stderr).toContain('does not accept a key ID');
-  expect((await run('encrypt', 'set', 'sse-s3', 'loc/photos/part')).stderr).toContain('part of a bucket');
+  expect((await run('encrypt', 'set', 'sse-s3', 'loc/photos/part')).stderr).toContain('a path within a bucket');
   expect((await run('encrypt', 'clear', 'loc/photos')).code).toBe(0);
   expect(defaultEncryption(await door.store.bucketSettings('photos'))).toBeUndefined();
 });

@@ -77,7 +77,7 @@ it('a target is tried when it is set up, and looked after', async () => {
   await server.mts('cp', import.meta.filename, 'srv/photos/late');
   await expect
     .poll(async () => (await runMts(['admin', 'info', 'srv'], alias())).stdout, { timeout: 20_000 })
-    .toMatch(/Events for _:webhook \(1 event waiting\): .*ECONNREFUSED/);
+    .toMatch(/Notification target _:webhook \(1 event queued\): .*ECONNREFUSED/);
   await web.listen();
   await expect.poll(() => web.messages.at(-1)?.Key, { timeout: 20_000 }).toBe('photos/late');
 });

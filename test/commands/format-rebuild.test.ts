@@ -67,7 +67,7 @@ describe('format rebuild with two free slots', () => {
   it('asks on a terminal, shows what follows from the answer, and asks before it writes', async () => {
     const down = '\u001b[B';
     const { code, screen } = await onTerminal(words, [
-      [/Select the position of .*1\/1\/2.*1\/1\/3/s, down],
+      [/Select the position.*1\/1\/2.*1\/1\/3/s, down],
       [/1\/1\/3/, '\r'],
       [/Write this identity\?/, 'y\r'],
     ]);

@@ -82,7 +82,7 @@ describe('inspect', () => {
       'inline, 33 bytes in 1 frame',
       '833344d5e1432da82ef02e1301477ce8',
       'RELEASE.2025-10-15T17-29-55Z',
-      'Nothing wrong was found.',
+      'No problems found.',
     ]) {
       expect(stdout).toContain(fact);
     }

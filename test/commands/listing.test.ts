@@ -74,9 +74,9 @@ test('an unknown flag is refused on stderr', async () => {
 test.each([
   ['mirorr', '`mirorr` is not a recognized command. Did you mean `mts mirror`?'],
   ['admin inffo loc', '`admin inffo` is not a recognized command. Did you mean `mts admin info`?'],
-  ['batch loc/bkt', "mts does not have `batch` yet. MinIO's client does it: `mc batch`, with a MinIO server."],
-  ['od if=x', "mts does not have `od` yet. MinIO's client does it: `mc od`."],
-  ['admin policy set loc readwrite', '`admin policy set` has another name. Use `mts admin policy attach`.'],
+  ['batch loc/bkt', 'mts does not support `batch`. Use the MinIO client: `mc batch`, with a MinIO server.'],
+  ['od if=x', 'mts does not support `od`. Use the MinIO client: `mc od`.'],
+  ['admin policy set loc readwrite', '`admin policy set` has been renamed. Use `mts admin policy attach`.'],
   ['rn loc/bkt', '`rn` is not a recognized command. '],
   ['undoing loc/bkt', '`undoing` is not a recognized command. Get help'],
 ])('the unknown command %s is refused, with what was perhaps meant', async (typed, sentence) => {

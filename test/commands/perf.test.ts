@@ -62,7 +62,7 @@ describe('perf', () => {
 
   it('refuses a bucket where it would overwrite, and what it does not know', async () => {
     await h.put('perf/0000/000', 'precious');
-    expect((await h.run('perf', 'loc', '--bucket', 'bkt')).stderr).toMatch(/already holds objects under perf\//);
+    expect((await h.run('perf', 'loc', '--bucket', 'bkt')).stderr).toMatch(/already contains objects under perf\//);
     expect((await h.bytes('perf/0000/000')).toString()).toBe('precious');
     expect((await h.run('perf', 'nosuchalias')).stderr).toMatch(/No such alias `nosuchalias` found/);
     expect((await h.run('perf', 'loc', '--op', 'dance')).stderr).toMatch(/is not a valid operation/);

@@ -66,7 +66,7 @@ describe('rm', () => {
       expect((await h.run('rm', '-r', '--force', name)).stdout).toBe(`Removed \`${name}\`.\n`);
       expect(await h.run('rm', '-r', '--force', name)).toMatchObject({
         code: 1,
-        stderr: expect.stringContaining(`Nothing is called \`${name}\``) as string,
+        stderr: expect.stringContaining(`\`${name}\` does not exist; longer names`) as string,
       });
       expect(await h.keys('bkt', kept)).toEqual([`${kept}/x`]);
       await h.run('rm', '-r', '--force', name.slice(0, -1));

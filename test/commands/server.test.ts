@@ -285,7 +285,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
       { cwd: root, env: environment(KEYS), encoding: 'utf8' },
     );
     expect(result.status).toBe(1);
-    expect(result.stderr).toMatch(/^mts: <ERROR> .* 100 files .*`ulimit -n 65536`.*\n$/);
+    expect(result.stderr).toMatch(/^mts: <ERROR> The open file limit is 100, .*`ulimit -n 65536`.*\n$/);
   });
 
   it('on a port that another process has, before it touches a drive', async () => {

@@ -50,7 +50,7 @@ it('leaves everything as it is when a command is given a slip', async () => {
       const isRefused =
         code === 1 &&
         stdout === '' &&
-        /empty part|argument is empty|--\w+ is empty|neither an alias|site-wide|does not exist/.test(stderr);
+        /empty path element|argument is empty|--\w+ is empty|neither an alias|site-wide|does not exist/.test(stderr);
       if (!isRefused) wrong.push(`${JSON.stringify(words)}: ${code} ${stdout}${stderr}`);
     }
   };

@@ -71,7 +71,7 @@ describe('the dashboard', { timeout: 180_000 }, () => {
       driveLine(3, 'X offline'),
       driveLine(4, 'X offline'),
       new RegExp(`X ${cluster.node(2).host}:\\d+ 0/2 offline`),
-      /Writes survive 0 more drive failures/,
+      /Writes tolerate 0 more drive failures/,
     ]);
     await cluster.node(2).start();
     await both(/6 drives online, 0 drives offline/);

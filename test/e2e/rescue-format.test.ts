@@ -28,7 +28,7 @@ describe('drives that all lost their format.json', () => {
     const refused = runMts('rescue', 'format', ...found);
     expect({ code: refused.code, stderr: refused.stderr }).toEqual({
       code: 1,
-      stderr: expect.stringContaining('there is nobody to ask') as string,
+      stderr: expect.stringContaining('confirmation requires a terminal') as string,
     });
     const planned = runMts('rescue', 'format', '--dry-run', ...found);
     expect(planned.code).toBe(0);

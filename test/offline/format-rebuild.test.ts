@@ -237,7 +237,11 @@ describe('format rebuild refuses, and writes nothing', () => {
       ),
       /the layout has 2 pools; cannot determine which of them/,
     ],
-    ['a folder given twice', ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }), /directory was specified twice/],
+    [
+      'a folder given twice',
+      ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }),
+      /directory was specified twice/,
+    ],
   ])('%s', async (_, arrange, message) => {
     const fixture = _.includes('objects') ? unpack('2025-xl4') : identities();
     const wish = await arrange(fixture);

@@ -112,7 +112,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     expect(Buffer.from((await wish('correct horse')).drives[0]!.bytes).toString()).toBe(identity);
     await expect(wish('wrong horse')).rejects.toMatchObject({
       name: 'UsageError',
-      message: expect.stringMatching(/refused the login: .*MTS_SSH_PASSWORD/) as string,
+      message: expect.stringMatching(/SSH authentication to .* failed: .*MTS_SSH_PASSWORD/) as string,
     });
   });
 
@@ -162,7 +162,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     [
       'another host key than known',
       () => ({ ssh: { knownHosts: server.knownHostsOfAnother() } }),
-      /the host key of 127\.0\.0\.1 is not the one in known_hosts: it showed SHA256:.*ssh-keygen -R/,
+      /the host key of 127\.0\.0\.1 does not match known_hosts: the host presented SHA256:.*ssh-keygen -R/,
     ],
     [
       'an unknown host',
@@ -171,12 +171,12 @@ describe('format rebuild over SSH, from a real sshd', () => {
         writeFileSync(knownHosts, '');
         return { ssh: { knownHosts } };
       },
-      /the host key of 127\.0\.0\.1 \(SHA256:.*\) is not in known_hosts; compare it/,
+      /the host key of 127\.0\.0\.1 \(SHA256:.*\) is not in known_hosts; verify the fingerprint/,
     ],
     [
       'a key that the host does not accept',
       () => ({ ssh: { keys: [server.foreignKey] } }),
-      /127\.0\.0\.1:\d+ refused the login: .*--ssh-key FILE/,
+      /SSH authentication to .*127\.0\.0\.1:\d+ failed: .*--ssh-key FILE/,
     ],
     [
       'a key that is not there',

@@ -83,11 +83,11 @@ test.each([
 });
 
 test.each([
-  [null, /is no object/],
+  [null, /must be an object/],
   [{ url: 'h:9000' }, /Invalid URL `h:9000`/],
-  [{ url: 'http://h', api: 's3v5' }, /"api" is `s3v5`/],
-  [{ url: 'http://h', path: 'both' }, /"path" is `both`/],
-  [{ url: 'http://h', secretKey: 5 }, /"secretKey" must be a text/],
+  [{ url: 'http://h', api: 's3v5' }, /"api" has the invalid value `s3v5`/],
+  [{ url: 'http://h', path: 'both' }, /"path" has the invalid value `both`/],
+  [{ url: 'http://h', secretKey: 5 }, /"secretKey" must be a string/],
 ])('the alias %j is refused where it is used, by its name and file, and harms no other', (stored, words) => {
   const text = JSON.stringify({ version: '10', aliases: { bad: stored, good: { url: 'http://h' } } });
   writeFileSync(join(dir, 'config.json'), text);
@@ -104,13 +104,13 @@ test('a version that is written as a number counts', () => {
 
 test('a file in the place of the folder is named, with what leads there', () => {
   writeFileSync(join(dir, 'file'), '');
-  expect(() => new AliasConfig(join(dir, 'file')).list()).toThrow(/file is no folder/);
+  expect(() => new AliasConfig(join(dir, 'file')).list()).toThrow(/file is not a directory/);
 });
 
 test('a file that is too large for settings is refused before it is read', () => {
   writeFileSync(join(dir, 'config.json'), '');
   truncateSync(join(dir, 'config.json'), 200_000_000);
-  expect(() => new AliasConfig(dir).list()).toThrow(/has 200000000 bytes/);
+  expect(() => new AliasConfig(dir).list()).toThrow(/is 200000000 bytes/);
 });
 
 test.each(['{', '[]', 'null', '', '"x"', '{"version":"10"}', '{"version":"6","hosts":{}}'])(
@@ -158,19 +158,19 @@ test('the file of MC_CONFIG_ENV_FILE is read as people write it, after the varia
   const aliases = new AliasConfig(dir);
   expect(aliases.find('a')).toMatchObject({ url: 'https://a', accessKey: 'K', secretKey: 'S', source: file });
   expect(aliases.find('b')).toMatchObject({ url: 'http://first' });
-  expect(() => aliases.find('c')).toThrow(`MC_HOST_c in line 5 of ${file} must look like`);
+  expect(() => aliases.find('c')).toThrow(`MC_HOST_c in line 5 of ${file} must have the format`);
   vi.stubEnv('MC_CONFIG_ENV_FILE', join(dir, 'gone'));
   expect(() => aliases.find('a')).toThrow(/gone, which does not exist/);
 });
 
 test('a token service is not passed over in silence', () => {
   vi.stubEnv('MC_STS_ENDPOINT_mine', 'https://sts');
-  expect(() => new AliasConfig(dir).find('mine')).toThrow(/does not fetch keys/);
+  expect(() => new AliasConfig(dir).find('mine')).toThrow(/does not support fetching credentials/);
 });
 
 test('a variable that is no URL is refused without showing its keys', () => {
   vi.stubEnv('MC_HOST_bad', 'secret-without-scheme');
-  expect(() => new AliasConfig(dir).find('bad')).toThrow(/^MC_HOST_bad must look like/);
+  expect(() => new AliasConfig(dir).find('bad')).toThrow(/^MC_HOST_bad must have the format/);
 });
 
 test('names that objects inherit are no aliases', () => {
@@ -188,7 +188,7 @@ test.each(['ftp://h', 'h:9000', 'http://h/path', 'http://u:p@h'])('%j is no endp
 test('an address without http or https is told how to go on', () => {
   expect(() => parseEndpoint('h:9000')).toThrow(
     expect.objectContaining({
-      hint: expect.stringContaining('write http://h:9000, or https://h:9000') as string,
+      hint: expect.stringContaining('use http://h:9000, or https://h:9000') as string,
     }) as Error,
   );
 });

@@ -99,12 +99,12 @@ test('find filters by base name, whole name, size and age', () => {
   expect(fits({ smallerThan: 101 })).toBe(true);
   expect(fits({ before: new Date(1000) })).toBe(false);
   expect(fits({ after: new Date(999) })).toBe(true);
-  expect(() => makeFilter({ regex: '(' })).toThrow('not a regular expression');
+  expect(() => makeFilter({ regex: '(' })).toThrow('not a valid regular expression');
 });
 
 test('commands are split as a shell splits them', () => {
   expect(splitCommand(`cp {} '/tmp/a b/' "q\\"x" a\\ b x''y`)).toEqual(['cp', '{}', '/tmp/a b/', 'q"x', 'a b', 'xy']);
-  expect(() => splitCommand("echo 'open")).toThrow('open quote');
+  expect(() => splitCommand("echo 'open")).toThrow('unterminated quote');
 });
 
 test('a format keeps what it does not know', () => {

@@ -25,18 +25,18 @@ const REMOVALS: readonly PlaceUse[] = ['remove', 'clear'];
 
 test.each<[slip: string, uses: readonly PlaceUse[], said: RegExp]>([
   ['', ['look', ...CHANGES], /argument is empty/],
-  ['S//site', CHANGES, /empty part/],
-  ['S//', CHANGES, /empty part/],
-  ['S/bkt//', CHANGES, /empty part/],
-  ['S/bkt//site', ['target', 'clear'], /empty part/],
-  ['S/bkt/a//b', ['target', 'clear'], /empty part/],
-  ['S', REMOVALS, /whole server.*site-wide removal/],
-  ['S/', REMOVALS, /whole server.*site-wide removal/],
-  ['/', CHANGES, /whole machine/],
-  ['//', CHANGES, /whole machine/],
-  ['/.', REMOVALS, /whole machine/],
-  ['site//', ['clear'], /empty part/],
-  ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a folder/],
+  ['S//site', CHANGES, /empty path element/],
+  ['S//', CHANGES, /empty path element/],
+  ['S/bkt//', CHANGES, /empty path element/],
+  ['S/bkt//site', ['target', 'clear'], /empty path element/],
+  ['S/bkt/a//b', ['target', 'clear'], /empty path element/],
+  ['S', REMOVALS, /entire server.*site-wide removal/],
+  ['S/', REMOVALS, /entire server.*site-wide removal/],
+  ['/', CHANGES, /root directory/],
+  ['//', CHANGES, /root directory/],
+  ['/.', REMOVALS, /root directory/],
+  ['site//', ['clear'], /empty path element/],
+  ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
 ])('`%s` is a slip for %j', (slip, uses, said) => {
   for (const use of uses) expect(() => session.place(slip, use), use).toThrow(said);
 });
@@ -59,7 +59,7 @@ test.each<[text: string, uses: readonly PlaceUse[]]>([
 
 test('a whole server is cleared by who says that it is dangerous, but never by an empty part', () => {
   expect(session.place('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
-  expect(() => session.place('S//', 'clear', true)).toThrow(/empty part/);
+  expect(() => session.place('S//', 'clear', true)).toThrow(/empty path element/);
 });
 
 test('who only looks may write a slash too many before the bucket, as with mc', () => {

@@ -74,8 +74,8 @@ describe('a time', () => {
 
   test.each([
     ['01/02/2024', 'unknown format'],
-    ['2026-02-30', 'no such day'],
-    ['2026-11-22T25:00', 'no such day or hour'],
+    ['2026-02-30', 'date or time is out of range'],
+    ['2026-11-22T25:00', 'date or time is out of range'],
     ['2026-11-22 18:55:35 CST', "CST is not this machine's time zone"],
     ['yesterday', 'unknown format'],
   ])('%s is refused: %s', (text, reason) => {

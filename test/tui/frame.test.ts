@@ -37,7 +37,7 @@ describe('the screen of a cluster', () => {
 
   it('begins with the sentence that operators know, and what more the cluster survives', () => {
     expect(textOf()).toMatch(
-      /^ mts prod {2}6 drives online, 0 drives offline, EC:3, healthy .*\nWrites survive 2 more drive failures, reads 3\. 19 MiB in 7 objects/,
+      /^ mts prod {2}6 drives online, 0 drives offline, EC:3, healthy .*\nWrites tolerate 2 more drive failures, reads 3\. 19 MiB in 7 objects/,
     );
     expect(textOf({ offlineNodes: [2] })).toMatch(/^ mts prod {2}4 drives online, 2 drives offline, EC:3, degraded/);
   });
@@ -123,7 +123,7 @@ describe('the screen of a cluster', () => {
       'Scanner: idle, 4 cycles done, 5 secon',
     );
     expect(textOf({ value: { scanner: undefined } })).toContain('Scanner: status not reported');
-    expect(textOf()).toContain('In passing: 12 versions, 3.0MiB');
+    expect(textOf()).toContain('Background: 12 versions, 3.0MiB');
   });
 
   it('says that a server is lost, why, and of when the rest is', () => {

@@ -123,16 +123,16 @@ describe('a heal', () => {
     );
     const facts = { elapsedMs: 10_000, bytesPerSecond: 307, objectsTotal: 12, width: 120, frame: 1 };
     expect(healProgressLine(tally, facts)).toBe(
-      '◓ 3 objects (25%), 3.0 KiB looked at; 1 healed, 1 failed; 307 B/s, 30s left; photos/cat.jpg',
+      '◓ 3 objects (25%), 3.0 KiB scanned; 1 healed, 1 failed; 307 B/s, 30s left; photos/cat.jpg',
     );
     for (const width of [40, 80]) expect(stringWidth(healProgressLine(tally, { ...facts, width }))).toBeLessThan(width);
     expect(healDrivesLine(tally, paint)).toBe('  drives ●✖✖✖');
     expect(healSummary(tally, { durationMs: 61_000, isDryRun: false, detail: '', paint }).split('\n')).toEqual([
       'Healed:\t1/3 objects; 1.0 KiB in 1m 1s',
       'Failed:\t1 item',
-      '  ✖ /d2: 2 items missing or damaged, 1 still',
-      '  ✖ /d3: 1 item missing or damaged, 1 still',
-      '  ✖ /d4: 1 item missing or damaged, 1 still',
+      '  ✖ /d2: 2 items missing or corrupted, 1 not healed',
+      '  ✖ /d3: 1 item missing or corrupted, 1 not healed',
+      '  ✖ /d4: 1 item missing or corrupted, 1 not healed',
     ]);
     expect(healSummaryObject(tally, 61_400, '')).toMatchObject({
       status: 'error',
@@ -174,7 +174,7 @@ describe('a heal', () => {
       '  ◐ http://m2:9000/export1 (pool 1, set 1): 25.0%',
       '    40 versions, 1.5 KiB healed; 25 B/s; 3m 0s left',
       '    at photos/cat.jpg',
-      'Healed in passing since the start: 2 versions, 100 B',
+      'Healed in the background since startup: 2 versions, 100 B',
     ]);
   });
 });

@@ -24,7 +24,7 @@ describe('the state of a cluster on a terminal', () => {
   it('begins with the sentence that operators know, and what more it survives', () => {
     expect(textOf(80).slice(0, 3)).toEqual([
       '6 drives online, 0 drives offline, EC:3',
-      'Writes survive 2 more drive failures, reads 3.',
+      'Writes tolerate 2 more drive failures, reads 3.',
       '19 MiB in 7 objects, 3 buckets; drives 25% full',
     ]);
     expect(textOf(80, { 0: { state: 'offline' } })[0]).toBe('5 drives online, 1 drive offline, EC:3');
@@ -32,7 +32,7 @@ describe('the state of a cluster on a terminal', () => {
 
   it.each([
     [0, 'drives 25% full'],
-    [3, 'objects not counted yet, 3 buckets; drives 25% full'],
+    [3, 'objects not scanned yet, 3 buckets; drives 25% full'],
   ])('does not take objects of %i buckets that nobody has counted yet for none', (count, sentence) => {
     const answers = cluster();
     const objects = { count: 0, error: 'the objects were not counted yet' };
@@ -47,10 +47,10 @@ describe('the state of a cluster on a terminal', () => {
   it('says what must come back below a quorum', () => {
     const off = { state: 'offline' };
     expect(textOf(80, { 0: off, 1: off, 2: off })[1]).toBe(
-      'Below write quorum: nothing can be written until 1 more drive is back. Reads survive 0 more drive failures.',
+      'Below write quorum: writes fail until 1 more drive is back online. Reads tolerate 0 more drive failures.',
     );
     expect(textOf(80, { 0: off, 1: off, 2: off, 3: off, 4: off })[1]).toBe(
-      'Below read quorum: some objects cannot be read until 2 more drives are back.',
+      'Below read quorum: some objects cannot be read until 2 more drives are back online.',
     );
   });
 
@@ -67,7 +67,7 @@ describe('the state of a cluster on a terminal', () => {
       '',
       'Pool 1, set 1: below read quorum',
       '  3+3 drives; 3 of 6 online (1 healing); read quorum 3, write quorum 4',
-      '  survives 0 for reads, 0 for writes',
+      '  tolerates 0 for reads, 0 for writes',
       '  ●  1  http://m1:9000/export1  online       25% of 1000 B  2.0ms',
       '  ◐  2  http://m1:9000/export2  healing 25%  25% of 1000 B  2.0ms',
       '        40 versions healed, 25 B/s, 3m 0s left, at photos/cat.jpg',
@@ -118,6 +118,6 @@ describe('the state of a cluster on a terminal', () => {
     }));
     const state = clusterState({ info: { ...info, servers }, storage, nowMs: NOW_MS });
     expect(state.health).toBe('degraded');
-    expect(state.nodes.map(({ reason }) => reason.slice(0, 12)).sort()).toEqual(['', '', 'takes 480 ms']);
+    expect(state.nodes.map(({ reason }) => reason.slice(0, 12)).sort()).toEqual(['', '', '480 ms round']);
   });
 });

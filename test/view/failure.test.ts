@@ -5,7 +5,7 @@ it.each([
   [{ code: 'ENOSPC' }, 'The disk is full: free some space or inodes.'],
   [
     { code: 'EROFS', path: '/mnt/a' },
-    'The file system of `/mnt/a` can only be read: mount it writable, or write elsewhere.',
+    '`/mnt/a` is on a read-only file system: remount it read-write or use another location.',
   ],
   [{ code: 'EACCES', path: '/mnt/a' }, 'Insufficient permissions to access this path `/mnt/a`.'],
   [{ code: 'EIO' }, 'EIO: as the system says it.'],

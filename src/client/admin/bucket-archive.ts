@@ -10,7 +10,7 @@ export async function settingsOfBucket(archive: Buffer, bucket: string): Promise
   if (wanted.length > 0) return writeZip(wanted);
   const there = [...new Set(entries.map(({ name }) => name.replace(/\/.*/s, '')))];
   throw new UsageError(
-    `The archive has no settings of a bucket ${bucket}.`,
-    `It has those of ${there.join(', ') || 'none'}.`,
+    `The archive contains no metadata for bucket ${bucket}.`,
+    `Buckets in the archive: ${there.join(', ') || 'none'}.`,
   );
 }

@@ -7,9 +7,9 @@ const KEY_SIZE = 32;
 
 /** Throws an Error where the answer is none, is sealed for somebody else, or is damaged. */
 export async function readInspectAnswer(answer: Uint8Array): Promise<readonly InspectedFile[]> {
-  if (answer[0] === 2) throw new Error('the server sealed its answer for the public key of a support service');
+  if (answer[0] === 2) throw new Error("the server encrypted its response with a support service's public key");
   if (answer[0] !== 1 || answer.length < 1 + KEY_SIZE)
-    throw new Error('the server answered something else than files of its drives');
+    throw new Error("the server's response is not an archive of drive files");
   const entries = await readZip(openChunks(answer.subarray(1, 1 + KEY_SIZE), answer.subarray(1 + KEY_SIZE)));
   const manifest = entries.find(({ name }) => name === 'manifest.json');
   if (manifest === undefined)

@@ -47,7 +47,8 @@ class ObjectCutter {
     this.#text = this.#start < 0 ? '' : this.#text.slice(this.#start);
     this.#at = this.#text.length;
     if (this.#start >= 0) this.#start = 0;
-    if (this.#text.length > OBJECT_CHARACTERS_MAX) throw new SyntaxError('an object of the stream is too long');
+    if (this.#text.length > OBJECT_CHARACTERS_MAX)
+      throw new SyntaxError('a JSON object in the stream exceeds the size limit');
     return objects;
   }
 }

@@ -166,7 +166,7 @@ export class AccessKeys {
 
   async #details(path: string, accessKey: string, attempts?: number): Promise<AccessKeyDetails> {
     const details = await this.calls.sealed<AccessKeyDetails>('GET', path, { query: { accessKey }, attempts });
-    if (details === undefined) throw new Error(`the server says nothing of \`${accessKey}\``);
+    if (details === undefined) throw new Error(`the server returned no information about \`${accessKey}\``);
     return details;
   }
 }

@@ -81,9 +81,13 @@ const notDisabled =
   (name: string) =>
   (error: unknown): never => {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new Error(`All was sent, but ${name} could not be disabled as it is in the archive: ${reason}`, {
-      cause: error,
-    });
+    throw new Error(
+      `The import completed, but ${name} is disabled in the archive and could not be disabled on the server: ` +
+        `${reason}`,
+      {
+        cause: error,
+      },
+    );
   };
 
 /** Names of what an archive holds disabled. */

@@ -8,7 +8,8 @@ export async function emptyBucket(s3: S3, bucket: string, signal?: AbortSignal):
     if (entries.length === 0) continue;
     const items = entries.map(({ key, versionId }) => ({ key, versionId }));
     const refused = (await s3.deleteMany(bucket, items, { signal })).find(({ error }) => error !== undefined);
-    if (refused?.error !== undefined) throw new Error(`\`${refused.key}\` stays: ${refused.error.message}`);
+    if (refused?.error !== undefined)
+      throw new Error(`\`${refused.key}\` could not be removed: ${refused.error.message}`);
   }
   for await (const { entries } of pages((marker) => s3.listUploads(bucket, { marker, signal }))) {
     for (const { key, uploadId } of entries) await s3.abortUpload(bucket, key, uploadId, signal);

@@ -247,7 +247,7 @@ function absentDrive(pool: number, set: number, slot: number): DriveView {
     state: 'offline',
     isWritable: false,
     isReadable: false,
-    remark: 'no drive was given for this slot',
+    remark: 'no drive was specified for this slot',
     isHindered: false,
     missedChanges: 0,
     totalBytes: undefined,
@@ -360,11 +360,15 @@ function driveView(drive: WireDrive, node: string, slowAtMs: number, missedChang
 /** Where the server says nothing of it. */
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
   if (state === 'full' && lacksInodes(drive))
-    return 'its file system has bytes left, but no inodes for more files: remove some, or mount one with more in its place';
-  if (missedChanges > 0)
-    return `missed ${missedChanges} change${missedChanges === 1 ? '' : 's'}, which it will be brought`;
+    return (
+      'the file system has free space but no free inodes: delete files, or replace it with a file system that ' +
+      'has more inodes'
+    );
+  if (missedChanges > 0) return `missed ${missedChanges} write${missedChanges === 1 ? '' : 's'}; healing is pending`;
   if (drive.state !== 'ok') return drive.state === state ? '' : drive.state;
-  return state === 'misplaced' ? 'served where it is; MinIO does so only once it is given in its own place' : '';
+  return state === 'misplaced'
+    ? 'served from its current position; MinIO requires the drive to be in its original position'
+    : '';
 }
 
 function stateOf(drive: WireDrive, isSlow: boolean): DriveState {
@@ -436,7 +440,8 @@ function nodeView(server: WireServer, drives: readonly DriveView[]): NodeView {
   const slowness =
     roundTripMs < SLOW_NODE_MS
       ? ''
-      : `takes ${Math.round(roundTripMs)} ms to answer the node that was asked: look at the network between them, and at the load of both`;
+      : `${Math.round(roundTripMs)} ms round trip from the queried node: check the network between the nodes and ` +
+        'the load on both';
   const own = drives.filter(({ node }) => node === server.endpoint);
   return {
     endpoint: server.endpoint,

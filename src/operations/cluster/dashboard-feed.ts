@@ -164,7 +164,7 @@ export class DashboardFeed {
         ...this.#value,
         failure:
           signal.aborted && !this.#closed.signal.aborted
-            ? 'the server does not answer'
+            ? 'the server is not responding'
             : error instanceof Error
               ? error.message
               : String(error),

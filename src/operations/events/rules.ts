@@ -47,7 +47,7 @@ export async function addEventRule(
   const before = await get(s3, bucket);
   if (before.rules.some((one) => isSame(one, rule))) {
     if (mayExist) return;
-    throw new UsageError(`${rule.arn} is told of these events already.`);
+    throw new UsageError(`A notification rule for ${rule.arn} already covers these events.`);
   }
   await put(s3, bucket, { ...before, rules: [...before.rules, { id: '', ...rule }] });
 }
@@ -58,8 +58,8 @@ export async function removeEventRule(s3: S3, bucket: string, rule: Omit<EventRu
   const rules = before.rules.filter((one) => !isSame(one, rule));
   if (rules.length === before.rules.length)
     throw new UsageError(
-      `No rule tells ${rule.arn} of exactly these events.`,
-      'See the rules with "mts event list", and name the events, prefix and suffix of one.',
+      `No notification rule for ${rule.arn} matches these events exactly.`,
+      'List the rules with "mts event list", and specify the events, prefix and suffix of the rule to remove.',
     );
   await put(s3, bucket, { ...before, rules });
 }
@@ -77,8 +77,9 @@ function kindOf(arn: string): readonly [rule: string, arn: string] {
   const kind = KINDS[arn.split(':')[2] ?? ''];
   if (arn.startsWith('arn:') && kind !== undefined) return kind;
   throw new UsageError(
-    `"${arn}" is not the ARN of a target.`,
-    'It looks like arn:minio:sqs::primary:webhook for notify_webhook:primary; "mts admin info" names those that are set up.',
+    `"${arn}" is not a valid target ARN.`,
+    'For example, the ARN of notify_webhook:primary is arn:minio:sqs::primary:webhook; "mts admin info" ' +
+      'lists the configured targets.',
   );
 }
 

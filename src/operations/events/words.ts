@@ -27,6 +27,6 @@ function named(words: string, events: typeof OBJECT_EVENTS): readonly string[] {
   return words.split(',').flatMap((word) => {
     const found = events[word.trim()];
     if (found !== undefined) return found;
-    throw new UsageError(`There is no event "${word}".`, `Choose among ${Object.keys(events).join(', ')}.`);
+    throw new UsageError(`Unknown event type "${word}".`, `Valid values: ${Object.keys(events).join(', ')}.`);
   });
 }

@@ -16,7 +16,8 @@ export function readOldConfig(place: string): OldConfig {
   const isFolder = statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
   const file = isFolder ? join(place, 'config.json') : place;
   const text = readSettings(file);
-  if (text === undefined) throw new UsageError(`There is no file ${file}.`, 'Name a config.json, or its folder.');
+  if (text === undefined)
+    throw new UsageError(`File ${file} does not exist.`, 'Specify a config.json file or its directory.');
   const read = readConfigJson(text, file);
   return { ...read, file, lines: setLinesOf(read) };
 }

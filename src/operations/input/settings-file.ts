@@ -12,8 +12,8 @@ function statsOf(file: string): Stats | undefined {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOTDIR') throw error;
     throw new UsageError(
-      `${dirname(file)} is no folder, where one with settings is expected.`,
-      'Name the right one with --config-dir or MC_CONFIG_DIR, or remove the file that is in its place.',
+      `${dirname(file)} is not a directory; a configuration directory was expected.`,
+      'Specify the correct directory with --config-dir or MC_CONFIG_DIR, or remove the file at that path.',
     );
   }
 }
@@ -22,11 +22,12 @@ function statsOf(file: string): Stats | undefined {
 export function readSettings(file: string): string | undefined {
   const stats = statsOf(file);
   if (stats === undefined) return undefined;
-  if (stats.isDirectory()) throw new UsageError(`${file} is a folder, where a file with settings is expected.`);
+  if (stats.isDirectory()) throw new UsageError(`${file} is a directory; a configuration file was expected.`);
   if (stats.size > SETTINGS_BYTES_MAX)
     throw new UsageError(
-      `${file} has ${stats.size} bytes; more than ${SETTINGS_BYTES_MAX} are no settings.`,
-      'Look what it is, and put the right file in its place.',
+      `${file} is ${stats.size} bytes, which exceeds the limit of ${SETTINGS_BYTES_MAX} bytes for a ` +
+        'configuration file.',
+      'Check the file and replace it with a valid configuration.',
     );
   return decodeText(readFileSync(file));
 }

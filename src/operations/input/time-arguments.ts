@@ -41,7 +41,8 @@ export function parseDurationMs(text: string): number | undefined {
 const TIME = /^(\d{4})([-.])(\d{2})\2(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(\.\d+)?)?(?: ?(\S+))?)?$/;
 /** `Z`, `+01:00`, `UTC`, and `GMT+5:30`, as names of zones without letters of their own are shown. */
 const OFFSET = /^(?:Z|UTC|GMT)?(?:([+-])(\d{1,2}):?(\d{2})?)?$/;
-const HOW_TO_WRITE = 'Write 7d10h, 2006-01-02, 2006-01-02T15:04:05, or the time as a listing shows it.';
+const HOW_TO_WRITE =
+  'Use a value such as 7d10h, 2006-01-02 or 2006-01-02T15:04:05, or a timestamp copied from a listing.';
 
 /**
  * Reads the time of `--rewind`: a duration back from now, a day, a time of a day, RFC 3339, or a listing's
@@ -58,7 +59,8 @@ export function parseEnd(given: string, nowMs: number): Date {
   const text = given.trim();
   const duration = parseDurationMs(text);
   const end = duration === undefined ? parseMoment(text, given) : new Date(nowMs + duration);
-  if (end.getTime() <= nowMs) throw new UsageError(`\`${given}\` is over already.`, 'Write a time to come, or 7d.');
+  if (end.getTime() <= nowMs)
+    throw new UsageError(`\`${given}\` is in the past.`, 'Specify a future time, or a duration such as 7d.');
   return end;
 }
 
@@ -69,7 +71,7 @@ function parseMoment(text: string, given: string): Date {
   const asUtc = new Date(`${year}-${month}-${day}T${hour}:${minute}:${second}${fraction}Z`);
   // 30 February would be taken for 2 March.
   if (Number.isNaN(asUtc.getTime()) || asUtc.getUTCDate() !== Number(day))
-    throw new UsageError(`Unable to parse the time \`${given}\`: there is no such day or hour.`, HOW_TO_WRITE);
+    throw new UsageError(`Unable to parse the time \`${given}\`: the date or time is out of range.`, HOW_TO_WRITE);
   return new Date(asUtc.getTime() - offsetMinutes(zone, asUtc, given) * 60_000);
 }
 
@@ -94,7 +96,7 @@ function offsetMinutes(zone: string | undefined, clock: Date, given: string): nu
   if (named !== undefined) return -named.getTimezoneOffset();
   throw new UsageError(
     `Unable to parse the time \`${given}\`: ${zone} is not this machine's time zone.`,
-    'Write the offset instead: 2006-01-02T15:04:05+01:00.',
+    'Use a UTC offset instead: 2006-01-02T15:04:05+01:00.',
   );
 }
 
@@ -108,6 +110,6 @@ export const zoneName = (date: Date): string =>
 export function parseAgeMs(text: string, flag: string): number {
   const duration = parseDurationMs(text.trim());
   if (duration === undefined)
-    throw new UsageError(`Unable to parse ${flag}=\`${text}\`.`, 'Write a duration such as 7d10h31s.');
+    throw new UsageError(`Unable to parse ${flag}=\`${text}\`.`, 'Use a duration such as 7d10h31s.');
   return duration;
 }

@@ -86,7 +86,7 @@ function refuseNesting(source: Place, target: Place, options: MirrorOptions): vo
     return;
   throw new UsageError(
     `The source ${placeName(source)} and destination ${placeName(target)} cannot be subdirectories of each other.`,
-    'With --exclude "NAME/*" the inner one can be left out.',
+    'Exclude the inner directory with --exclude "NAME/*".',
   );
 }
 
@@ -146,12 +146,13 @@ const isBucket = (folder: Place, name: string): boolean =>
 
 /** What is in the way in a local target: nothing may be written through a link that leads out of it. */
 async function whyNotOver(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
-  if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written there.`);
+  if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);
   if (end.startsWith(join(root, '/'))) return undefined;
   return new Error(
-    `\`${resolve(target.text, name)}\` is a link to \`${end}\`, outside the target folder. Nothing is written there.`,
+    `\`${resolve(target.text, name)}\` is a symbolic link to \`${end}\`, outside the target directory. Nothing ` +
+      'is written to that path.',
   );
 }
 
@@ -162,7 +163,9 @@ export function copyItemFor(source: Place, target: Place, entry: MirrorEntry): C
     target.kind === 'local'
       ? refusalOf(name, sizeBytes)
       : target.bucket === '' && !name.includes('/')
-        ? new Error(`\`${placeName(placeInside(source, name))}\` lies in no folder that could become its bucket.`)
+        ? new Error(
+            `\`${placeName(placeInside(source, name))}\` is not in a directory that can be mirrored as a bucket.`,
+          )
         : undefined;
   return { source: placeInside(source, name), sizeBytes, modifiedMs, etag, target: to, refusal };
 }

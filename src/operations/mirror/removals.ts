@@ -39,7 +39,8 @@ export async function removeExtras(
       signal.throwIfAborted();
       if (!(await isThere(source, name, signal))) return;
       throw new Error(
-        `\`${placeName(placeInside(source, name))}\` is there, though it was not listed: the listing was not complete. Nothing more is removed.`,
+        `\`${placeName(placeInside(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
+          'No more entries are removed.',
       );
     });
     const places = batch.map((name) => placeInside(target, name));
@@ -52,7 +53,8 @@ export async function removeExtras(
 async function refuseEmpty(source: Place, signal: AbortSignal): Promise<void> {
   for await (const entry of listFolder(source, signal)) if (entry.name !== '') return;
   throw new Error(
-    `\`${placeName(source)}\` is empty, and the target is not: nothing is removed. Is it mounted? If all of the target is to go, use \`mts rm\`.`,
+    `\`${placeName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
+      'mounted. To empty the target, use `mts rm`.',
   );
 }
 

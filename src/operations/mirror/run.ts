@@ -105,8 +105,7 @@ export async function runMirror(
       listener.onRemoveFailed(place, error);
     };
     try {
-      if (doubt !== undefined)
-        throw new Error(`Not everything could be listed, so nothing is removed: ${doubt.message}`);
+      if (doubt !== undefined) throw new Error(`The listing is incomplete, so nothing is removed: ${doubt.message}`);
       await removeExtras(extras, source, target, isDryRun, signal, {
         onRemove: (place) => listener.onRemove(place, totals),
         onRemoveFailed: failed,

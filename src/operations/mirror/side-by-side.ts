@@ -62,7 +62,8 @@ class Side {
     this.head = next.done === true ? undefined : next.value;
     if (before === undefined || this.head === undefined || byteOrder(before.name, this.head.name) < 0) return;
     throw new Error(
-      `The ${this.name} is not listed in the order of its names (\`${this.head.name}\` came after \`${before.name}\`), so that nobody can tell what is missing.`,
+      `The ${this.name} listing is not sorted by name (\`${this.head.name}\` came after \`${before.name}\`), ` +
+        'so missing entries cannot be determined.',
     );
   }
 

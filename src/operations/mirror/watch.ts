@@ -64,7 +64,8 @@ async function followFolder(source: LocalPlace, watched: Watched): Promise<void>
       const now = await stat(source.text).catch(() => undefined);
       if (now?.ino !== root.ino || now.dev !== root.dev) {
         throw new Error(
-          `\`${source.text}\` is gone, or another folder is in its place. Nothing was removed; start again when it is back.`,
+          `\`${source.text}\` was removed or replaced by another directory. Nothing was removed from the ` +
+            'target; restart the mirror when the source is available again.',
         );
       }
       if (name !== '') await carryOver(name, watched);
@@ -76,7 +77,8 @@ async function followFolder(source: LocalPlace, watched: Watched): Promise<void>
 }
 
 const SHORT =
-  'The system has no inotify watches left for all folders, so that they are compared again from time to time. `sysctl fs.inotify.max_user_watches=1048576` allows more.';
+  'The inotify watch limit was reached, so directories are rescanned periodically instead. To raise the limit, ' +
+  'run `sysctl fs.inotify.max_user_watches=1048576`.';
 
 function tellFailure(place: Place, error: unknown, { options, listener }: Watched): void {
   options.signal.throwIfAborted();

@@ -10,13 +10,13 @@ export function parseDefaultRetention(mode: string, validity: string): DefaultRe
 function parseMode(text: string): RetentionMode {
   const mode = text.toUpperCase();
   if (mode === 'GOVERNANCE' || mode === 'COMPLIANCE') return mode;
-  throw new UsageError(`\`${text}\` is no retention mode.`, 'Write governance or compliance.');
+  throw new UsageError(`\`${text}\` is not a valid retention mode.`, 'Valid values: governance, compliance.');
 }
 
 function parseValidity(text: string): Pick<DefaultRetention, 'unit' | 'count'> {
   const [, digits = '', unit = ''] = /^(\d{1,6})([dy])$/i.exec(text) ?? [];
   if (Number(digits) > 0) return { unit: unit.toLowerCase() === 'd' ? 'Days' : 'Years', count: Number(digits) };
-  throw new UsageError(`\`${text}\` is no time to retain objects for.`, 'Write 30d for days or 1y for years.');
+  throw new UsageError(`\`${text}\` is not a valid retention period.`, 'Specify days or years, such as 30d or 1y.');
 }
 
 /** Headers that lock new objects. Throws UsageError. */
@@ -27,10 +27,10 @@ export function lockHeaders(
   nowMs: number,
 ): Record<string, string> {
   if ((mode === undefined) !== (validity === undefined))
-    throw new UsageError('--retention-mode and --retention-duration belong together.');
+    throw new UsageError('--retention-mode and --retention-duration must be used together.');
   const hold = legalHold?.toUpperCase();
   if (hold !== undefined && hold !== 'ON' && hold !== 'OFF')
-    throw new UsageError(`\`${legalHold}\` is no legal hold.`, 'Write on or off.');
+    throw new UsageError(`\`${legalHold}\` is not a valid legal hold status.`, 'Valid values: on, off.');
   const retention = mode === undefined || validity === undefined ? undefined : parseDefaultRetention(mode, validity);
   return {
     ...(retention && {

@@ -50,7 +50,7 @@ export function makePairTests(pairs: readonly string[], flag: string): ReadonlyM
   return new Map(
     pairs.map((text) => {
       const at = text.indexOf('=');
-      if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, 'It must look like key=regex.');
+      if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, 'Expected format: key=regex.');
       return [text.slice(0, at).toLowerCase(), compile(text.slice(at + 1))];
     }),
   );
@@ -60,7 +60,7 @@ function compile(text: string): RegExp {
   try {
     return new RegExp(text);
   } catch (error) {
-    throw new UsageError(`\`${text}\` is not a regular expression: ${(error as Error).message}.`);
+    throw new UsageError(`\`${text}\` is not a valid regular expression: ${(error as Error).message}.`);
   }
 }
 
@@ -137,7 +137,7 @@ export function splitCommand(text: string): string[] {
       word = (word ?? '') + (single ?? double?.replace(/\\(["\\])/g, '$1') ?? escaped ?? bare ?? '');
     }
   }
-  if (end !== text.length) throw new UsageError(`The command \`${text}\` has an open quote.`);
+  if (end !== text.length) throw new UsageError(`The command \`${text}\` has an unterminated quote.`);
   return word === undefined ? words : [...words, word];
 }
 

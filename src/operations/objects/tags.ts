@@ -64,6 +64,6 @@ export async function setTags(
 /** Reads `k=v&k2=v2`, with `%20` and its like. Throws a UsageError where there is none. */
 export function readTags(text: string): readonly (readonly [key: string, value: string])[] {
   const tags = [...new URLSearchParams(text)];
-  if (tags.length === 0) throw new UsageError('There are no tags.', 'Write them like "key=value&key2=value2".');
+  if (tags.length === 0) throw new UsageError('No tags were specified.', 'Use the format "key=value&key2=value2".');
   return tags;
 }

@@ -100,7 +100,9 @@ export class LightConnection {
           },
         });
     if (isTls) socket.on('data', (chunk: Buffer) => this.#receive(chunk));
-    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy(new Error(`no answer within ${IDLE_TIMEOUT_MS / 1000} s`)));
+    socket.setTimeout(IDLE_TIMEOUT_MS, () =>
+      socket.destroy(new Error(`no response within ${IDLE_TIMEOUT_MS / 1000} s`)),
+    );
     // A socket that was given up may still say that it closed, when the next request runs on another.
     socket.on('error', (error: Error) => {
       if (this.#socket === socket) this.#fail(error);
@@ -175,7 +177,7 @@ export class LightConnection {
     const all = this.#held.length === 0 ? data : Buffer.concat([this.#held, data]);
     const end = all.indexOf(HEAD_END);
     if (end < 0) {
-      if (all.length > HEAD_BYTES_MAX) this.#fail(new Error('the response head is longer than 64 KiB'));
+      if (all.length > HEAD_BYTES_MAX) this.#fail(new Error('the response headers exceed 64 KiB'));
       else this.#held = Buffer.from(all);
       return undefined;
     }

@@ -144,8 +144,9 @@ async function refuseForeignObjects(station: Station, client: LightClient): Prom
   const { keys } = await client.list(station.bucket, 'perf%2F', '');
   if (keys.length > 0) {
     throw new UsageError(
-      `Bucket \`${station.endpoint.name}/${station.bucket}\` already holds objects under perf/, which a load run would overwrite and remove.`,
-      'Choose another bucket, or leave --bucket out to get a temporary one.',
+      `Bucket \`${station.endpoint.name}/${station.bucket}\` already contains objects under perf/, which the ` +
+        'benchmark would overwrite and remove.',
+      'Choose another bucket, or omit --bucket to use a temporary one.',
     );
   }
 }
@@ -161,6 +162,6 @@ async function cleanUp(station: Station, isOwnBucket: boolean): Promise<void> {
 
 function firstClient(station: Station): LightClient {
   const [client] = station.clients;
-  if (!client) throw new UsageError('At least one request must be in flight.', 'Use --concurrency 1 or more.');
+  if (!client) throw new UsageError('The concurrency must be at least 1.', 'Use --concurrency 1 or more.');
   return client;
 }

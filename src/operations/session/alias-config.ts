@@ -112,10 +112,10 @@ function parseConfig(text: string, file: string): StoredConfig {
     throw new UsageError(
       isEmpty
         ? `The configuration ${file} is empty.`
-        : `The configuration ${file} is not JSON: ${(error as Error).message}.`,
+        : `The configuration ${file} is not valid JSON: ${(error as Error).message}.`,
       existsSync(`${file}.old`)
-        ? `Repair it, or put ${file}.old in its place.`
-        : 'Repair it, or remove it and set the aliases again.',
+        ? `Repair the file, or replace it with ${file}.old.`
+        : 'Repair the file, or remove it and set the aliases again.',
     );
   }
   const {
@@ -128,17 +128,19 @@ function parseConfig(text: string, file: string): StoredConfig {
   const table = aliases ?? hosts;
   if (typeof version === 'string' && Number.parseFloat(version) < OLDEST_VERSION)
     throw new UsageError(
-      `The configuration ${file} has version ${version}, which was in use until 2016.`,
-      'Set its aliases again (`mts alias set`) after moving it away, or start a current mc once, which renews it.',
+      `The configuration ${file} has version ${version}, which has been obsolete since 2016.`,
+      'Move the file aside and set the aliases again with `mts alias set`, or run a current mc once to upgrade ' +
+        'it.',
     );
   if (typeof version !== 'string' || typeof table !== 'object' || table === null || Array.isArray(table)) {
     throw new UsageError(
-      `The configuration ${file} is not one of mc's or mts's: it needs "version" and "aliases"${
-        typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)
-          ? ''
-          : `, and holds ${text.trim().slice(0, 20)}`
-      }.`,
-      'Remove it and set the aliases again, or put the right file in its place.',
+      `${file} is not an mc or mts configuration: "version" and "aliases" are ` +
+        `required${
+          typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)
+            ? ''
+            : `, but the file contains ${text.trim().slice(0, 20)}`
+        }.`,
+      'Remove the file and set the aliases again, or replace it with a valid configuration.',
     );
   }
   return { version: '10', aliases: table as Record<string, unknown> };

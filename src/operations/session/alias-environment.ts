@@ -28,13 +28,18 @@ function aliasesFromFile(): ReadonlyMap<string, () => Alias> {
   if (file === undefined || file === '') return new Map();
   const text = readSettings(file);
   if (text === undefined)
-    throw new UsageError(`MC_CONFIG_ENV_FILE names ${file}, which does not exist.`, 'Correct the path, or unset it.');
+    throw new UsageError(
+      `MC_CONFIG_ENV_FILE is set to ${file}, which does not exist.`,
+      'Correct the path, or unset the variable.',
+    );
   const found = new Map<string, () => Alias>();
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     const match = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line);
     if (match === null) {
       if (/^\s*(#|$)/.test(line)) continue;
-      throw new UsageError(`Line ${index + 1} of ${file} is not MC_HOST_alias=https://ACCESSKEY:SECRETKEY@host:port.`);
+      throw new UsageError(
+        `Line ${index + 1} of ${file} does not have the format MC_HOST_alias=https://ACCESSKEY:SECRETKEY@host:port.`,
+      );
     }
     const [, variable = '', quoted = ''] = match;
     const name = VARIABLE.exec(variable)?.[2];
@@ -51,7 +56,8 @@ function refuseTokenService(name: string): void {
   const variable = `MC_STS_ENDPOINT_${name}`;
   if (process.env[variable])
     throw new UsageError(
-      `${variable} is set, but mts does not fetch keys from a token service.`,
-      `Fetch them, set MC_HOST_${name}=https://ACCESSKEY:SECRETKEY:SESSIONTOKEN@host, and unset ${variable}.`,
+      `${variable} is set, but mts does not support fetching credentials from an STS endpoint.`,
+      `Obtain temporary credentials, set MC_HOST_${name}=https://ACCESSKEY:SECRETKEY:SESSIONTOKEN@host, and ` +
+        `unset ${variable}.`,
     );
 }

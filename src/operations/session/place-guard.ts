@@ -18,23 +18,23 @@ export type PlaceUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
  * @param isDangerous a whole server may be cleared
  */
 export function refuseSlips(place: Place, use: PlaceUse, isDangerous = false): void {
-  if (place.text === '') throw new UsageError('An argument is empty: it names nothing.', EMPTY_VARIABLE);
+  if (place.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
   if (place.kind === 'local') refuseLocal(place, use);
   else if (use !== 'look') refuseRemote(place, use, isDangerous);
 }
 
-const EMPTY_VARIABLE = 'Is a variable empty?';
+const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
 function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, isDangerous: boolean): void {
   // A single key may have an empty part on other servers than MinIO; whether it does is looked at before anything is done with it.
   const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
   if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
-    throw new UsageError(`\`${text}\` has an empty part, between two slashes.`, EMPTY_VARIABLE);
+    throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
   }
   if (bucket === '' && (use === 'remove' || use === 'clear') && !isDangerous) {
     throw new UsageError(
-      `\`${text}\` is a whole server: this operation results in site-wide removal.`,
-      'If you are really sure, retry this command with ‘--dangerous’ (rm and rb want ‘--force’ too).',
+      `\`${text}\` is an entire server: this operation results in site-wide removal.`,
+      'If you are really sure, retry this command with ‘--dangerous’ (rm and rb also require ‘--force’).',
     );
   }
 }
@@ -43,20 +43,23 @@ function refuseLocal({ text }: LocalPlace, use: PlaceUse): void {
   const first = /^([\w-]+)\//.exec(text)?.[1];
   if (first !== undefined && !existsSync(first)) {
     throw new UsageError(
-      `\`${first}\` is neither an alias nor a folder here.`,
-      `\`mts alias set ${first} URL\` makes it an alias; \`./${text}\` is the path.`,
+      `\`${first}\` is neither an alias nor a local directory.`,
+      `To create the alias, run \`mts alias set ${first} URL\`; for a local path, use \`./${text}\`.`,
     );
   }
   if (use === 'look') return;
   const path = resolve(text);
   const isRoot = path === parse(path).root;
   if (isRoot && (use === 'remove' || use === 'clear')) {
-    throw new UsageError(`\`${text}\` is this whole machine, which mts does not remove.`, EMPTY_VARIABLE);
+    throw new UsageError(`\`${text}\` is the root directory, which mts refuses to remove.`, EMPTY_VARIABLE);
   }
   if (isRoot && /^[/\\]+$/.test(text)) {
-    throw new UsageError(`\`${text}\` is this whole machine.`, `${EMPTY_VARIABLE} If it is meant, write \`/.\`.`);
+    throw new UsageError(
+      `\`${text}\` is the root directory.`,
+      `${EMPTY_VARIABLE} To use the root directory, specify \`/.\`.`,
+    );
   }
   if (use === 'clear' && /[/\\]{2}/.test(text)) {
-    throw new UsageError(`\`${text}\` has an empty part, between two slashes.`, EMPTY_VARIABLE);
+    throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
   }
 }

@@ -57,7 +57,7 @@ export async function openSsh(target: SshTarget, options: SshOptions): Promise<S
     const { client, name } = await connect(target, options, chain, 0);
     const sftp = await bounded(
       options.timeoutMs,
-      `${name} did not start a file transfer`,
+      `${name} did not start an SFTP session`,
       new Promise<SFTPWrapper>((resolve, reject) =>
         client.sftp((error, opened) => (error === undefined ? resolve(opened) : reject(error))),
       ),
@@ -72,8 +72,8 @@ export async function openSsh(target: SshTarget, options: SshOptions): Promise<S
     chain.forEach((client) => client.destroy());
     if (error instanceof UsageError) throw error;
     throw new UsageError(
-      `${target.host} cannot be used over SSH: ${messageOf(error)}`,
-      'try `ssh` to the host by hand',
+      `the SSH session with ${target.host} failed: ${messageOf(error)}`,
+      'test the connection manually with `ssh`',
     );
   }
 }
@@ -82,7 +82,10 @@ export async function openSsh(target: SshTarget, options: SshOptions): Promise<S
 export function parseSshTarget(text: string): SshTarget {
   const match = /^(?:([^@/]+)@)?(\[[0-9a-fA-F:.]+\]|[^@/:[\]]+)(?::(\d{1,5}))?$/.exec(text);
   if (match === null)
-    throw new UsageError(`"${text}" is no SSH host`, 'write [user@]host[:port], for instance root@192.168.2.151');
+    throw new UsageError(
+      `"${text}" is not a valid SSH host`,
+      'use the format [user@]host[:port], for example root@192.168.2.151',
+    );
   return {
     host: (match[2] ?? '').replace(/^\[|\]$/g, ''),
     user: match[1],
@@ -98,8 +101,8 @@ interface Connected {
 async function connect(target: SshTarget, options: SshOptions, chain: Client[], depth: number): Promise<Connected> {
   if (depth > JUMPS_MAX)
     throw new UsageError(
-      `the way to ${target.host} leads through more than ${JUMPS_MAX} hosts`,
-      'look at ProxyJump in ~/.ssh/config: it may lead in a circle',
+      `the route to ${target.host} has more than ${JUMPS_MAX} jump hosts`,
+      'check ProxyJump in ~/.ssh/config for a loop',
     );
   const settings = settingsFor(target.host, await textOf(join(homedir(), '.ssh', 'config')));
   const host = settings.hostName ?? target.host;
@@ -131,14 +134,14 @@ async function connect(target: SshTarget, options: SshOptions, chain: Client[], 
     client.once('ready', resolve);
     client.on('error', (error: Error & { level?: string }) => {
       // An agent that does not sign is no reason to leave out the keys that come after it.
-      if (error.level === 'agent') skipped.push(`those of the agent: ${error.message}`);
+      if (error.level === 'agent') skipped.push(`SSH agent keys: ${error.message}`);
       else reject(error);
     });
     client.once('close', () => reject(new Error('the host closed the connection')));
     client.connect(config);
   });
   try {
-    await bounded(options.timeoutMs, `${name} did not answer`, ready);
+    await bounded(options.timeoutMs, `${name} did not respond`, ready);
   } catch (error) {
     throw refusal ?? connectFailure(name, error, skipped);
   }
@@ -162,7 +165,7 @@ async function throughJump(
   );
   return bounded(
     options.timeoutMs,
-    `${name} did not reach ${to.host}:${to.port}`,
+    `${name} did not connect to ${to.host}:${to.port}`,
     new Promise<ClientChannel>((resolve, reject) =>
       client.forwardOut('127.0.0.1', 0, to.host, to.port, (error, channel) =>
         error === undefined ? resolve(channel) : reject(error),
@@ -191,17 +194,18 @@ function hostKeyRefusal(
   if (verdicts.includes('revoked'))
     return new UsageError(
       `the host key of ${host} (${fingerprint(key)}) is marked as revoked in known_hosts`,
-      'do not connect before its administrator has told you why',
+      "do not connect until you have confirmed the reason with the host's administrator",
     );
   if (verdicts.includes('changed'))
     return new UsageError(
-      `the host key of ${host} is not the one in known_hosts: it showed ${fingerprint(key)}. Somebody may be between you and it, or it was installed anew`,
-      `make sure, then: ssh-keygen -R ${port === 22 ? host : `'[${host}]:${port}'`} && ssh ${where}`,
+      `the host key of ${host} does not match known_hosts: the host presented ${fingerprint(key)}. This can ` +
+        'indicate a man-in-the-middle attack or a reinstalled host',
+      `verify the new key, then run: ssh-keygen -R ${port === 22 ? host : `'[${host}]:${port}'`} && ssh ${where}`,
     );
   if (verdicts.includes('known')) return undefined;
   return new UsageError(
     `the host key of ${host} (${fingerprint(key)}) is not in known_hosts`,
-    `compare it with what the host's administrator says, then accept it once by hand: ssh ${where}`,
+    `verify the fingerprint with the host's administrator, then accept it manually: ssh ${where}`,
   );
 }
 
@@ -228,7 +232,7 @@ async function authMethods(
   if (agent !== undefined && agent !== '') {
     const trouble = await agentTrouble(agent);
     if (trouble === undefined) methods.push({ type: 'agent', username, agent });
-    else skipped.push(`those of the agent at ${agent}: ${trouble}`);
+    else skipped.push(`keys of the SSH agent at ${agent}: ${trouble}`);
   }
   const ownKeys =
     settings.identityFiles.length > 0
@@ -238,7 +242,7 @@ async function authMethods(
     const key = await readFile(file).catch(() => undefined);
     if (key === undefined) {
       if (options.keys?.includes(file) === true)
-        throw new UsageError(`the SSH key ${file} cannot be read`, 'give the path of a private key with --ssh-key');
+        throw new UsageError(`the SSH key ${file} cannot be read`, 'specify the path of a private key with --ssh-key');
       continue;
     }
     const parsed = utils.parseKey(key, options.passphrase);
@@ -266,11 +270,11 @@ async function authMethods(
 /** What keeps an agent from being asked: one that hangs would use up the time of the whole login. Undefined for a good one. */
 async function agentTrouble(agent: string): Promise<string | undefined> {
   const socket = createConnection(agent);
-  socket.setTimeout(AGENT_TIMEOUT_MS, () => socket.destroy(new Error('it does not answer')));
+  socket.setTimeout(AGENT_TIMEOUT_MS, () => socket.destroy(new Error('no response')));
   try {
     socket.write(REQUEST_IDENTITIES);
     const hungUp = once(socket, 'close').then(() => {
-      throw new Error('it hung up');
+      throw new Error('connection closed');
     });
     await Promise.race([once(socket, 'data'), hungUp]);
     return undefined;
@@ -287,8 +291,8 @@ function connectFailure(name: string, error: unknown, skipped: readonly string[]
   if (level === 'client-authentication') {
     const keys = skipped.length === 0 ? '' : `; keys that could not be used: ${skipped.join('; ')}`;
     return new UsageError(
-      `${name} refused the login: no key of the agent or of ~/.ssh and no password was accepted${keys}`,
-      'give --ssh-key FILE, or set MTS_SSH_PASSWORD (or MTS_SSH_PASSPHRASE for an encrypted key)',
+      `SSH authentication to ${name} failed: no agent key, ~/.ssh key or password was accepted${keys}`,
+      'specify --ssh-key FILE, or set MTS_SSH_PASSWORD (or MTS_SSH_PASSPHRASE for an encrypted key)',
     );
   }
   return new UsageError(
@@ -307,16 +311,16 @@ async function readOver(
   try {
     const size = await bounded(
       timeoutMs,
-      `${name} did not answer`,
+      `${name} did not respond`,
       new Promise<number>((resolve, reject) =>
         sftp.stat(path, (error, stats) => (error === undefined ? resolve(stats.size) : reject(error))),
       ),
     );
     if (size > sizeMax)
-      throw new UsageError(`${name}:${path} takes ${size} bytes; ${sizeMax} are the most that make sense`);
+      throw new UsageError(`${name}:${path} is ${size} bytes, which exceeds the limit of ${sizeMax} bytes`);
     return await bounded(
       timeoutMs,
-      `${name} did not answer`,
+      `${name} did not respond`,
       new Promise<Buffer>((resolve, reject) =>
         sftp.readFile(path, (error, data) => (error ? reject(error) : resolve(data))),
       ),
@@ -326,7 +330,7 @@ async function readOver(
     if (code === SFTP_NO_SUCH_FILE) return undefined;
     if (code === SFTP_PERMISSION_DENIED)
       throw new UsageError(
-        `${name}:${path} may not be read by that user`,
+        `${name}:${path} is not readable by the SSH user`,
         'log in as the user that the server runs as, or as root',
       );
     throw error;
@@ -336,7 +340,7 @@ async function readOver(
 async function isFolderOver(sftp: SFTPWrapper, name: string, path: string, timeoutMs: number): Promise<boolean> {
   return bounded(
     timeoutMs,
-    `${name} did not answer`,
+    `${name} did not respond`,
     new Promise<boolean>((resolve) =>
       sftp.stat(path, (error, stats) => resolve(error === undefined && stats.isDirectory())),
     ),
@@ -351,7 +355,7 @@ async function bounded<T>(timeoutMs: number, sentence: string, work: Promise<T>)
         reject(
           new UsageError(
             `${sentence} within ${timeoutMs / 1000} s`,
-            'check that the host is up and the network lets SSH through',
+            'check that the host is up and that the network allows SSH',
           ),
         ),
       timeoutMs,

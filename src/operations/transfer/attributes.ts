@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import { encodeTags, STANDARD_HEADERS } from './metadata.js';
 
-const HOW_TO_QUOTE = `Write a value that holds ";" in quotes: --attr "Content-Type='text/plain;charset=utf-8'".`;
+const HOW_TO_QUOTE = 'Quote values that contain ";": --attr "Content-Type=\'text/plain;charset=utf-8\'".';
 /** What may be in a header's name (RFC 9110). */
 const NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 /** Parameters of a header's value that are often taken for attributes of their own: `Content-Disposition=attachment; filename=a.txt`. */
@@ -22,16 +22,17 @@ export function parseAttributes(texts: readonly string[] | undefined): Record<st
     let last = '';
     for (const { name, value } of attributes(text)) {
       if (PARAMETERS[last]?.test(name) === true)
-        throw new UsageError(`The attribute \`${name}\` belongs to the value of ${last}.`, HOW_TO_QUOTE);
+        throw new UsageError(`The attribute \`${name}\` is a parameter of the ${last} value.`, HOW_TO_QUOTE);
       if (!NAME.test(name))
         throw new UsageError(
-          `\`${name}\` cannot be the name of metadata.`,
-          'Use Latin letters, digits, "-", "_" and "." for names; values may hold any text.',
+          `\`${name}\` is not a valid metadata name.`,
+          'Names can contain ASCII letters, digits, "-", "_" and "."; values can contain any text.',
         );
 
       if (/[\u0000-\u0008\u000a-\u001f\u007f]/.test(value))
         throw new UsageError(
-          `The value of \`${name}\` has a line break or control character, which no header can hold.`,
+          `The value of \`${name}\` contains a line break or control character, which is not allowed in an ` +
+            'HTTP header.',
         );
       const isHeader = STANDARD_HEADERS.has(name) || name.startsWith('x-amz-');
       headers[isHeader ? name : `x-amz-meta-${name}`] = value;
@@ -53,7 +54,7 @@ function* attributes(text: string): Generator<{ name: string; value: string }> {
     if (at <= 0 || rest[at] === ';')
       throw new UsageError(
         `The attribute \`${at < 0 ? rest : rest.slice(0, at)}\` has no value.`,
-        'Write --attr "Name=value;Name2=value2".',
+        'Use the format --attr "Name=value;Name2=value2".',
       );
     const name = rest.slice(0, at).trim().toLowerCase();
     rest = rest.slice(at + 1);
@@ -78,22 +79,25 @@ export function parseTags(texts: readonly string[] | undefined): string | undefi
   const tags = new Map(
     pairs.map((pair) => {
       const at = pair.indexOf('=');
-      if (at <= 0) throw new UsageError(`The tag \`${pair}\` has no value.`, 'Write --tags "key=value&key2=value2".');
+      if (at <= 0)
+        throw new UsageError(`The tag \`${pair}\` has no value.`, 'Use the format --tags "key=value&key2=value2".');
       const [key, value] = [pair.slice(0, at), pair.slice(at + 1)].map(decoded) as [string, string];
       if (!TAG_TEXT.test(key) || !TAG_TEXT.test(value))
         throw new UsageError(
-          `The tag \`${pair}\` has a character that S3 allows in no tag.`,
-          'Tags hold letters, digits, blanks and + - = . _ : / @. Put "&" between tags: --tags "key=value&key2=value2".',
+          `The tag \`${pair}\` contains a character that S3 does not allow in tags.`,
+          'Tags can contain letters, digits, spaces and + - = . _ : / @. Separate tags with "&": --tags ' +
+            '"key=value&key2=value2".',
         );
       if (key.length > 128 || value.length > 256)
         throw new UsageError(
           `The tag \`${pair.slice(0, 40)}…\` is too long.`,
-          'A key has 128 characters at most, a value 256.',
+          'Tag keys are limited to 128 characters and values to 256.',
         );
       return [key, value];
     }),
   );
-  if (tags.size > TAGS_MAX) throw new UsageError(`An object has ${TAGS_MAX} tags at most, not ${tags.size}.`);
+  if (tags.size > TAGS_MAX)
+    throw new UsageError(`An object can have at most ${TAGS_MAX} tags, but ${tags.size} were specified.`);
   return encodeTags(Object.fromEntries(tags));
 }
 

@@ -28,7 +28,8 @@ export class FileChanged extends Error {
 
   constructor(path: string) {
     super(
-      `\`${path}\` was changed while it was being read; nothing was stored of it. Run the command again when it is at rest.`,
+      `\`${path}\` changed while it was being read and was not stored. Run the command again when the file is ` +
+        'no longer being modified.',
     );
   }
 }

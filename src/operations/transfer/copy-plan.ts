@@ -61,8 +61,8 @@ export async function* planCopies(
   const targetIsFolder = options.isRecursive || (await isFolder(target, options.signal));
   if (sources.length > 1 && !targetIsFolder) {
     throw new UsageError(
-      `With several sources the target must be a folder, which \`${placeName(target)}\` is not.`,
-      'End it with a slash to make it one.',
+      `With multiple sources, the target must be a directory or prefix, but \`${placeName(target)}\` is not.`,
+      'Add a trailing slash to the target.',
     );
   }
   for (const source of sources) {
@@ -104,7 +104,7 @@ async function* planLocal(
     throw isMissing ? new UsageError(`Requested path \`${path}\` not found`) : error;
   });
   if (!stats.isDirectory()) {
-    if (!stats.isFile()) throw new UsageError(`\`${path}\` is neither a file nor a folder.`);
+    if (!stats.isFile()) throw new UsageError(`\`${path}\` is neither a file nor a directory.`);
     yield { source, sizeBytes: stats.size, modifiedMs: stats.mtimeMs, etag: '', target: single };
     return;
   }
@@ -159,8 +159,8 @@ const factsOf = (entry: { readonly sizeBytes: number; readonly modifiedAt: Date;
 async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlanOptions): AsyncGenerator<CopyItem> {
   if (options.versionId !== undefined) {
     throw new UsageError(
-      'A version id belongs to one object and cannot be used with --recursive.',
-      'Use --rewind to copy a whole prefix as it was.',
+      'A version ID applies to a single object and cannot be used with --recursive.',
+      'Use --rewind to copy a prefix as it was at a point in time.',
     );
   }
   if (source.bucket === '') {
@@ -231,9 +231,12 @@ export function refusalOf(key: string, sizeBytes: number): Error | undefined {
   if (odd === undefined && (!isFolder || sizeBytes === 0)) return undefined;
   const why =
     odd === undefined
-      ? 'it ends with a slash, as only folders do, and has content'
+      ? 'the key ends with a slash but the object is not empty'
       : odd === '..'
-        ? 'it contains "..", which would lead out of the target folder'
-        : `it has ${odd === '' ? 'nothing between two slashes' : `a part that is ${JSON.stringify(odd)}`}`;
-  return new UsageError(`No file can be called \`${key}\`: ${why}.`, 'Copy it by itself, to a name of your choice.');
+        ? 'the key contains "..", which would escape the target directory'
+        : `the key has ${odd === '' ? 'an empty path element' : `the path element ${JSON.stringify(odd)}`}`;
+  return new UsageError(
+    `\`${key}\` cannot be used as a file name: ${why}.`,
+    'Copy the object separately and specify a target name.',
+  );
 }

@@ -48,7 +48,7 @@ export async function openTarget(path: string): Promise<LocalTarget> {
   const present = await stat(path).catch(absent);
   if (present === undefined) return { kind: 'file', path: await danglingEnd(path), present };
   if (present.isDirectory()) {
-    throw Object.assign(new Error(`\`${path}\` is a folder; a file of that name cannot be written.`), {
+    throw Object.assign(new Error(`\`${path}\` is a directory and cannot be overwritten with a file.`), {
       code: 'EISDIR',
     });
   }
@@ -71,8 +71,7 @@ function absent(error: unknown): undefined {
 async function danglingEnd(path: string): Promise<string> {
   let end = path;
   for (let hops = 0; (await lstat(end).catch(absent))?.isSymbolicLink() === true; hops += 1) {
-    if (hops === LINKS_MAX)
-      throw Object.assign(new Error(`\`${path}\` is a link that leads in a circle.`), { code: 'ELOOP' });
+    if (hops === LINKS_MAX) throw Object.assign(new Error(`\`${path}\` is a symbolic link loop.`), { code: 'ELOOP' });
     end = resolve(dirname(end), await readlink(end));
   }
   return end;

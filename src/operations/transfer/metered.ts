@@ -26,7 +26,7 @@ export class Meter {
       if (this.#isUndone) return;
       this.#count += chunk.length;
       if (this.#count > sizeBytes)
-        throw new ShortBody(`The source gave more than the ${sizeBytes} bytes it announced.`);
+        throw new ShortBody(`The source returned more than the expected ${sizeBytes} bytes.`);
       onBytes(chunk.length);
       yield chunk;
     }

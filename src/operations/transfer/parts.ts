@@ -52,7 +52,7 @@ const UNITS = ['', 'k', 'm', 'g', 't', 'p'];
 export function parseSize(text: string, what: string): number {
   const match = SIZE.exec(text.trim());
   if (!match) {
-    throw new UsageError(`\`${text}\` is not a size for ${what}.`, 'Write it like 16MiB, 1GB or 4096.');
+    throw new UsageError(`\`${text}\` is not a valid size for ${what}.`, 'Use a value such as 16MiB, 1GB or 4096.');
   }
   const [, number = '', unit = '', binary] = match;
   return Math.round(Number(number) * (binary ? 1024 : 1000) ** UNITS.indexOf(unit.toLowerCase()));

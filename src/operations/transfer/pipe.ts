@@ -89,7 +89,10 @@ async function* cutParts(input: Readable, options: PipeOptions, signal: AbortSig
       heldBytes -= size;
       number += 1;
       if (number > PART_NUMBER_MAX) {
-        throw new UsageError('The input is too long for 10,000 parts of this size.', 'Use a larger --part-size.');
+        throw new UsageError(
+          'The input exceeds the limit of 10,000 parts at this part size.',
+          'Use a larger --part-size.',
+        );
       }
       if (options.isGrowing && number % PART_GROWTH_EVERY === 0) size *= PART_GROWTH;
     }

@@ -104,8 +104,10 @@ export async function isObject({ s3, bucket, key }: RemotePlace, signal: AbortSi
 /** What is said where nothing is called so, but names begin so. */
 export const onlyBeginnings = (place: RemotePlace, example: string): UsageError =>
   new UsageError(
-    `Nothing is called \`${placeName(place)}\`; names that begin so, like \`${example}\`, are others.`,
-    `\`mts find ${place.alias}/${place.bucket} --path '${placeName(place)}*'\` lists them, for --exec or \`rm --stdin\`.`,
+    `\`${placeName(place)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
+      'match.',
+    `To list them for --exec or \`rm --stdin\`, run \`mts find ${place.alias}/${place.bucket} --path ` +
+      `'${placeName(place)}*'\`.`,
   );
 
 /** True when at least one key starts with `prefix`. A missing bucket has none. */

@@ -152,7 +152,7 @@ async function verifyPlainEtag(source: ByteSource, md5: string, context: Transfe
     hash.update(chunk);
   if (hash.digest('hex') !== md5)
     throw new ShortBody(
-      `The bytes received of ${source.identity} do not belong to its ETag ${etag}, and come otherwise each time.`,
+      `The data received for ${source.identity} does not match its ETag ${etag} and differs between attempts.`,
     );
 }
 
@@ -256,7 +256,8 @@ class RangedReceive {
     const composite = compositeEtag(this.#ranges.map((range) => this.#md5s.get(range.number) ?? ''));
     if (composite !== etag && !(await this.#comesAgain())) {
       throw new ShortBody(
-        `The bytes received of ${source.identity} do not belong to its ETag ${etag}: their parts give ${composite}.`,
+        `The data received for ${source.identity} does not match its ETag ${etag}: the multipart ETag of the ` +
+          `received parts is ${composite}.`,
       );
     }
   }

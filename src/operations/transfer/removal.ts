@@ -96,7 +96,7 @@ async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGen
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(place, `${key.replace(/\/$/, '')}/`, signal))) {
       throw new UsageError(
         `\`${placeName(place)}\` is a prefix with objects under it, not an object.`,
-        'Use --recursive --force to remove all that is under it.',
+        'Use --recursive --force to remove all objects under the prefix.',
       );
     }
     // A delete marker answers 405, an object under a customer's key 400: both are there and can be removed.
@@ -212,7 +212,7 @@ async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGe
     return;
   }
   if (!options.isRecursive) {
-    throw new UsageError(`\`${place.text}\` is a folder.`, 'Use --recursive --force to remove all that is in it.');
+    throw new UsageError(`\`${place.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
   }
   for await (const file of walkFiles(path, options.signal)) {
     const result = await remove(file.path, join(placeName(place), file.name), file.modifiedMs);

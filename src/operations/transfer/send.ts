@@ -56,7 +56,7 @@ export async function sendObject(
   context: TransferContext,
 ): Promise<string> {
   if (source.sizeBytes > OBJECT_SIZE_MAX) {
-    throw new UsageError(`${source.identity} is larger than 5 TiB, the most that an S3 object can hold.`);
+    throw new UsageError(`${source.identity} exceeds the maximum S3 object size of 5 TiB.`);
   }
   if (source.sizeBytes <= context.partSizeBytes || context.isMultipartDisabled) {
     return context.slots.run(() => sendWhole(source, target, headers, context));
@@ -72,8 +72,8 @@ async function sendWhole(
 ): Promise<string> {
   if (source.sizeBytes > PUT_SIZE_MAX) {
     throw new UsageError(
-      `${source.identity} is larger than 5 GiB, the most that one PUT can carry.`,
-      'Leave out --disable-multipart.',
+      `${source.identity} exceeds the 5 GiB limit for a single PUT request.`,
+      'Omit --disable-multipart.',
     );
   }
   const range = { first: 0, last: source.sizeBytes - 1 };

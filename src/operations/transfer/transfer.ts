@@ -63,8 +63,8 @@ const stateAt = async (path: string): Promise<string> => stateOf(await stat(path
 function objectAt(place: RemotePlace): ObjectPlace {
   if (place.bucket === '' || place.key === '') {
     throw new UsageError(
-      `Object name cannot be empty: \`${place.text}\` names no object.`,
-      'Give alias/bucket/object.',
+      `Object name cannot be empty: \`${place.text}\` has no object key.`,
+      'Specify ALIAS/BUCKET/KEY.',
     );
   }
   return { s3: place.s3, bucket: place.bucket, key: place.key };
@@ -194,7 +194,7 @@ export async function removeSource(item: CopyItem, context: TransferContext): Pr
 async function makeLasting(path: string): Promise<void> {
   const copy = await stat(path);
   if (!copy.isFile() && !copy.isDirectory())
-    throw new UsageError(`\`${path}\` is no file that keeps what is moved there, so its source stays.`);
+    throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
   const folder = await open(dirname(path));
   await folder.sync().finally(() => folder.close());
 }

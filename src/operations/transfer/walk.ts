@@ -84,7 +84,12 @@ async function lookAt(path: string, name: string): Promise<Walked> {
     const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
     return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
   }
-  const what = stats === undefined ? 'a link to nothing' : stats.isDirectory() ? 'a link to a folder' : kindOf(stats);
+  const what =
+    stats === undefined
+      ? 'a broken symbolic link'
+      : stats.isDirectory()
+        ? 'a symbolic link to a directory'
+        : kindOf(stats);
   return { kind: 'obstacle', name, reason: new NoFile(`\`${path}\` is ${what}.`) };
 }
 
@@ -126,8 +131,8 @@ export async function* walkObjectsInOrder(
     const keys = entries.map(({ key }) => key);
     if (!isAscending([...last, ...keys]))
       throw new UsageError(
-        `${s3.alias.url} does not list \`${bucket}\` in the order of its keys, so it cannot be compared with anything.`,
-        'Use `mts cp --recursive` to copy all of it.',
+        `${s3.alias.url} does not list \`${bucket}\` in key order, so the bucket cannot be compared.`,
+        'Use `mts cp --recursive` to copy the entire bucket.',
       );
     last = keys.length === 0 ? last : keys.slice(-1);
     yield* entries;

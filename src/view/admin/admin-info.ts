@@ -42,8 +42,8 @@ function recordLines({ services }: ServerInfo, paint: Palette): string[] {
   return [...(services?.logger ?? []), ...(services?.audit ?? [])].flatMap((target) =>
     Object.entries(target).flatMap(([name, { status, mts }]) => {
       if (status === 'online') return [];
-      const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'record')} waiting)`;
-      return [`${paint.bad('✖')} Records for ${name}${waiting}: ${mts?.reason ?? 'offline'}`];
+      const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'record')} queued)`;
+      return [`${paint.bad('✖')} Log target ${name}${waiting}: ${mts?.reason ?? 'offline'}`];
     }),
   );
 }
@@ -55,8 +55,8 @@ function eventLines({ services }: ServerInfo, paint: Palette): string[] {
       targets.flatMap((target) =>
         Object.entries(target).flatMap(([id, { status, mts }]) => {
           if (status === 'online') return [];
-          const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'event')} waiting)`;
-          return [`${paint.bad('✖')} Events for ${id}:${kind}${waiting}: ${mts?.reason ?? 'offline'}`];
+          const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'event')} queued)`;
+          return [`${paint.bad('✖')} Notification target ${id}:${kind}${waiting}: ${mts?.reason ?? 'offline'}`];
         }),
       ),
     ),

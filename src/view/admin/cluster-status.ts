@@ -17,9 +17,7 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
     headLines(state, paint).join('\n'),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
     ...state.sets.map((set) => setLines(set, width, paint).join('\n')),
-    ...(state.strays.length === 0
-      ? []
-      : [['Drives without a place', ...driveLines(state.strays, width, paint)].join('\n')]),
+    ...(state.strays.length === 0 ? [] : [['Unassigned drives', ...driveLines(state.strays, width, paint)].join('\n')]),
   ].join('\n\n');
 }
 
@@ -66,7 +64,7 @@ function setLines(set: SetView, width: number, paint: Palette): string[] {
     `${size - parity}+${parity} drives`,
     `${online} of ${size} online${healing > 0 ? ` (${healing} healing)` : ''}`,
     `read quorum ${readQuorum}, write quorum ${writeQuorum}`,
-    `survives ${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
+    `tolerates ${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
   ];
   return [
     `Pool ${set.pool + 1}, set ${set.set + 1}: ${healthPaint(set.health, paint)(HEALTH_WORDS[set.health])}`,

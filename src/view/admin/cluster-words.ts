@@ -10,14 +10,20 @@ export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): s
 
 /** What the worst set still bears. */
 export function verdict({ sets, health }: ClusterState): string {
-  if (sets.length === 0) return 'The server did not say which sets its drives make.';
+  if (sets.length === 0) return 'The server did not report its erasure set layout.';
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   if (health === 'no-reads')
-    return `Below read quorum: some objects cannot be read until ${plural(-reads, 'more drive')} ${-reads === 1 ? 'is' : 'are'} back.`;
+    return (
+      `Below read quorum: some objects cannot be read until ${plural(-reads, 'more drive')} ` +
+      `${-reads === 1 ? 'is' : 'are'} back online.`
+    );
   if (health === 'no-writes')
-    return `Below write quorum: nothing can be written until ${plural(-writes, 'more drive')} ${-writes === 1 ? 'is' : 'are'} back. Reads survive ${plural(reads, 'more drive failure')}.`;
-  return `Writes survive ${plural(writes, 'more drive failure')}, reads ${reads}.`;
+    return (
+      `Below write quorum: writes fail until ${plural(-writes, 'more drive')} ${-writes === 1 ? 'is' : 'are'} ` +
+      `back online. Reads tolerate ${plural(reads, 'more drive failure')}.`
+    );
+  return `Writes tolerate ${plural(writes, 'more drive failure')}, reads ${reads}.`;
 }
 
 /** `19 MiB in 7 objects, 3 buckets; drives 25% full`; empty where nothing is known of it. */
@@ -25,7 +31,7 @@ export function usageSentence(state: ClusterState): string {
   const { buckets = 0, objects, usedByObjectsBytes = 0 } = state;
   const counted =
     objects === undefined
-      ? 'objects not counted yet'
+      ? 'objects not scanned yet'
       : `${formatSize(usedByObjectsBytes)} in ${plural(objects, 'object')}`;
   const usage = buckets === 0 ? [] : [`${counted}, ${plural(buckets, 'bucket')}`];
   const space =

@@ -172,7 +172,10 @@ export function healProgressLine(tally: HealTally, facts: ProgressFacts): string
       : `, ${formatRemaining((elapsedMs * (1 - fraction)) / fraction)} left`;
   const share = fraction === undefined ? '' : ` (${Math.floor(fraction * 100)}%)`;
   const failed = tally.failed === 0 ? '' : `, ${tally.failed} failed`;
-  const line = `${FRAMES[facts.frame % FRAMES.length] ?? ''} ${plural(tally.objects, 'object')}${share}, ${formatSize(tally.bytes)} looked at; ${tally.objectsHealed} healed${failed}; ${formatSize(Math.round(facts.bytesPerSecond))}/s${left}; ${tally.current}`;
+  const line =
+    `${FRAMES[facts.frame % FRAMES.length] ?? ''} ${plural(tally.objects, 'object')}${share}, ` +
+    `${formatSize(tally.bytes)} scanned; ${tally.objectsHealed} healed${failed}; ` +
+    `${formatSize(Math.round(facts.bytesPerSecond))}/s${left}; ${tally.current}`;
   const characters = [...line];
   return characters.length < facts.width ? line : `${characters.slice(0, facts.width - 2).join('')}…`;
 }
@@ -200,7 +203,8 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
     .filter(([, { bad }]) => bad > 0)
     .map(
       ([endpoint, { bad, left }]) =>
-        `  ${left === 0 || isDryRun ? paint.size('◐') : paint.bad('✖')} ${endpoint}: ${plural(bad, 'item')} missing or damaged${isDryRun ? '' : left === 0 ? ', all healed' : `, ${left} still`}`,
+        `  ${left === 0 || isDryRun ? paint.size('◐') : paint.bad('✖')} ${endpoint}: ${plural(bad, 'item')} ` +
+        `missing or corrupted${isDryRun ? '' : left === 0 ? ', all healed' : `, ${left} not healed`}`,
     );
   const head = isDryRun
     ? `Would heal:\t${healable}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytes)} in ${formatRemaining(durationMs)}`
@@ -246,7 +250,8 @@ export function backgroundHealText(
     background.itemsHealed === 0
       ? []
       : [
-          `Healed in passing since the start: ${plural(background.itemsHealed, 'version')}, ${formatSize(background.bytesHealed)}`,
+          `Healed in the background since startup: ${plural(background.itemsHealed, 'version')}, ` +
+            `${formatSize(background.bytesHealed)}`,
         ];
   if (drives.length === 0)
     return [...(hindered.length > 0 ? hindered : ['No active healing is detected for new drives.']), ...done].join(

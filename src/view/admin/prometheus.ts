@@ -16,7 +16,7 @@ export const metricArguments = {
 export function parseMetricKind(name: string): MetricKind {
   const kind = KINDS.find((candidate) => candidate === name);
   if (kind !== undefined) return kind;
-  throw new UsageError(`\`${name}\` is no kind of metrics.`, `Choose from ${KINDS.join(', ')}.`);
+  throw new UsageError(`\`${name}\` is not a valid metrics type.`, `Valid values: ${KINDS.join(', ')}.`);
 }
 
 interface ScrapeFacts {

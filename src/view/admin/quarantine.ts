@@ -14,5 +14,5 @@ export async function quarantineTable(items: readonly QuarantinedItem[]): Promis
     String(drives.length),
     reason,
   ]);
-  return renderTable(['Id', 'Object', 'Size', 'Since', 'Copies', 'Reason'], rows);
+  return renderTable(['ID', 'Object', 'Size', 'Quarantined', 'Copies', 'Reason'], rows);
 }

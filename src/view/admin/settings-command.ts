@@ -23,7 +23,7 @@ export abstract class SettingsCommand<T extends typeof Command> extends AdminCom
     const lines = [
       text,
       ...(isApplied ? [] : [restart]),
-      ...(idle.length === 0 ? [] : [`Kept for MinIO, for this server does not act on it: ${idle.join(', ')}.`]),
+      ...(idle.length === 0 ? [] : [`Stored for MinIO compatibility but ignored by this server: ${idle.join(', ')}.`]),
     ];
     this.say({ status: 'success', ...result, ...(idle.length > 0 && { idle }) }, lines.join('\n'));
   }

@@ -5,12 +5,12 @@ import { readSettings } from '../../operations/index.js';
 
 export const settingsFileFlags = {
   file: Flags.string({
-    description: 'file with more settings, one KEY=VALUE a line: secrets do not show in `ps` then',
+    description: 'file with additional settings, one KEY=VALUE per line; keeps secrets out of the process list',
   }),
 };
 
 export function linesOf(file: string): string[] {
   const text = readSettings(file);
-  if (text === undefined) throw new UsageError(`There is no file ${file}.`);
+  if (text === undefined) throw new UsageError(`File ${file} does not exist.`);
   return text.split(/\r?\n/).filter((line) => line.trim() !== '');
 }

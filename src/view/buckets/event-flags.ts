@@ -2,13 +2,13 @@
 import { Flags } from '@oclif/core';
 
 export const eventFilterFlags = {
-  prefix: Flags.string({ description: 'only of keys that begin so', default: '' }),
-  suffix: Flags.string({ description: 'only of keys that end so', default: '' }),
+  prefix: Flags.string({ description: 'filter by key prefix', default: '' }),
+  suffix: Flags.string({ description: 'filter by key suffix', default: '' }),
 };
 
 export const targetRuleFlags = {
   event: Flags.string({
-    description: 'put, delete, get, replica, ilm, scanner; several with commas',
+    description: 'comma-separated event types: put, delete, get, replica, ilm, scanner',
     default: 'put,delete,get',
   }),
   ...eventFilterFlags,

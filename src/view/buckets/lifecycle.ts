@@ -15,40 +15,46 @@ import { formatTime } from '../output/time.js';
 
 /** Names as mc has them; the aliases are those of its older releases. */
 export const ruleFlags = {
-  prefix: Flags.string({ description: 'keys that begin so' }),
-  tags: Flags.string({ description: 'objects with all of these tags: key=value&key2=value2' }),
-  'size-gt': Flags.string({ description: 'objects greater than this, e.g. 1MiB' }),
-  'size-lt': Flags.string({ description: 'objects less than this' }),
-  'expire-days': Flags.integer({ min: 1, aliases: ['expiry-days'], description: 'days until an object expires' }),
+  prefix: Flags.string({ description: 'filter by key prefix' }),
+  tags: Flags.string({ description: 'filter by tags, all of which must match: key=value&key2=value2' }),
+  'size-gt': Flags.string({ description: 'apply to objects larger than this size, e.g. 1MiB' }),
+  'size-lt': Flags.string({ description: 'apply to objects smaller than this size' }),
+  'expire-days': Flags.integer({
+    min: 1,
+    aliases: ['expiry-days'],
+    description: 'number of days until objects expire',
+  }),
   'expire-date': Flags.string({
     aliases: ['expiry-date'],
-    description: 'the day from which on objects expire: 2030-01-31',
+    description: 'date from which objects expire, e.g. 2030-01-31',
   }),
   'expire-delete-marker': Flags.boolean({
     aliases: ['expired-object-delete-marker'],
-    description: 'remove delete markers that have no version below them',
+    description: 'remove delete markers that have no remaining versions',
   }),
-  'expire-all-object-versions': Flags.boolean({ description: 'with --expire-days: older versions go with the object' }),
+  'expire-all-object-versions': Flags.boolean({
+    description: 'with --expire-days, also expire all noncurrent versions of the object',
+  }),
   'noncurrent-expire-days': Flags.integer({
     min: 1,
     aliases: ['noncurrentversion-expiration-days'],
-    description: 'days until a replaced version expires',
+    description: 'number of days until noncurrent versions expire',
   }),
   'noncurrent-expire-newer': Flags.integer({
     min: 0,
     aliases: ['newer-noncurrentversions-expiration'],
-    description: 'replaced versions that stay, the newest of them',
+    description: 'number of newest noncurrent versions to keep',
   }),
-  'transition-days': Flags.integer({ min: 0, description: 'days until an object is moved to a tier' }),
-  'transition-tier': Flags.string({ aliases: ['tier', 'storage-class'], description: 'the tier' }),
+  'transition-days': Flags.integer({ min: 0, description: 'number of days until objects transition to a tier' }),
+  'transition-tier': Flags.string({ aliases: ['tier', 'storage-class'], description: 'tier to transition objects to' }),
   'noncurrent-transition-days': Flags.integer({
     min: 0,
     aliases: ['noncurrentversion-transition-days'],
-    description: 'days until a replaced version is moved to a tier',
+    description: 'number of days until noncurrent versions transition to a tier',
   }),
   'noncurrent-transition-tier': Flags.string({
     aliases: ['noncurrentversion-tier', 'noncurrentversion-transition-storage-class'],
-    description: 'the tier',
+    description: 'tier to transition objects to',
   }),
 };
 
@@ -57,8 +63,8 @@ export function ruleWishes(flags: FlagValues<typeof ruleFlags>, prefix: string):
   const { 'expire-days': expireDays, 'expire-date': expireDate, 'expire-delete-marker': expireDeleteMarker } = flags;
   if ([expireDays, expireDate, expireDeleteMarker || undefined].filter((one) => one !== undefined).length > 1)
     throw new UsageError(
-      'Only one of --expire-days, --expire-date and --expire-delete-marker fits into a rule.',
-      'Add a rule for each.',
+      'A rule can have only one of --expire-days, --expire-date and --expire-delete-marker.',
+      'Add a separate rule for each.',
     );
   const size = (name: 'size-gt' | 'size-lt'): number | undefined => {
     const text = flags[name];
@@ -84,7 +90,8 @@ export function ruleWishes(flags: FlagValues<typeof ruleFlags>, prefix: string):
 
 function dayOf(text: string): Date {
   const day = new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : NaN);
-  if (Number.isNaN(day.getTime())) throw new UsageError(`\`${text}\` is no day.`, 'Write it as 2030-01-31.');
+  if (Number.isNaN(day.getTime()))
+    throw new UsageError(`\`${text}\` is not a valid date.`, 'Use the format 2030-01-31.');
   return day;
 }
 

@@ -12,15 +12,16 @@ import { asBucket } from './anonymous.js';
 import { argument, MtsCommand } from '../cli/command.js';
 
 export const versionFlags = {
-  recursive: Flags.boolean({ char: 'r', description: 'all under a prefix' }),
-  'version-id': Flags.string({ aliases: ['vid'], description: 'this version of the object' }),
+  recursive: Flags.boolean({ char: 'r', description: 'apply to all objects under a prefix' }),
+  'version-id': Flags.string({ aliases: ['vid'], description: 'apply to this object version' }),
   rewind: Flags.string({
-    description: 'the versions that were current at that time; with --versions, those not younger',
+    description:
+      'apply to the versions that were current at this point in time; with --versions, also to older versions',
   }),
-  versions: Flags.boolean({ description: 'all versions' }),
+  versions: Flags.boolean({ description: 'apply to all versions' }),
 };
 
-export const bypassFlag = Flags.boolean({ description: 'also where governance retention stands against it' });
+export const bypassFlag = Flags.boolean({ description: 'bypass governance-mode retention' });
 export const objectArgument = argument('ALIAS/BUCKET/OBJECT');
 
 export interface VersionFlags {
@@ -42,14 +43,17 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
     const { recursive: isRecursive, versions: withVersions, rewind } = flags;
     const versionId = flags['version-id'];
     if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
-      throw new UsageError('--version-id names one version: leave out --versions, --recursive and --rewind.');
+      throw new UsageError('--version-id cannot be combined with --versions, --recursive or --rewind.');
     if (place.key === '' && !isRecursive)
-      throw new UsageError(`\`${place.text}\` is a bucket.`, 'Name an object, or add --recursive for all in it.');
+      throw new UsageError(
+        `\`${place.text}\` is a bucket.`,
+        'Specify an object, or add --recursive for all objects in the bucket.',
+      );
     const { getObjectLock, versionsMeant } = await loadObjectLock();
     if ((await getObjectLock(place.s3, place.bucket)) === undefined)
       throw new UsageError(
         `The bucket \`${place.alias}/${place.bucket}\` does not support locking.`,
-        'Only a new bucket can: `mts mb --with-lock`.',
+        'Create a bucket with object lock: `mts mb --with-lock`.',
       );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     let count = 0;
@@ -68,14 +72,16 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
         this.itemFailed(`${failure} \`${nameOf(place, version)}\`.`, error);
       }
     }
-    if (count === 0) this.itemFailed(`There is no object \`${place.text}\`.`);
+    if (count === 0) this.itemFailed(`Object \`${place.text}\` does not exist.`);
   }
 }
 
 /** Throws a UsageError where flags that name versions come with `--default`, which is about a bucket. */
 export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': versionId }: VersionFlags): void {
   if (recursive || versions || rewind !== undefined || versionId !== undefined)
-    throw new UsageError('--default is about a bucket: leave out --version-id, --rewind, --versions and --recursive.');
+    throw new UsageError(
+      '--default applies to a bucket and cannot be combined with --version-id, --rewind, --versions or --recursive.',
+    );
 }
 
 export const nameOf = ({ alias, bucket }: RemotePlace, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;

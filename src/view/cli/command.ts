@@ -18,42 +18,50 @@ const CLEANUP_TIMEOUT_MS = 5000;
 const globalFlags = {
   'config-dir': Flags.string({
     char: 'C',
-    description: 'folder of config.json [default: ~/.mts, env MTS_CONFIG_DIR or MC_CONFIG_DIR]',
+    description: 'directory that contains config.json [default: ~/.mts, env MTS_CONFIG_DIR or MC_CONFIG_DIR]',
     helpGroup: 'GLOBAL',
   }),
-  json: Flags.boolean({ description: 'one JSON object per line [env MTS_JSON or MC_JSON]', helpGroup: 'GLOBAL' }),
-  quiet: Flags.boolean({ char: 'q', description: 'no progress bar [env MTS_QUIET or MC_QUIET]', helpGroup: 'GLOBAL' }),
+  json: Flags.boolean({ description: 'print one JSON object per line [env MTS_JSON or MC_JSON]', helpGroup: 'GLOBAL' }),
+  quiet: Flags.boolean({
+    char: 'q',
+    description: 'disable the progress bar [env MTS_QUIET or MC_QUIET]',
+    helpGroup: 'GLOBAL',
+  }),
   'no-color': Flags.boolean({
-    description: 'no colours [env MTS_NO_COLOR, MC_NO_COLOR or NO_COLOR]',
+    description: 'disable colored output [env MTS_NO_COLOR, MC_NO_COLOR or NO_COLOR]',
     helpGroup: 'GLOBAL',
   }),
   debug: Flags.boolean({
-    description: 'show requests and answers on stderr [env MTS_DEBUG or MC_DEBUG]',
+    description: 'print HTTP requests and responses to stderr [env MTS_DEBUG or MC_DEBUG]',
     helpGroup: 'GLOBAL',
   }),
   insecure: Flags.boolean({
-    description: 'accept any TLS certificate [env MTS_INSECURE or MC_INSECURE]',
+    description: 'skip TLS certificate verification [env MTS_INSECURE or MC_INSECURE]',
     helpGroup: 'GLOBAL',
   }),
   resolve: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    description: 'HOST[:PORT]=IP: look this name up as that address',
+    description: 'resolve a host name to a fixed address: HOST[:PORT]=IP',
     helpGroup: 'GLOBAL',
   }),
-  'limit-upload': Flags.string({ description: 'upload at most this much a second, e.g. 10MiB', helpGroup: 'GLOBAL' }),
+  'limit-upload': Flags.string({ description: 'limit the upload rate per second, e.g. 10MiB', helpGroup: 'GLOBAL' }),
   'limit-download': Flags.string({
-    description: 'download at most this much a second, e.g. 10MiB',
+    description: 'limit the download rate per second, e.g. 10MiB',
     helpGroup: 'GLOBAL',
   }),
   'custom-header': Flags.string({
     char: 'H',
     multiple: true,
     multipleNonGreedy: true,
-    description: 'key:value sent with every request',
+    description: 'add a header to every request: key:value',
     helpGroup: 'GLOBAL',
   }),
-  'disable-pager': Flags.boolean({ aliases: ['dp'], hidden: true, description: 'accepted for scripts written for mc' }),
+  'disable-pager': Flags.boolean({
+    aliases: ['dp'],
+    hidden: true,
+    description: 'ignored; accepted for mc compatibility',
+  }),
 };
 
 type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalFlags & T['flags']>;
@@ -164,8 +172,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   protected async mayWriteIdentities(count: number): Promise<boolean> {
     if (!this.canAsk)
       throw new UsageError(
-        'nothing was written: there is nobody to ask',
-        'look at the plan with --dry-run, then give --yes',
+        'nothing was written: confirmation requires a terminal',
+        'review the plan with --dry-run, then confirm with --yes',
       );
     this.flushOutput();
     const { confirm } = await import('@inquirer/prompts');
@@ -314,6 +322,6 @@ function withEnvironment<F extends Interfaces.InferredFlags<typeof globalFlags>>
 
 function pair(text: string, separator: string, flag: string, form: string): [string, string] {
   const at = text.indexOf(separator);
-  if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, `It must look like ${form}.`);
+  if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, `Expected format: ${form}.`);
   return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
 }

@@ -49,6 +49,9 @@ export function shellOf(given: string | undefined, own: string): Shell {
   const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '');
   const shell = SHELLS.find((known) => known === name);
   if (shell === undefined)
-    throw new UsageError(`There is no completion for the shell \`${name}\`.`, `Name one of ${SHELLS.join(', ')}.`);
+    throw new UsageError(
+      `Completion is not supported for the shell \`${name}\`.`,
+      `Supported shells: ${SHELLS.join(', ')}.`,
+    );
   return shell;
 }

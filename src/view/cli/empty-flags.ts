@@ -11,7 +11,7 @@ export function refuseEmptyFlags<F extends Readonly<Record<string, unknown>>>(
   const name = names.find((each) => ([flags[each]].flat() as unknown[]).includes(''));
   if (name !== undefined)
     throw new UsageError(
-      `--${name} is empty, and what it was to set apart would go like everything else.`,
-      'Is a variable empty? If everything is meant, leave the flag out.',
+      `--${name} is empty; ignoring this filter would remove more than intended.`,
+      'Check for an unset shell variable. To match everything, omit the flag.',
     );
 }

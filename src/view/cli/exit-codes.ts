@@ -12,7 +12,7 @@ export const EXIT = {
 } as const;
 
 /** For the help of commands that can give no other. */
-export const EXIT_HELP = 'Exit status: 0 success, 1 something failed, 130 interrupted.';
+export const EXIT_HELP = 'Exit status: 0 success, 1 failure, 130 interrupted.';
 
 /** `cluster status` says how the cluster is; what made it impossible to tell must be told apart from that, so it is not 1 here. */
 export const CLUSTER_EXIT = {
@@ -24,5 +24,7 @@ export const CLUSTER_EXIT = {
   unknown: 4,
 } as const;
 
-export const CLUSTER_EXIT_HELP = `Exit status: 0 healthy, 1 degraded (a drive or node is missing, healing or in trouble, or lacks changes), 2 below write quorum, 3 below read quorum,
-4 the state could not be told (no such alias, not reachable, refused, wrong usage), 130 interrupted.`;
+export const CLUSTER_EXIT_HELP =
+  'Exit status: 0 healthy, 1 degraded (a drive or node is missing, healing or faulty, or has missed writes), 2 ' +
+  'below write quorum, 3 below read quorum, 4 status unknown (unknown alias, server unreachable, access denied ' +
+  'or invalid usage), 130 interrupted.';

@@ -58,20 +58,20 @@ function describe(error: unknown): Described {
 
 /** Node's word for an answer whose end never came says little. */
 const plainWords = ({ message }: Error): string =>
-  message === 'aborted' ? 'the server closed the connection before the end' : message;
+  message === 'aborted' ? 'the server closed the connection before the response was complete' : message;
 
 /** System errors of files, in words. */
 function fileReason(error: unknown): string | undefined {
   const { code, path } = error as { code?: unknown; path?: unknown };
   // Writing goes by a descriptor, so that the error knows no path.
   if (code === 'ENOSPC') return 'The disk is full: free some space or inodes';
-  if (code === 'EDQUOT') return "The user's share of the disk is used up: free some space, or have the quota raised";
+  if (code === 'EDQUOT') return 'The disk quota is exceeded: free some space or increase the quota';
   if (typeof path !== 'string') return undefined;
   switch (code) {
     case 'EROFS':
-      return `The file system of \`${path}\` can only be read: mount it writable, or write elsewhere`;
+      return `\`${path}\` is on a read-only file system: remount it read-write or use another location`;
     case 'ENOENT':
-      if (path.includes('\uFFFD')) return `The name of \`${path}\` is not UTF-8, as names of objects must be`;
+      if (path.includes('\uFFFD')) return `The name of \`${path}\` is not valid UTF-8, which object names require`;
       return `Requested path \`${path}\` not found`;
     case 'EACCES':
     case 'EPERM':

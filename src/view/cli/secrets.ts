@@ -28,17 +28,19 @@ export async function ask(questions: readonly Question[]): Promise<string[]> {
 }
 
 export const secretFlags = {
-  'secret-key': Flags.string({ description: 'the secret; seen by all who list the processes of this machine' }),
-  'secret-key-file': Flags.string({ description: 'file with the secret; - asks for it, or reads standard input' }),
+  'secret-key': Flags.string({ description: 'secret key; visible to other users in the process list' }),
+  'secret-key-file': Flags.string({
+    description: 'file that contains the secret key; use - to be prompted or to read standard input',
+  }),
 };
 
 /** The secret that the flags give; undefined for none. */
 export async function givenSecret(flags: FlagValues<typeof secretFlags>): Promise<string | undefined> {
   const { 'secret-key': secret, 'secret-key-file': file } = flags;
   if (file === undefined) return secret;
-  if (secret !== undefined) throw new UsageError('The secret is given twice.', 'Leave out --secret-key.');
+  if (secret !== undefined) throw new UsageError('The secret key was specified twice.', 'Omit --secret-key.');
   const text = file === '-' ? (await ask([SECRET_KEY_QUESTION]))[0] : readSettings(file)?.split(/\r?\n/)[0];
   if (text === undefined || text === '')
-    throw new UsageError(`There is no secret in ${file === '-' ? 'standard input' : file}.`);
+    throw new UsageError(`No secret key was found in ${file === '-' ? 'standard input' : file}.`);
   return text;
 }

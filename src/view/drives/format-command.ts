@@ -8,12 +8,15 @@ export const formatFlags = {
   'ssh-key': Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    description: 'private key to log in with [default: the agent, ~/.ssh/config and ~/.ssh/id_*]',
+    description: 'SSH private key [default: the SSH agent, ~/.ssh/config and ~/.ssh/id_*]',
     helpGroup: 'SSH',
   }),
-  'ssh-jump': Flags.string({ description: '[user@]host[:port] to go through', helpGroup: 'SSH' }),
-  'ssh-known-hosts': Flags.string({ description: 'file of host keys [default: ~/.ssh/known_hosts]', helpGroup: 'SSH' }),
-  timeout: Flags.integer({ description: 'seconds that a host may take to answer', default: 10, min: 1, max: 600 }),
+  'ssh-jump': Flags.string({ description: 'SSH jump host: [user@]host[:port]', helpGroup: 'SSH' }),
+  'ssh-known-hosts': Flags.string({
+    description: 'SSH known hosts file [default: ~/.ssh/known_hosts]',
+    helpGroup: 'SSH',
+  }),
+  timeout: Flags.integer({ description: 'seconds to wait for a host to respond', default: 10, min: 1, max: 600 }),
 };
 
 interface PlaceAccess {

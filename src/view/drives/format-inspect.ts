@@ -3,7 +3,7 @@ import type { DriveSlot, FormatReport } from '../../offline/index.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 
-const COLUMNS = ['Drive', 'State', 'Position', 'Drive id', 'Deployment', 'Format', 'Remark'];
+const COLUMNS = ['Drive', 'State', 'Position', 'Drive ID', 'Deployment', 'Format', 'Note'];
 
 /** The table of drives, those that are not there at its end, and the sentence below. */
 export async function formatReportText(
@@ -26,7 +26,7 @@ export async function formatReportText(
     slot.driveId,
     '',
     '',
-    'not among the folders given',
+    'not among the specified directories',
   ]);
   const table = await renderTable(COLUMNS, [...rows, ...absent]);
   return `${table}\n${isWhole ? paint.good(summary) : paint.bad(summary)}`;

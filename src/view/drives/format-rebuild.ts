@@ -14,15 +14,15 @@ export async function rebuildText(
     drive.driveId,
     drive.because,
     drive.isDone
-      ? paint.good('nothing: it has this identity')
+      ? paint.good('none: identity is correct')
       : drive.replaces === undefined
         ? 'write format.json'
         : 'replace format.json, keep a backup',
   ]);
-  const quiet = silent.map(({ path, remark }) => `${path} told nothing: ${remark}`);
+  const quiet = silent.map(({ path, remark }) => `${path} could not be read: ${remark}`);
   return [
-    await renderTable(['Drive', 'Becomes', 'Drive id', 'Known because', 'To do'], rows),
-    `Deployment ${deploymentId === '' ? 'without an id' : deploymentId}, format ${generation}.`,
+    await renderTable(['Drive', 'New position', 'Drive ID', 'Evidence', 'Action'], rows),
+    `Deployment ${deploymentId === '' ? 'without an ID' : deploymentId}, format ${generation}.`,
     ...quiet,
   ].join('\n');
 }
@@ -58,9 +58,9 @@ export async function verifyText({ wouldStart, pools, reason, hint }: VerifyRepo
   );
   const shapes = pools.map(
     ({ setCount, drivesPerSet, isNew, deploymentId }, index) =>
-      `Pool ${index + 1}: ${setCount} set${setCount === 1 ? '' : 's'} of ${drivesPerSet} drive${drivesPerSet === 1 ? '' : 's'}, ${isNew ? 'new: the start would format them' : `deployment ${deploymentId}`}.`,
+      `Pool ${index + 1}: ${setCount} set${setCount === 1 ? '' : 's'} of ${drivesPerSet} drive${drivesPerSet === 1 ? '' : 's'}, ${isNew ? 'new: the server would format them at startup' : `deployment ${deploymentId}`}.`,
   );
-  const table = rows.length === 0 ? [] : [await renderTable(['Pool', 'Drive', 'State', 'Remark'], rows)];
+  const table = rows.length === 0 ? [] : [await renderTable(['Pool', 'Drive', 'State', 'Note'], rows)];
   return [
     ...table,
     ...shapes,

@@ -11,11 +11,9 @@ export async function objectReportText(report: ObjectReport, paint: Palette): Pr
   const count = `${versions.length} version${versions.length === 1 ? '' : 's'}`;
   const blocks = [`${paint.strong(path)}: version ${fileVersion}, ${size} bytes, ${count}`];
   for (const version of versions) blocks.push(await versionText(version, paint));
-  if (others.length > 0) blocks.push(`Also in the object's folder: ${others.map(harmless).join(', ')}`);
+  if (others.length > 0) blocks.push(`Other entries in the object's directory: ${others.map(harmless).join(', ')}`);
   blocks.push(
-    isSound
-      ? paint.good('Nothing wrong was found.')
-      : paint.bad(`Something is wrong with ${faultyCount(versions)} of ${count}.`),
+    isSound ? paint.good('No problems found.') : paint.bad(`Problems found in ${faultyCount(versions)} of ${count}.`),
   );
   return blocks.join('\n');
 }
@@ -43,10 +41,10 @@ async function versionText(version: VersionReport, paint: Palette): Promise<stri
     ['Signature', signature],
   ];
   if (writtenBy !== undefined) rows.push(['Written by', releaseName(writtenBy)]);
-  if (fault !== undefined) rows.push(['Fault', paint.bad(fault)]);
+  if (fault !== undefined) rows.push(['Problem', paint.bad(fault)]);
   if (object !== undefined) rows.push(...objectRows(object, paint));
   for (const [name, value] of metaSys) rows.push([harmless(name), bytesText(value)]);
-  const tables = [await renderTable(['Fact', 'Value'], rows)];
+  const tables = [await renderTable(['Field', 'Value'], rows)];
   if (object?.parts.some((part) => part.foundSize !== undefined) === true)
     tables.push(await partTable(object.parts, paint));
   return tables.join('\n');
@@ -73,19 +71,19 @@ function objectRows(object: ObjectFacts, paint: Palette): [string, string][] {
   const where = {
     inline: `inline, ${inline?.size ?? 0} bytes in ${inline?.frames ?? 0} frame${inline?.frames === 1 ? '' : 's'}`,
     files: parts.length === 1 ? '1 part file' : `${parts.length} part files`,
-    remote: `in tier ${tier}; the drives have only this record`,
+    remote: `in tier ${tier}; the drives hold only the metadata`,
   };
   const restored = tier === undefined || place === 'remote' ? '' : `, a copy restored from tier ${tier}`;
   return [
     ['Size', `${formatSize(size)} (${size} bytes)`],
     ...(kept === undefined
       ? []
-      : [['Kept', `${kept.as.join(', ')}; ${kept.clientSize} bytes of the client's`] as [string, string]]),
+      : [['Stored as', `${kept.as.join(', ')}; original size ${kept.clientSize} bytes`] as [string, string]]),
     ['Erasure', `${dataShards} data + ${parityShards} parity shards, blocks of ${formatSize(blockSizeBytes)}`],
     ['Shard', shardIndex === 0 ? 'unknown' : `${shardIndex}; shards by slot: ${distribution.join(' ')}`],
     ['Data dir', dataDir],
     ['Data', harmless(`${where[place]}${restored}`)],
-    ...faults.map((fault): [string, string] => ['Fault', paint.bad(fault)]),
+    ...faults.map((fault): [string, string] => ['Problem', paint.bad(fault)]),
     ...checksums.map((checksum): [string, string] => ['Checksum', checksumText(checksum)]),
     ...[...metaUser].map(([name, value]): [string, string] => [harmless(name), harmless(value)]),
   ];
@@ -104,7 +102,9 @@ async function partTable(parts: ObjectFacts['parts'], paint: Palette): Promise<s
     ];
   });
   const alignments = ['right', 'right', 'right', 'right', 'right', 'left'] as const;
-  return renderTable(['Part', 'Size', "Client's size", 'File must have', 'File has', 'State'], rows, { alignments });
+  return renderTable(['Part', 'Size', 'Original size', 'Expected file size', 'Actual file size', 'State'], rows, {
+    alignments,
+  });
 }
 
 function checksumText({

@@ -21,7 +21,8 @@ export abstract class RescueCommand<T extends typeof Command> extends MtsCommand
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'key of objects that their clients encrypted (SSE-C), in base64 or as 64 hexadecimal digits; the environment variable MC_ENC_C takes several, with commas between',
+        'SSE-C key, in base64 or as 64 hexadecimal digits; the environment variable MC_ENC_C accepts a ' +
+        'comma-separated list',
       helpValue: 'BUCKET/PREFIX=KEY',
     }),
   };
@@ -36,7 +37,10 @@ export abstract class RescueCommand<T extends typeof Command> extends MtsCommand
     const [bucket = '', ...rest] = text.replace(/^\/+/, '').split('/');
     if (bucket === '') return { bucket: undefined, prefix: '' };
     if (bucket.includes('...') || bucket === '..' || bucket === '.')
-      throw new UsageError(`"${text}" is no bucket`, 'write bucket/prefix as on the server, or / for everything');
+      throw new UsageError(
+        `"${text}" is not a valid bucket`,
+        'specify BUCKET/PREFIX as on the server, or / for all buckets',
+      );
     return { bucket, prefix: rest.join('/') };
   }
 

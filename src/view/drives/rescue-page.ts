@@ -38,7 +38,7 @@ const NO_PAINT = {
 
 export function rescuePage(page: RescuePage): string {
   const { report, sets, strays, problems, problemCount, madeAt } = page;
-  const buckets = [...report.buckets, ['servers’ own', report.system] as const].map(
+  const buckets = [...report.buckets, ['system objects', report.system] as const].map(
     ([name, c]) =>
       `<tr><td>${escape(name)}</td>${[c.whole, c.degraded, c.lost, c.leftover].map((n) => `<td class="n">${n}</td>`).join('')}<td class="n">${formatSize(c.readableBytes)}</td><td class="n">${formatSize(c.lostBytes)}</td></tr>`,
   );
@@ -50,13 +50,13 @@ export function rescuePage(page: RescuePage): string {
     problemCount > problems.length
       ? `<p>${problemCount - problems.length} more are not shown; <code>mts rescue scan --json</code> lists all.</p>`
       : '';
-  return `<!doctype html><html lang="en"><head><meta charset="utf-8"><title>What is left on these drives</title><style>${STYLE}</style></head><body>
-<h1>What is left on these drives</h1><p>${escape(rescueSentence(report, NO_PAINT))} Looked at ${escape(formatTime(madeAt))}.</p>
+  return `<!doctype html><html lang="en"><head><meta charset="utf-8"><title>Drive recovery report</title><style>${STYLE}</style></head><body>
+<h1>Drive recovery report</h1><p>${escape(rescueSentence(report, NO_PAINT))} Scanned at ${escape(formatTime(madeAt))}.</p>
 <h2>Drives and objects</h2>${picture(page)}
-<p class="key"><span style="background:${GOOD}"></span>has its shards<span style="background:${mixed(0.5)}"></span>of half of the objects<span style="background:${LOST}"></span>of none<span style="background:${NONE}"></span>not of this set. The lowest row: red where objects are lost, yellow where they can be read but not from all drives.</p>
-<h2>Drives</h2><table><tr><th>Drive</th><th>Is</th><th>Remark</th></tr>${sets.flatMap((set) => set.drives.map(({ path, slot, remark }) => `<tr><td>${escape(path)}</td><td>${escape(set.name)}, ${slot === undefined ? 'place unknown' : `drive ${slot + 1} of ${set.size}`}</td><td>${escape(remark)}</td></tr>`)).join('')}${strays.map(({ path, remark }) => `<tr><td>${escape(path)}</td><td class="bad">unknown</td><td>${escape(remark)}</td></tr>`).join('')}</table>
-<h2>Buckets</h2><table><tr><th>Bucket</th><th>Whole</th><th>Degraded</th><th>Lost</th><th>Leftover</th><th>Readable</th><th>Lost bytes</th></tr>${buckets.join('')}</table>
-${lines.length === 0 ? '' : `<h2>Not whole</h2><table><tr><th>State</th><th>Object</th><th>Version</th><th>Size</th><th>Why</th></tr>${lines.join('')}</table>${rest}`}
+<p class="key"><span style="background:${GOOD}"></span>all shards present<span style="background:${mixed(0.5)}"></span>shards of half of the objects<span style="background:${LOST}"></span>no shards<span style="background:${NONE}"></span>not in this erasure set. In the bottom row, red marks lost objects and yellow marks degraded objects (readable, but missing from some drives).</p>
+<h2>Drives</h2><table><tr><th>Drive</th><th>Position</th><th>Note</th></tr>${sets.flatMap((set) => set.drives.map(({ path, slot, remark }) => `<tr><td>${escape(path)}</td><td>${escape(set.name)}, ${slot === undefined ? 'position unknown' : `drive ${slot + 1} of ${set.size}`}</td><td>${escape(remark)}</td></tr>`)).join('')}${strays.map(({ path, remark }) => `<tr><td>${escape(path)}</td><td class="bad">unknown</td><td>${escape(remark)}</td></tr>`).join('')}</table>
+<h2>Buckets</h2><table><tr><th>Bucket</th><th>Healthy</th><th>Degraded</th><th>Lost</th><th>Leftover</th><th>Readable</th><th>Lost bytes</th></tr>${buckets.join('')}</table>
+${lines.length === 0 ? '' : `<h2>Problems</h2><table><tr><th>State</th><th>Object</th><th>Version</th><th>Size</th><th>Reason</th></tr>${lines.join('')}</table>${rest}`}
 </body></html>
 `;
 }
@@ -74,7 +74,7 @@ function picture({ columns, sets }: RescuePage): string {
     const span = objects === 1 ? firstName : `${firstName} to ${lastName} (${objects})`;
     const own = rows.map(({ path }, y) => {
       const [has, of] = [good[y] ?? 0, seen[y] ?? 0];
-      return cell(x, y, of === 0 ? NONE : mixed(has / of), `${path}: ${has} of ${of} whole, ${span}`);
+      return cell(x, y, of === 0 ? NONE : mixed(has / of), `${path}: ${has} of ${of} healthy, ${span}`);
     });
     const sum = lost > 0 ? LOST : degraded > 0 ? '#d9a400' : GOOD;
     return [...own, cell(x, rows.length + 0.5, sum, `${lost} lost, ${degraded} degraded, ${span}`)];

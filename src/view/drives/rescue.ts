@@ -35,7 +35,7 @@ export async function rescueScanText({ sets, strays, report }: ShownScan, paint:
       const lacking = (states['missing'] ?? 0) + (states['outdated'] ?? 0);
       return [
         path,
-        `${set.name}, ${slot === undefined ? 'place unknown' : `drive ${slot + 1} of ${set.size}`}`,
+        `${set.name}, ${slot === undefined ? 'position unknown' : `drive ${slot + 1} of ${set.size}`}`,
         String(states['ok'] ?? 0),
         number(lacking, paint),
         number(bad, paint),
@@ -47,23 +47,27 @@ export async function rescueScanText({ sets, strays, report }: ShownScan, paint:
   const none = strays.map(({ path, remark }) => [path, paint.bad('unknown'), '', '', '', '', remark]);
   const right = ['left', 'left', 'right', 'right', 'right', 'right', 'left'] as const;
   const blocks = [
-    await renderTable(['Drive', 'Is', 'Whole', 'Lacking', 'Damaged', "Another's", 'Remark'], [...drives, ...none], {
-      alignments: right,
-    }),
+    await renderTable(
+      ['Drive', 'Position', 'Healthy', 'Missing', 'Corrupt', 'Misplaced', 'Note'],
+      [...drives, ...none],
+      {
+        alignments: right,
+      },
+    ),
   ];
   for (const set of sets) {
     const gone = Array.from({ length: set.size }, (_, slot) => slot).filter(
       (slot) => !set.drives.some((drive) => drive.slot === slot),
     );
     if (gone.length > 0)
-      blocks.push(paint.bad(`Not here: ${set.name}, drive ${gone.map((slot) => slot + 1).join(', ')} of ${set.size}.`));
+      blocks.push(paint.bad(`Missing: ${set.name}, drive ${gone.map((slot) => slot + 1).join(', ')} of ${set.size}.`));
   }
   const rows = [...report.buckets].map(([name, counts]) => countsRow(name, counts, paint));
   if (rows.length > 0)
     blocks.push(
       await renderTable(
-        ['Bucket', 'Whole', 'Degraded', 'Lost', 'Leftover', 'Readable', 'Lost bytes'],
-        [...rows, countsRow('servers’ own', report.system, paint)],
+        ['Bucket', 'Healthy', 'Degraded', 'Lost', 'Leftover', 'Readable', 'Lost bytes'],
+        [...rows, countsRow('system objects', report.system, paint)],
         { alignments: ['left', 'right', 'right', 'right', 'right', 'right', 'right'] },
       ),
     );
@@ -96,20 +100,22 @@ export function rescueSentence({ objects, system, unreadableKeys }: ShownScan['r
   const readable = objects.whole + degraded - tiered;
   const sum = readable + lost;
   const elsewhere =
-    tiered === 0 ? '' : ` The data of ${plural(tiered, 'more version')} is in a tier, which only MinIO can read.`;
-  const keys =
-    unreadableKeys === 0 ? '' : ` Of ${plural(unreadableKeys, 'key')} no drive has metadata that can be read.`;
+    tiered === 0
+      ? ''
+      : ` The data of ${plural(tiered, 'more version')} is in a remote tier, which only MinIO can read.`;
+  const keys = unreadableKeys === 0 ? '' : ` No drive has readable metadata for ${plural(unreadableKeys, 'key')}.`;
   const own =
     system.lost === 0
       ? ''
-      : ` Of the servers' own objects (users, policies, settings of buckets) ${system.lost} ${system.lost === 1 ? 'is' : 'are'} lost.`;
+      : ` ${system.lost} of the system objects (users, policies, bucket configuration) ` +
+        `${system.lost === 1 ? 'is' : 'are'} lost.`;
   const all =
     lost === 0 && unreadableKeys === 0
       ? paint.good(`All ${plural(sum, 'version')} can be read, ${formatSize(readableBytes)}.`)
       : paint.bad(
           `${readable} of ${plural(sum, 'version')} can be read, ${formatSize(readableBytes)}; ${lost} ${lost === 1 ? 'is' : 'are'} lost.`,
         );
-  return `${all}${degraded > 0 ? ` ${degraded} of them lack shards on some drive.` : ''}${elsewhere}${keys}${own}`;
+  return `${all}${degraded > 0 ? ` ${degraded} of them are missing shards on at least one drive.` : ''}${elsewhere}${keys}${own}`;
 }
 
 /** Sets, slots and pools count from 0. */

@@ -58,7 +58,11 @@ export const listedServiceAccount = ({ accessKey, expiration }: ListedAccessKey)
 
 /** The policy that is kept with a key, for people and files. Throws a UsageError where there is none. */
 export function policyText(accessKey: string, { policy }: AccessKeyDetails): string {
-  if (policy === '') throw new UsageError(`\`${accessKey}\` has no policy of its own.`, 'It may do what its user may.');
+  if (policy === '')
+    throw new UsageError(
+      `\`${accessKey}\` has no inline policy.`,
+      'The access key inherits the permissions of its parent user.',
+    );
   return JSON.stringify(JSON.parse(policy), undefined, ' ');
 }
 

@@ -5,14 +5,14 @@ import type { PolicyChange, PolicyEntities, PolicyHolder } from '../../client/in
 import type { FlagValues } from '../cli/command.js';
 
 export const holderFlags = {
-  user: Flags.string({ char: 'u', description: 'the user who has it' }),
-  group: Flags.string({ char: 'g', description: 'the group that has it' }),
+  user: Flags.string({ char: 'u', description: 'user to attach the policy to or detach it from' }),
+  group: Flags.string({ char: 'g', description: 'group to attach the policy to or detach it from' }),
 };
 
 /** The one who is meant by `--user` or `--group`. */
 export function policyHolder({ user, group }: FlagValues<typeof holderFlags>): PolicyHolder {
   if ((user === undefined) === (group === undefined))
-    throw new UsageError('Exactly one of --user and --group is needed.');
+    throw new UsageError('Exactly one of --user and --group is required.');
   return { user, group };
 }
 
@@ -40,9 +40,24 @@ const section = (blanks: number, heading: string, names: readonly string[]): str
   names.length === 0 ? [] : [...indented(blanks, [heading]), ...indented(blanks + 2, names)];
 
 export const entityFlags = {
-  user: Flags.string({ char: 'u', multiple: true, multipleNonGreedy: true, description: 'what this user has' }),
-  group: Flags.string({ char: 'g', multiple: true, multipleNonGreedy: true, description: 'what this group has' }),
-  policy: Flags.string({ char: 'p', multiple: true, multipleNonGreedy: true, description: 'who has this policy' }),
+  user: Flags.string({
+    char: 'u',
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'list the policies of this user',
+  }),
+  group: Flags.string({
+    char: 'g',
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'list the policies of this group',
+  }),
+  policy: Flags.string({
+    char: 'p',
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'list the users and groups that have this policy',
+  }),
 };
 
 export function entitiesText(entities: PolicyEntities): string {

@@ -11,8 +11,8 @@ import { renderTable } from '../output/table.js';
 const WORDS: Readonly<Record<ProviderType, string>> = { openid: 'OpenID', ldap: 'LDAP' };
 
 const target = argument('ALIAS');
-const settings = argument('KEY=VALUE, as many as are needed');
-const name = argument('which configuration; the one without a name when left out');
+const settings = argument('one or more KEY=VALUE pairs');
+const name = argument('configuration name; omit for the default configuration');
 
 export const providerArguments = { ldap: { target }, openid: { target, name } };
 export const providerSettings = { ldap: { target, settings }, openid: { target, name, settings } };
@@ -24,7 +24,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
     const [alias = '', ...rest] = await this.given(file === undefined ? 2 : 1);
     const isNamed = rest[0]?.includes('=') === false;
     if (isNamed && type === 'ldap')
-      throw new UsageError('The configuration of LDAP has no name.', 'Write settings as KEY=VALUE.');
+      throw new UsageError('The LDAP configuration cannot have a name.', 'Specify settings as KEY=VALUE.');
     const { providers } = await this.identities(alias);
     const all = [...(isNamed ? rest.slice(1) : rest), ...(file === undefined ? [] : linesOf(file))].join(' ');
     const isApplied = await providers[verb](type, isNamed ? (rest[0] ?? '') : '', all).catch(

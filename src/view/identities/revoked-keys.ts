@@ -4,9 +4,9 @@ import { UsageError } from '../../base/index.js';
 import type { FlagValues } from '../cli/command.js';
 
 export const revokeFlags = {
-  all: Flags.boolean({ description: 'all of them' }),
-  'token-type': Flags.string({ description: 'only those that were made with this type' }),
-  self: Flags.boolean({ description: 'your own' }),
+  all: Flags.boolean({ description: 'revoke all temporary credentials of the user' }),
+  'token-type': Flags.string({ description: 'revoke only credentials issued with this token type' }),
+  self: Flags.boolean({ description: 'revoke your own temporary credentials' }),
 };
 
 /** The type of the keys that are meant; undefined for all. Throws a UsageError for flags that do not say whose or which. */
@@ -14,8 +14,8 @@ export function revokedType(
   user: string | undefined,
   { all, self, 'token-type': type }: FlagValues<typeof revokeFlags>,
 ): string | undefined {
-  if (self === (user !== undefined)) throw new UsageError('Name a user, or give --self.');
-  if (all === (type !== undefined)) throw new UsageError('Exactly one of --all and --token-type is needed.');
+  if (self === (user !== undefined)) throw new UsageError('Specify either a user or --self.');
+  if (all === (type !== undefined)) throw new UsageError('Exactly one of --all and --token-type is required.');
   return type;
 }
 

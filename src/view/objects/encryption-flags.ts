@@ -8,7 +8,8 @@ export const readKeyFlags = {
     multiple: true,
     multipleNonGreedy: true,
     description:
-      'key of objects that are encrypted with their client’s (SSE-C): ALIAS/BUCKET/PREFIX=KEY, in base64 or as 64 hexadecimal digits; the environment variable MC_ENC_C takes several, with commas between',
+      'SSE-C key: ALIAS/BUCKET/PREFIX=KEY, in base64 or as 64 hexadecimal digits; the environment variable ' +
+      'MC_ENC_C accepts a comma-separated list',
   }),
 };
 
@@ -18,13 +19,12 @@ export const encryptionFlags = {
   'enc-s3': Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    description: 'have the server encrypt what is stored under ALIAS/BUCKET/PREFIX (SSE-S3); MC_ENC_S3 takes several',
+    description: 'encrypt objects stored under ALIAS/BUCKET/PREFIX with SSE-S3; MC_ENC_S3 accepts a list',
   }),
   'enc-kms': Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    description:
-      'have the server encrypt it with a key of its KMS (SSE-KMS): ALIAS/BUCKET/PREFIX=KEYID; MC_ENC_KMS takes several',
+    description: 'encrypt objects with SSE-KMS: ALIAS/BUCKET/PREFIX=KEYID; MC_ENC_KMS accepts a list',
   }),
 };
 

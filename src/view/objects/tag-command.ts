@@ -10,10 +10,12 @@ import { failWith } from '../cli/failure.js';
 export const taggableArgument = argument('ALIAS/BUCKET or ALIAS/BUCKET/KEY');
 
 export const tagFlags = {
-  recursive: Flags.boolean({ char: 'r', description: 'all objects of a bucket or below a prefix' }),
-  versions: Flags.boolean({ description: 'all versions' }),
-  'version-id': Flags.string({ aliases: ['vid'], description: 'this version' }),
-  rewind: Flags.string({ description: 'the versions that were current at that time: 7d10h, 2026.01.31' }),
+  recursive: Flags.boolean({ char: 'r', description: 'apply to all objects in a bucket or under a prefix' }),
+  versions: Flags.boolean({ description: 'apply to all versions' }),
+  'version-id': Flags.string({ aliases: ['vid'], description: 'apply to this object version' }),
+  rewind: Flags.string({
+    description: 'apply to the versions that were current at this point in time, e.g. 7d10h or 2026.01.31',
+  }),
 };
 
 export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T> {
@@ -37,9 +39,9 @@ export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T>
       rewind?: string;
     };
     if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
-      throw new UsageError('--version-id names one version.', 'Leave out --recursive, --versions and --rewind.');
+      throw new UsageError('--version-id selects a single version.', 'Omit --recursive, --versions and --rewind.');
     if (excludesFolders && !isRecursive)
-      throw new UsageError('--exclude-folders says what --recursive leaves out.', 'Give both.');
+      throw new UsageError('--exclude-folders requires --recursive.', 'Specify both flags.');
     const place = asBucket(this.place(target, isChange ? 'target' : 'look'));
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     const { taggables } = await loadTags();

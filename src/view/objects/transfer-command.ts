@@ -27,14 +27,16 @@ export const writeFlags = {
     description: 'metadata for the new objects: "Cache-Control=max-age=90;artist=Unknown"',
   }),
   'storage-class': Flags.string({ aliases: ['sc'], description: 'storage class of the new objects' }),
-  checksum: Flags.string({ description: 'checksum to send along: CRC64NVME, CRC32, CRC32C, SHA1, SHA256 or MD5' }),
-  'disable-multipart': Flags.boolean({ description: 'send each object in one piece, whatever its size' }),
+  checksum: Flags.string({
+    description: 'checksum algorithm for uploads: CRC64NVME, CRC32, CRC32C, SHA1, SHA256 or MD5',
+  }),
+  'disable-multipart': Flags.boolean({ description: 'upload each object in a single request, regardless of size' }),
   ...encryptionFlags,
 };
 
 export const ageFlags = {
-  'older-than': Flags.string({ description: 'only what is older than this: 7d10h31s' }),
-  'newer-than': Flags.string({ description: 'only what is newer than this: 7d10h31s' }),
+  'older-than': Flags.string({ description: 'include only objects older than this duration, e.g. 7d10h31s' }),
+  'newer-than': Flags.string({ description: 'include only objects newer than this duration, e.g. 7d10h31s' }),
 };
 
 /** Of everything that copies many things. */
@@ -43,14 +45,14 @@ export const bulkFlags = {
   ...ageFlags,
   preserve: Flags.boolean({
     char: 'a',
-    description: 'keep mode, owner and times of files with the objects, and give them back',
+    description: 'store file mode, owner and timestamps with objects, and restore them on download',
   }),
-  'max-workers': Flags.integer({ min: 0, description: 'objects under way at the same time [default: 8]' }),
+  'max-workers': Flags.integer({ min: 0, description: 'number of objects to transfer concurrently [default: 8]' }),
 };
 
 export const copyFlags = {
   ...bulkFlags,
-  recursive: Flags.boolean({ char: 'r', description: 'all that is under a folder or prefix' }),
+  recursive: Flags.boolean({ char: 'r', description: 'include everything under a directory or prefix' }),
   tags: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
@@ -218,7 +220,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
 
   /** Pipes, sockets and dead links among files are passed over; anything else that could not be copied is a failure. */
   protected notCopied(what: string, error: unknown): void {
-    if (error instanceof Error && error.name === 'NoFile') this.mention('Passed over.', error);
+    if (error instanceof Error && error.name === 'NoFile') this.mention('Skipped.', error);
     else this.itemFailed(what, error);
   }
 

@@ -10,6 +10,6 @@ it('an archive of all buckets has the settings of one, for servers that take in 
   const names = async (bucket: string): Promise<string[]> =>
     (await readZip(await settingsOfBucket(archive, bucket))).map(({ name }) => name);
   expect([await names('a'), (await names('')).length]).toEqual([['a/policy.json', 'a/quota.json'], 3]);
-  await expect(names('b')).rejects.toThrow('has no settings of a bucket b');
+  await expect(names('b')).rejects.toThrow('contains no metadata for bucket b');
   await expect(settingsOfBucket(Buffer.from('x'), '')).rejects.toThrow('not a zip archive');
 });

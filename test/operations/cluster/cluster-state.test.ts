@@ -85,7 +85,7 @@ describe('the state of a cluster', () => {
     expect(state.sets[0]?.drives[2]).toMatchObject({
       state: 'online',
       missedChanges: 3,
-      remark: 'missed 3 changes, which it will be brought',
+      remark: 'missed 3 writes; healing is pending',
     });
   });
 
@@ -107,7 +107,9 @@ describe('the state of a cluster', () => {
       'misplaced',
       'misplaced',
     ]);
-    expect(drives[5]?.remark).toBe('served where it is; MinIO does so only once it is given in its own place');
+    expect(drives[5]?.remark).toBe(
+      'served from its current position; MinIO requires the drive to be in its original position',
+    );
     expect(drives.map((drive) => [drive.isReadable, drive.isWritable])).toEqual([
       [true, false],
       [true, false],
@@ -126,7 +128,7 @@ describe('the state of a cluster', () => {
     });
     const [none, uncounted] = state.sets[0]!.drives;
     expect(none).toMatchObject({ state: 'full', isWritable: false });
-    expect(none?.remark).toContain('no inodes');
+    expect(none?.remark).toContain('no free inodes');
     expect(uncounted?.state).toBe('online');
   });
 
@@ -149,7 +151,10 @@ describe('the state of a cluster', () => {
 
   it('fills slots that have no drive, and keeps drives without a place apart', () => {
     const state = stateOf({ 4: { pool_index: -1, set_index: -1, disk_index: -1, state: 'unformatted' } });
-    expect(state.sets[0]?.drives[4]).toMatchObject({ state: 'offline', remark: 'no drive was given for this slot' });
+    expect(state.sets[0]?.drives[4]).toMatchObject({
+      state: 'offline',
+      remark: 'no drive was specified for this slot',
+    });
     expect(state.strays.map((drive) => [drive.path, drive.state])).toEqual([['/export1', 'unformatted']]);
   });
 });

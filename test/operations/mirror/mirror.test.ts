@@ -253,7 +253,7 @@ describe('there and back', () => {
     symlinkSync('nowhere', path('src/link'));
     expect(await mirror(folder('src'), remote())).toMatchObject({
       failed: [],
-      passed: [expect.stringMatching(/link to nothing/), expect.stringMatching(/named pipe/)],
+      passed: [expect.stringMatching(/broken symbolic link/), expect.stringMatching(/named pipe/)],
     });
     expect(await keys()).toEqual(['f']);
   });
@@ -286,7 +286,10 @@ describe('removal', () => {
       get: { value: s3.get.bind(s3) },
     }) as S3;
     const told = await mirror({ ...remote(), s3: cut } as Place, folder('down'), { isRemoving: true });
-    expect(told).toMatchObject({ removed: [], failed: [expect.stringMatching(/listing was not complete/)] });
+    expect(told).toMatchObject({
+      removed: [],
+      failed: [expect.stringMatching(/not listed, so the listing is incomplete/)],
+    });
     expect(existsSync(path('down/g'))).toBe(true);
   });
 

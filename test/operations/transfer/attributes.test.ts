@@ -27,9 +27,9 @@ describe('--attr', () => {
   it.each([
     ['novalue', 'has no value'],
     ['a=1;novalue', 'has no value'],
-    ['Content-Type=text/plain; charset=utf-8', 'belongs to the value of content-type'],
-    ['Content-Disposition=attachment; filename=a.txt', 'belongs to the value of content-disposition'],
-    ['ключ=1', 'cannot be the name'],
+    ['Content-Type=text/plain; charset=utf-8', 'is a parameter of the content-type value'],
+    ['Content-Disposition=attachment; filename=a.txt', 'is a parameter of the content-disposition value'],
+    ['ключ=1', 'not a valid metadata name'],
     ['a=one\r\nx-amz-acl: public-read', 'line break'],
   ])('%j is refused: it %s', (text, reason) => {
     expect(() => parseAttributes([text])).toThrow(reason);
@@ -46,10 +46,10 @@ describe('--tags', () => {
 
   it.each([
     ['bad', 'has no value'],
-    ['a=b, c=d', 'allows in no tag'],
-    ['share=50%', 'allows in no tag'],
+    ['a=b, c=d', 'does not allow in tags'],
+    ['share=50%', 'does not allow in tags'],
     [`a=${'x'.repeat(257)}`, 'too long'],
-    [Array.from({ length: 11 }, (_, number) => `k${number}=v`).join('&'), '10 tags at most'],
+    [Array.from({ length: 11 }, (_, number) => `k${number}=v`).join('&'), 'at most 10 tags'],
   ])('%s is refused: %s', (text, reason) => {
     expect(() => parseTags([text])).toThrow(reason);
   });

@@ -71,7 +71,7 @@ describe('what is downloaded onto', () => {
   });
 
   it('a folder is refused, and nothing is left beside it', async () => {
-    await expect(receive('new', '.')).rejects.toThrow(/is a folder/);
+    await expect(receive('new', '.')).rejects.toThrow(/is a directory/);
     expect(readdirSync(root)).toEqual(['source']);
   });
 });
@@ -93,8 +93,8 @@ describe('a file that changes while it is read', () => {
       writeFileSync(path('source'), 'b'.repeat(2 * 1024 * 1024));
       utimesSync(path('source'), at, at);
     };
-    await expect(readWhile(change)).rejects.toThrow(/was changed while it was being read/);
-    await expect(readWhile(() => writeFileSync(path('source'), 'short'))).rejects.toThrow(/was changed/);
+    await expect(readWhile(change)).rejects.toThrow(/changed while it was being read/);
+    await expect(readWhile(() => writeFileSync(path('source'), 'short'))).rejects.toThrow(/changed while/);
   });
 
   it('is taken as it was when it only grew, or only got another name', async () => {

@@ -33,7 +33,7 @@ describe('a meter', () => {
       for await (const chunk of metered(sizeBytes).meter.chunks(source(...texts)))
         expect(chunk.length).toBeGreaterThan(0);
     };
-    await expect(reading()).rejects.toThrow(/The source (gave more|ended after)/);
+    await expect(reading()).rejects.toThrow(/The source (returned more|ended after)/);
   });
 
   it('counts nothing more of an attempt that failed: a copy to a closed port had moved three times the file', async () => {

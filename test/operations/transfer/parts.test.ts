@@ -51,6 +51,6 @@ describe('reading sizes', () => {
   });
 
   it.each(['', 'MiB', '-1', '12 potatoes', '1.2.3K'])('refuses %j', (text) => {
-    expect(() => parseSize(text, 'a test')).toThrow(/is not a size/);
+    expect(() => parseSize(text, 'a test')).toThrow(/is not a valid size/);
   });
 });
