@@ -1,5 +1,5 @@
-/** Settings of buckets as they are to be: checked against each other as they come, and written once for each bucket. */
-import { checkObjectLock, withDocuments, type BucketSettings } from '../bucket/index.js';
+/** Pending bucket settings: validated against each other as they are added, then written once for each bucket. */
+import { checkObjectLock, settingsOf, withDocuments, type BucketSettings } from '../bucket/index.js';
 import type { ObjectStore } from '../store/index.js';
 
 type Settings = Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
@@ -7,10 +7,14 @@ type Settings = Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
 export class DraftedBuckets implements Settings {
   readonly #changes = new Map<string, BucketSettings['documents']>();
 
-  constructor(private readonly store: Settings) {}
+  /** @param missing buckets that do not exist yet; `write` creates them */
+  constructor(
+    private readonly store: Settings & Pick<ObjectStore, 'makeBucket'>,
+    private readonly missing: ReadonlySet<string>,
+  ) {}
 
   async bucketSettings(bucket: string): Promise<BucketSettings> {
-    const settings = await this.store.bucketSettings(bucket);
+    const settings = this.missing.has(bucket) ? settingsOf(undefined) : await this.store.bucketSettings(bucket);
     const changed = this.#changes.get(bucket);
     return changed === undefined ? settings : withDocuments(settings, changed);
   }
@@ -22,6 +26,7 @@ export class DraftedBuckets implements Settings {
   }
 
   async write(bucket: string): Promise<void> {
+    if (this.missing.has(bucket)) await this.store.makeBucket(bucket, {});
     const changed = this.#changes.get(bucket);
     if (changed !== undefined) await this.store.updateBucket(bucket, changed);
   }

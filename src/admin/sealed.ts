@@ -1,6 +1,7 @@
 /** Bodies with secrets in them: JSON or text, sealed with the secret key of whoever asks. */
 import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
 import type { AdminAnswer, AdminRequest } from './context.js';
+import { parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
 import { AdminError } from './errors.js';
 
 /** What clients may send sealed: 256 KiB and the seal. */
@@ -28,10 +29,11 @@ export async function readSealedText(request: AdminRequest): Promise<string> {
   }
 }
 
+/** The body of a call that carries no secrets. */
+export const readPlainBytes = (request: AdminRequest): Promise<Buffer> => request.body(PLAIN_BYTES_MAX);
+
 /** As `readSealed`, for calls whose bodies hold no secrets. */
-export async function readPlain(request: AdminRequest): Promise<Members> {
-  return parseMembers((await request.body(PLAIN_BYTES_MAX)).toString('utf8'));
-}
+export const readPlain = async (request: AdminRequest): Promise<Members> => parseMembers(await readPlainBytes(request));
 
 export const sealedJson = (request: AdminRequest, value: unknown): Promise<AdminAnswer> =>
   sealedText(request, JSON.stringify(value));
@@ -43,16 +45,24 @@ export async function sealedText(request: AdminRequest, text: string): Promise<A
 }
 
 /** Throws XMinioAdminConfigBadJSON. */
-export function parseMembers(text: string): Members {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw new AdminError('XMinioAdminConfigBadJSON');
-  }
+export function parseMembers(json: string | Uint8Array): Members {
+  const value = asBadJson(() => parseJson(json));
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new AdminError('XMinioAdminConfigBadJSON');
   return value as Members;
+}
+
+/** Throws XMinioAdminConfigBadJSON for a wrong type or an unknown field. */
+export const validMembers = <Output>(schema: ReturnType<typeof defineSchema<Output>>, members: Members): Output =>
+  asBadJson(() => validate(schema, members));
+
+function asBadJson<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    throw new AdminError('XMinioAdminConfigBadJSON', `Invalid JSON document: ${error.message}`);
+  }
 }
 
 /** Throws XMinioAdminConfigBadJSON where it is something else; undefined where it is left out or empty. */

@@ -11,6 +11,7 @@ export { sessionPolicyOf, tokenClaims, type Claims } from './accounts/session-to
 export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';
+export { ARCHIVE_KINDS, readArchiveFile, type ArchiveKind, type IdentityArchive } from './changes/archive-schema.js';
 export * from './changes/groups.js';
 export { followOutsiders } from './changes/outsiders.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
@@ -39,5 +40,5 @@ export * from './sources/settings.js';
 export { originOfKey, type KeyName } from './policy/condition-keys.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
 export { sourceIpWarning, type PolicyListener } from './policy/source-ip-warning.js';
-export { storedForm } from './policy/stored-form.js';
+export { requireVersion, validatePolicy } from './policy/schema.js';
 export type { Facts } from './policy/facts.js';

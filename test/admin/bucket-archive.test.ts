@@ -124,7 +124,7 @@ it('what only mts has travels too', async () => {
   expect({ ...(await filesOf('app')), ...(await filesOf('logs')) }).toEqual(there);
 });
 
-it('what cannot be taken in is named with its reason, and the rest is taken in', async () => {
+it('reports each refused file with its reason', async () => {
   await s3.createBucket('known');
   const files = {
     'top.txt': '',
@@ -149,6 +149,26 @@ it('what cannot be taken in is named with its reason, and the rest is taken in',
       quota: { error: expect.stringContaining('whole number') as string },
     },
   });
+});
+
+it('neither creates nor changes a bucket that has a refused file, and imports the others', async () => {
+  const valid = { 'lifecycle.xml': ofMinio['lifecycle.xml'], 'tagging.xml': ofMinio['tagging.xml'] };
+  await s3.createBucket('misspelt-quota');
+  const files = {
+    ...inFolder('misspelt-quota', { ...valid, 'quota.json': '{"sise":5}' }),
+    ...inFolder('misspelt-file', { ...valid, 'versionning.xml': ofMinio['versioning.xml'] }),
+    ...inFolder('valid', valid),
+  };
+  expect(await admin.importBuckets(archiveOf(files), '')).toMatchObject({
+    'misspelt-quota': {
+      quota: { error: expect.stringContaining('sise: unknown field; did you mean "size"?') as string },
+      lifecycle: { error: expect.stringContaining('Not imported') as string },
+    },
+    'misspelt-file': { error: expect.stringContaining('did you mean "versioning.xml"?') as string },
+  });
+  expect(await filesOf('misspelt-quota')).not.toHaveProperty(['misspelt-quota/lifecycle.xml']);
+  await expect(filesOf('misspelt-file')).rejects.toMatchObject({ code: 'NoSuchBucket' });
+  expect(await filesOf('valid')).toHaveProperty(['valid/lifecycle.xml']);
 });
 
 it('one bucket can be meant', async () => {

@@ -16,12 +16,15 @@ import {
   leaveGroup,
   putPolicy,
   putUser,
+  readArchiveFile,
   removePolicy,
   removeUser,
   setGroupStatus,
   setUserStatus,
   updateAccessKey,
+  type ArchiveKind,
   type Draft,
+  type IdentityArchive,
   type IamDocuments,
 } from '../../src/iam/index.js';
 import { NO_SOURCES } from './no-sources.js';
@@ -31,6 +34,12 @@ const ROOT = { accessKey: 'root', secretKey: 'root-secret' };
 const clock = { now: () => NOW };
 const READS = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };
 const FOR_EVER = { groups: [], claims: {} };
+
+const validated = (files: object): IdentityArchive =>
+  Object.entries(files).reduce<IdentityArchive>(
+    (archive, [kind, entries]) => ({ ...archive, ...readArchiveFile(kind as ArchiveKind, JSON.stringify(entries)) }),
+    {},
+  );
 
 interface Server {
   readonly identities: Identities;
@@ -166,13 +175,13 @@ describe('a change of identities', () => {
         'no ","',
         (draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'a,b', secretKey: 'app-secret' }),
       ],
-      ['no statement', (draft) => putPolicy(draft, 'nothing', { ...READS, Statement: [] })],
+      ['at least one statement', (draft) => putPolicy(draft, 'nothing', { ...READS, Statement: [] })],
       [
         'statement 1: "s3:Fly" is no action',
         (draft) =>
           putPolicy(draft, 'flies', { ...READS, Statement: [{ Effect: 'Allow', Action: 's3:Fly', Resource: '*' }] }),
       ],
-      ['at least 15 minutes', (draft) => updateAccessKey(draft, 'app', { expires: { ms: NOW + 1000 } })],
+      ['between 15 minutes and 365 days', (draft) => updateAccessKey(draft, 'app', { expires: { ms: NOW + 1000 } })],
     ];
     for (const [why, work] of refusals) await expect(change(work), why).rejects.toThrow(why);
     expect(drives).toEqual(before);
@@ -225,7 +234,7 @@ describe('a change of identities', () => {
     const archive = exportIdentities(there.identities.directory());
 
     for (const time of ['first', 'again']) {
-      const imported = await here.change((draft) => importIdentities(draft, archive));
+      const imported = await here.change((draft) => importIdentities(draft, validated(archive)));
       expect(
         imported.filter(({ outcome }) => outcome !== 'added'),
         time,
@@ -235,7 +244,7 @@ describe('a change of identities', () => {
     expect(() => here.authority.secretOf('bob')).toThrow('disabled');
 
     const faulty = { users: { root: { secretKey: 'long-enough' } }, groups: { staff: { members: ['nobody'] } } };
-    const refused = await here.change((draft) => importIdentities(draft, faulty));
+    const refused = await here.change((draft) => importIdentities(draft, validated(faulty)));
     expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
       ['root', expect.stringContaining('root user')],
       ['staff', expect.stringContaining('no user "nobody"')],
@@ -251,7 +260,7 @@ describe('a change of identities', () => {
     await there.change((draft) => attachPolicies(draft, { outsideGroup: ofLdap }, ['readonly']));
     const archive = exportIdentities(there.identities.directory());
     for (const time of ['first', 'again']) {
-      const imported = await here.change((draft) => importIdentities(draft, archive));
+      const imported = await here.change((draft) => importIdentities(draft, validated(archive)));
       expect(
         imported.filter(({ kind, outcome }) => kind === 'group_mappings' && outcome !== 'added'),
         time,
@@ -261,7 +270,7 @@ describe('a change of identities', () => {
     expect([groups.get('away')?.isEnabled, groupAttachments.get('away')?.policies]).toEqual([false, ['readonly']]);
     expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
     const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
-    expect(await here.change((draft) => importIdentities(draft, unknown))).toMatchObject([
+    expect(await here.change((draft) => importIdentities(draft, validated(unknown)))).toMatchObject([
       { outcome: { failure: expect.stringContaining('no group "nobody"') as string } },
     ]);
   });

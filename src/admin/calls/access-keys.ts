@@ -16,13 +16,32 @@ import {
   type NewAccessKey,
 } from '../../iam/index.js';
 import type { RequestDetails } from '../../s3/index.js';
+import { defineSchema } from '../../schema/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
-import { isEnabledBy, readSealed, sealedJson, textIn, wanted, type Members } from '../sealed.js';
+import { isEnabledBy, readSealed, sealedJson, textIn, validMembers, wanted, type Members } from '../sealed.js';
 import { wireTime } from '../wire.js';
 
 /** Where clients expect a time and there is none: for ever. */
 const NEVER = '1970-01-01T00:00:00Z';
+
+/** A misspelt `policy` or `expiration` would give a key with its user's full permissions, or one that never expires. */
+const bodySchema = (names: readonly string[]): ReturnType<typeof defineSchema<Members>> =>
+  defineSchema((v) =>
+    v.fields(Object.fromEntries(names.map((name) => [name, v.optional(v.unknown())])), { ignoreCase: true }),
+  );
+const NEW_KEY = bodySchema([
+  'policy',
+  'targetUser',
+  'accessKey',
+  'secretKey',
+  'name',
+  'description',
+  'comment',
+  'expiration',
+  'status',
+]);
+const KEY_CHANGE = bodySchema(['newPolicy', 'newSecretKey', 'newStatus', 'newName', 'newDescription', 'newExpiration']);
 
 export const createAccessKey = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> =>
   makeAccessKey(room, request, async (name) => {
@@ -36,7 +55,7 @@ export async function makeAccessKey(
   request: AdminRequest,
   find: (name: string) => Promise<Pick<NewAccessKey, 'user' | 'groups' | 'claims'> | undefined>,
 ): Promise<AdminAnswer> {
-  const wish = await readSealed(request);
+  const wish = validMembers(NEW_KEY, await readSealed(request));
   const { who } = request;
   const target = textIn(wish, 'targetUser') ?? who.accessKey;
   const isOwn = target === who.accessKey || target === who.user;
@@ -57,6 +76,7 @@ export async function makeAccessKey(
       ...(expires?.ms !== undefined && { expires }),
       description: facts.description ?? textIn(wish, 'comment'),
       accessKey: textIn(wish, 'accessKey'),
+      isEnabled: isEnabledBy(textIn(wish, 'status') ?? 'on'),
       ...owner,
     }),
   );
@@ -66,7 +86,7 @@ export async function makeAccessKey(
 
 export async function editAccessKey({ changes, clock }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const accessKey = wanted(request, 'accessKey');
-  const wish = await readSealed(request);
+  const wish = validMembers(KEY_CHANGE, await readSealed(request));
   const facts = factsIn(wish, {
     policy: 'newPolicy',
     secretKey: 'newSecretKey',

@@ -5,7 +5,7 @@ import {
   OBJECT_LOCK_DOCUMENT,
   type BucketSettings,
 } from '../../bucket/index.js';
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, shortened, suggestion } from '../../base/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
 import type { ZipEntry } from '../../zip/index.js';
 import {
@@ -47,6 +47,8 @@ interface ArchivedFile {
   readonly take?: TakeDocument;
   /** Of others only failures are told. */
   readonly reported?: ReportedPart;
+  /** Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported. */
+  readonly needsSetup?: true;
 }
 
 const stored =
@@ -55,7 +57,7 @@ const stored =
     documents.get(name);
 
 const takeQuota: TakeDocument = async ({ store }, bucket, read) =>
-  store.updateBucket(bucket, keptQuota(parseMembers(Buffer.from(await read()).toString('utf8'))));
+  store.updateBucket(bucket, keptQuota(parseMembers(await read())));
 
 /**
  * In the order in which they need each other. MinIO has the first ten, takes what has a place in its report, and passes over the others:
@@ -84,6 +86,7 @@ const FILES: readonly ArchivedFile[] = [
     give: ({ documents }) => documents.get('NotificationConfigXML') ?? xmlDocument('NotificationConfiguration', ''),
     take: TAKE_DOCUMENT.NotificationConfigXML,
     reported: 'notification',
+    needsSetup: true,
   },
   {
     name: 'lifecycle.xml',
@@ -96,6 +99,7 @@ const FILES: readonly ArchivedFile[] = [
     give: stored('EncryptionConfigXML'),
     take: TAKE_DOCUMENT.EncryptionConfigXML,
     reported: 'sse',
+    needsSetup: true,
   },
   { name: 'tagging.xml', give: stored('TaggingConfigXML'), take: TAKE_DOCUMENT.TaggingConfigXML, reported: 'tagging' },
   {
@@ -120,8 +124,9 @@ const FILES: readonly ArchivedFile[] = [
   },
   { name: 'public-access-block.xml', give: stored('PublicAccessBlockXML'), take: TAKE_DOCUMENT.PublicAccessBlockXML },
   // Its target must have said in its policy that it takes them.
-  { name: 'logging.xml', give: stored('LoggingConfigXML'), take: TAKE_DOCUMENT.LoggingConfigXML },
+  { name: 'logging.xml', give: stored('LoggingConfigXML'), take: TAKE_DOCUMENT.LoggingConfigXML, needsSetup: true },
 ];
+const FILE_NAMES = FILES.map(({ name }) => name);
 
 export async function exportBuckets({ store }: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
   const wanted = query.get('bucket') ?? '';
@@ -145,22 +150,32 @@ function filesOf(bucket: string, settings: BucketSettings): ZipEntry[] {
   });
 }
 
-/** Makes the buckets that are missing, gives all what the archive says, and tells of each file what became of it. */
+/**
+ * Validates all files first, then creates missing buckets and writes their settings. A bucket with a refused file is left
+ * as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access block.
+ */
 export async function importBuckets(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const { kms, region, events, store } = room;
   const report = new ImportReport();
   const archive = archivedBuckets(await readArchiveBody(request), request.query.get('bucket') ?? '', report);
-  await makeMissing(store, archive, report);
-  const draft = new DraftedBuckets(store);
+  const existing = new Set((await store.listBuckets()).map(({ name }) => name));
+  const draft = new DraftedBuckets(store, new Set([...archive.keys()].filter((name) => !existing.has(name))));
   const context = { store: draft, kms, region, events, areMoved: true } as const;
+  const refusals = new Map<string, string>();
+  for (const [bucket, files] of archive) {
+    const unknown = [...files.keys()].find((name) => !FILE_NAMES.includes(name));
+    if (unknown !== undefined)
+      refusals.set(bucket, `${shortened(unknown)}: unknown file; ${suggestion(unknown, FILE_NAMES)}`);
+  }
   for (const file of FILES)
     for (const [bucket, files] of archive) {
       const bytes = files.get(file.name);
-      if (bytes !== undefined) await takeFile(context, bucket, file, bytes, report);
+      const error = bytes && (await takeFile(context, bucket, file, bytes, report));
+      if (error !== undefined && file.needsSetup !== true) refusals.set(bucket, `${file.name}: ${error}`);
     }
   for (const bucket of archive.keys()) {
-    const error = await failureOf(() => draft.write(bucket));
-    if (error !== undefined) report.note(bucket, undefined, error);
+    const error = refusals.get(bucket) ?? (await failureOf(() => draft.write(bucket)));
+    if (error !== undefined) report.noteUnchanged(bucket, error);
   }
   return { json: report.json };
 }
@@ -176,43 +191,32 @@ function archivedBuckets(
     const [bucket = '', file, ...deeper] = name.split('/');
     // Settings of others may have objects expire that nobody spoke of.
     if (wanted !== '' && bucket !== wanted) continue;
+    // Directory entries and hidden files come from repacking an archive.
+    if (name.endsWith('/') || file?.startsWith('.') === true) continue;
     if (file === undefined || deeper.length > 0)
-      report.note(name, undefined, 'This is no place for settings: they are in files such as photos/policy.json.');
+      report.note(name, undefined, 'Unexpected path; bucket settings are in files such as photos/policy.json.');
     else buckets.set(bucket, (buckets.get(bucket) ?? new Map<string, Uint8Array>()).set(file, bytes));
   }
   if (wanted !== '' && buckets.size === 0)
-    throw new AdminError('XMinioAdminInvalidArgument', `The archive has no settings of a bucket ${wanted}.`);
+    throw new AdminError('XMinioAdminInvalidArgument', `The archive has no settings for the bucket ${wanted}.`);
   return buckets;
 }
 
-/** Those that cannot be made are taken out. */
-async function makeMissing(
-  store: AdminRoom['store'],
-  archive: Map<string, unknown>,
-  report: ImportReport,
-): Promise<void> {
-  const there = new Set((await store.listBuckets()).map(({ name }) => name));
-  for (const bucket of [...archive.keys()].filter((name) => !there.has(name))) {
-    const error = await failureOf(() => store.makeBucket(bucket, {}));
-    if (error === undefined) continue;
-    report.note(bucket, undefined, error);
-    archive.delete(bucket);
-  }
-}
-
+/** Gives the reason if the file is refused. */
 async function takeFile(
   context: SettingsContext,
   bucket: string,
   { name, take, reported }: ArchivedFile,
   bytes: Uint8Array,
   report: ImportReport,
-): Promise<void> {
-  if (take === undefined) return;
+): Promise<string | undefined> {
+  if (take === undefined) return undefined;
   const error = await failureOf(() => {
     if (bytes.length > DOCUMENT_BYTES_MAX) throw new S3Error('EntityTooLarge');
     return take(context, bucket, () => Promise.resolve(bytes));
   });
   report.note(bucket, reported, reported === undefined && error !== undefined ? `${name}: ${error}` : error);
+  return error;
 }
 
 /** What somebody who imports can mend; throws what is a fault of this server. */
@@ -237,6 +241,16 @@ class ImportReport {
     if (part !== undefined) status[part] = { isSet: true, ...(error !== undefined && { error }) };
     else if (error !== undefined) status['error'] = error;
     this.#buckets.set(bucket, status);
+  }
+
+  /** Marks the valid files of a bucket as not imported either. */
+  noteUnchanged(bucket: string, reason: string): void {
+    this.note(bucket, undefined, `No settings were imported for this bucket: ${reason}`);
+    for (const part of REPORTED) {
+      const status = this.#buckets.get(bucket)?.[part] as { readonly isSet: boolean; readonly error?: string };
+      if (status.isSet && status.error === undefined)
+        this.note(bucket, part, 'Not imported because of another error in this bucket.');
+    }
   }
 
   get json(): object {

@@ -1,19 +1,23 @@
 /** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets in clear. */
+import { shortened, suggestion } from '../../base/index.js';
+import { SchemaError } from '../../schema/index.js';
 import type { ZipEntry } from '../../zip/index.js';
 import {
   ARCHIVE_KINDS,
   exportIdentities,
   importIdentities,
+  readArchiveFile,
   type ArchiveKind,
   type IdentityArchive,
   type Imported,
 } from '../../iam/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
-import { AdminError } from '../errors.js';
-import { parseMembers } from '../sealed.js';
+import { AdminError, type AdminErrorCode } from '../errors.js';
 import { archiveAnswer, readArchiveBody } from './archive-body.js';
 
 const FOLDER = 'iam-assets';
+/** Older MinIO releases export the group mappings a second time under this name. */
+const REDUNDANT_FILE = 'stsgroup_mappings.json';
 
 export async function exportIam({ changes }: AdminRoom): Promise<AdminAnswer> {
   const archive = exportIdentities(await changes.directory());
@@ -47,7 +51,10 @@ export async function importIamSilently(room: AdminRoom, request: AdminRequest):
   const failed = (await take(room, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };
   const { failure } = failed.outcome as { readonly failure: string };
-  throw new AdminError('XMinioAdminInvalidArgument', `${failed.name} could not be taken in: ${failure}. Others were.`);
+  throw new AdminError(
+    'XMinioAdminInvalidArgument',
+    `${failed.name} could not be imported: ${failure}. The other entries were imported.`,
+  );
 }
 
 const NAMES: Readonly<Record<ArchiveKind, string>> = {
@@ -74,12 +81,29 @@ async function take({ changes }: AdminRoom, request: AdminRequest): Promise<read
   return changes.make((draft) => importIdentities(draft, archive));
 }
 
+/** Validates every file, before anything is changed. */
 function readArchive(entries: readonly ZipEntry[]): IdentityArchive {
-  const files = new Map(entries.map((entry) => [entry.name, entry.bytes]));
-  return Object.fromEntries(
-    ARCHIVE_KINDS.flatMap((kind) => {
-      const file = files.get(`${FOLDER}/${kind}.json`);
-      return file === undefined ? [] : [[kind, parseMembers(Buffer.from(file).toString('utf8'))]];
-    }),
-  );
+  const files = ARCHIVE_KINDS.map((kind) => `${kind}.json`);
+  let archive: IdentityArchive = {};
+  for (const { name, bytes } of entries) {
+    const file = name.startsWith(`${FOLDER}/`) ? name.slice(FOLDER.length + 1) : '';
+    if (file === '' || file.startsWith('.') || file === REDUNDANT_FILE) continue;
+    const kind = ARCHIVE_KINDS[files.indexOf(file)];
+    if (kind === undefined)
+      refuseArchive('XMinioAdminInvalidArgument', `${shortened(name)}: unknown file; ${suggestion(file, files)}`);
+    if (kind in archive) refuseArchive('XMinioAdminInvalidArgument', `${name} is in the archive twice`);
+    try {
+      archive = { ...archive, ...readArchiveFile(kind, bytes) };
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      refuseArchive('XMinioAdminConfigBadJSON', `${name}: ${error.message}`);
+    }
+  }
+  if (Object.keys(archive).length === 0)
+    refuseArchive('XMinioAdminInvalidArgument', `the archive has no IAM files, such as ${FOLDER}/users.json`);
+  return archive;
+}
+
+function refuseArchive(code: AdminErrorCode, problem: string): never {
+  throw new AdminError(code, `Nothing was imported: ${problem}`);
 }

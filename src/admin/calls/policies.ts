@@ -14,7 +14,7 @@ import {
 } from '../../iam/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
-import { readPlain, readSealed, sealedJson, textIn, textsIn, wanted } from '../sealed.js';
+import { parseMembers, readPlainBytes, readSealed, sealedJson, textIn, textsIn, wanted } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
 export async function listPolicies({ changes }: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
@@ -35,7 +35,9 @@ export async function policyInfo({ changes }: AdminRoom, request: AdminRequest):
 
 export async function addPolicy({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const name = wanted(request, 'name');
-  const document = await readPlain(request);
+  const document = await readPlainBytes(request);
+  // A syntax error has another error code than an invalid policy.
+  parseMembers(document);
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.policy(name) !== undefined, `The policy ${name}`);
     return putPolicy(draft, name, document);

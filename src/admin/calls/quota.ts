@@ -1,8 +1,9 @@
 /** How many bytes a bucket may hold. */
 import { bucketQuota, type BucketSettings, type Quota } from '../../bucket/index.js';
+import { defineSchema } from '../../schema/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
-import { readPlain, textIn, wanted, type Members } from '../sealed.js';
+import { readPlain, validMembers, wanted, type Members } from '../sealed.js';
 
 export async function getBucketQuota({ store }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const { documents } = await store.bucketSettings(wanted(request, 'bucket'));
@@ -22,19 +23,21 @@ export function keptQuota(members: Members): BucketSettings['documents'] {
   return new Map([['QuotaConfigJSON', Buffer.from(isSet ? JSON.stringify(quota) : '')]]);
 }
 
+const quotaSchema = defineSchema((v) => {
+  const message = 'expected a whole number of 0 or more';
+  const limit = v.nullish(v.pipe(v.number(message), v.safeInteger(message), v.minValue(0, message)), 0);
+  const fields = { quota: limit, size: limit, rate: limit, requests: limit, quotatype: v.nullish(v.string()) };
+  return v.fields(fields, { ignoreCase: true });
+});
+
 function quotaIn(members: Members): Quota {
-  const limit = (name: string): number => {
-    const value = members[name] ?? 0;
-    if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-    throw new AdminError('XMinioAdminConfigBadJSON', `"${name}" must be a whole number of 0 or more.`);
-  };
-  const [quota, size] = [limit('quota'), limit('size')];
-  if (limit('rate') > 0 || limit('requests') > 0)
+  const { quota, size, rate, requests, quotatype } = validMembers(quotaSchema, members);
+  if (rate > 0 || requests > 0)
     throw new AdminError(
       'XMinioAdminInvalidArgument',
       'Buckets have no limits of rate or requests: leave "rate" and "requests" at 0.',
     );
-  const type = textIn(members, 'quotatype');
+  const type = quotatype || undefined;
   if (type !== 'hard' && (type !== undefined || quota + size > 0))
     throw new AdminError('XMinioAdminInvalidArgument', 'The "quotatype" must be "hard": there are no other quotas.');
   return { quota, size, rate: 0, requests: 0, ...(type === 'hard' && { quotatype: type }) };

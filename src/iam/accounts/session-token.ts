@@ -21,8 +21,10 @@ export function openToken(token: string, secret: string): Claims | undefined {
 export const tokenClaims = (token: string): Claims => objectOf(token.split('.')[1] ?? '') ?? {};
 
 /** The document that a token narrows its rights to, where it does. */
-export function sessionPolicyOf(token: string): unknown {
-  const sealed = tokenClaims(token)['sessionPolicy'];
+export const sessionPolicyOf = (token: string): unknown => sessionPolicyIn(tokenClaims(token));
+
+export function sessionPolicyIn(claims: Claims): unknown {
+  const sealed = claims['sessionPolicy'];
   const document = typeof sealed === 'string' ? objectIn(Buffer.from(sealed, 'base64')) : undefined;
   return document === undefined || isNoPolicy(document) ? undefined : document;
 }

@@ -1,6 +1,6 @@
 /** Temporary credentials: the rights of a user, or fewer, for a time. */
 import { StorageError } from '../../base/index.js';
-import { hasVersion, parsePolicy } from '../policy/policy.js';
+import { requireVersion, validatePolicy } from '../policy/schema.js';
 import type { Document } from './documents.js';
 import { newAccessKey, newSecretKey } from './key-text.js';
 import { signToken, type Claims } from './session-token.js';
@@ -69,15 +69,9 @@ export function newTemporary(
 function checkedPolicy(text: string): string {
   if (text.length > POLICY_LENGTH_MAX)
     throw new StorageError('policy-invalid', `A session policy has ${POLICY_LENGTH_MAX} characters at most`);
-  let document: unknown;
-  try {
-    document = JSON.parse(text);
-  } catch {
-    throw new StorageError('policy-invalid', 'The session policy is no JSON');
-  }
-  parsePolicy(document);
-  if (!hasVersion(document)) throw new StorageError('policy-invalid', 'The session policy has no Version');
-  return Buffer.from(text).toString('base64');
+  const document = validatePolicy(Buffer.from(text));
+  requireVersion(document);
+  return Buffer.from(JSON.stringify(document)).toString('base64');
 }
 
 /** `identity.json` of temporary credentials. */

@@ -3,7 +3,8 @@ import { StorageError } from '../../base/index.js';
 import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
 import { signToken, tokenClaims, type Claims } from '../accounts/session-token.js';
-import { isNoPolicy, parsePolicy } from '../policy/policy.js';
+import { isNoPolicy } from '../policy/policy.js';
+import { validatePolicy } from '../policy/schema.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf } from './known.js';
 import { checkAccessKey, checkSecretKey } from './names.js';
@@ -12,7 +13,9 @@ import { removeDerived, statusOf } from './users.js';
 const POLICY_LENGTH_MAX = 4096;
 const LASTS_MS = { min: 15 * 60_000, max: 365 * 24 * 3_600_000 };
 const NEVER = '1970-01-01T00:00:00Z';
-const NAME = /^[a-z][\w-]{0,31}$/i;
+/** As in MinIO, only the first character is restricted. */
+const NAME = /^[a-z]\P{Cc}*$/iu;
+const NAME_BYTES_MAX = 32;
 const DESCRIPTION_BYTES_MAX = 256;
 
 /** What may be said of an access key; undefined leaves it as it is. */
@@ -36,7 +39,20 @@ export interface NewAccessKey extends AccessKeyFacts {
   readonly claims: Claims;
 }
 
-export async function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
+export function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
+  return putAccessKey(draft, wish, false);
+}
+
+/**
+ * Creates or replaces an access key from an export in one write, so a refused one leaves the existing key as it is. The
+ * limits on the name, description and lifetime of new keys do not apply: the exporting server may have had others.
+ */
+export function importAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
+  return putAccessKey(draft, wish, true);
+}
+
+async function putAccessKey(draft: Draft, wish: NewAccessKey, isImport: boolean): Promise<Account> {
+  if (!isImport) checkLimits(wish, draft.nowMs);
   const { directory, root } = draft;
   const { user, groups, claims } = wish;
   if ((wish.accessKey === undefined) !== (wish.secretKey === undefined))
@@ -45,7 +61,7 @@ export async function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Ac
   checkAccessKey(accessKey);
   if (accessKey === user || accessKey === root)
     throw new StorageError('identity-refused', `${accessKey} is a user's name, and cannot be an access key too`);
-  if (directory.account(accessKey) !== undefined)
+  if (directory.account(accessKey) !== undefined && !(isImport && directory.accessKeys.has(accessKey)))
     throw new StorageError('access-key-taken', `The access key ${accessKey} is taken; choose another one`);
   if (directory.accessKeys.has(user))
     throw new StorageError('access-key-taken', `${user} is an access key: only users have access keys`);
@@ -53,15 +69,15 @@ export async function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Ac
     { accessKey, parentUser: user, status: 'on', expiration: NEVER, ...(groups.length > 0 && { groups }) },
     { ...claims, accessKey, parent: user, 'sa-policy': 'inherited-policy' },
     { ...wish, secretKey },
-    draft.nowMs,
   );
   return write(draft, accessKey, credentials);
 }
 
 export async function updateAccessKey(draft: Draft, accessKey: string, facts: AccessKeyFacts): Promise<Account> {
   const { sessionToken } = accessKeyOf(draft, accessKey);
+  checkLimits(facts, draft.nowMs);
   const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
-  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), facts, draft.nowMs));
+  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), facts));
 }
 
 export async function removeAccessKey(draft: Draft, accessKey: string): Promise<void> {
@@ -97,17 +113,10 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
 }
 
 /** An access key signs its own token, which has its policy. */
-function changed(before: Document, claims: Claims, facts: AccessKeyFacts, nowMs: number): Document {
+function changed(before: Document, claims: Claims, facts: AccessKeyFacts): Document {
   const { name, description, expires, isEnabled } = facts;
   const secretKey = facts.secretKey ?? String(before['secretKey']);
   if (facts.secretKey !== undefined) checkSecretKey(secretKey);
-  if (name !== undefined && name !== '' && !NAME.test(name))
-    throw new StorageError(
-      'name-invalid',
-      'The name of an access key begins with a letter and has 32 letters, digits, "_" and "-" at most',
-    );
-  if (Buffer.byteLength(description ?? '') > DESCRIPTION_BYTES_MAX)
-    throw new StorageError('name-invalid', `A description has ${DESCRIPTION_BYTES_MAX} bytes at most`);
   return {
     ...before,
     secretKey,
@@ -115,26 +124,34 @@ function changed(before: Document, claims: Claims, facts: AccessKeyFacts, nowMs:
     ...(isEnabled !== undefined && { status: statusOf(isEnabled) }),
     ...(name !== undefined && { name }),
     ...(description !== undefined && { description }),
-    ...(expires !== undefined && { expiration: expirationOf(expires.ms, nowMs) }),
+    ...(expires !== undefined && { expiration: expirationOf(expires.ms) }),
   };
 }
 
 function narrowed(before: Claims, policy: unknown): Claims {
   const { sessionPolicy: _, ...claims } = before;
+  // Validated first: a document whose only field is misspelt would pass for an empty one.
+  const text = JSON.stringify(validatePolicy(policy ?? {}));
   if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
-  parsePolicy(policy);
-  const text = JSON.stringify(policy);
-  if (text.length > POLICY_LENGTH_MAX)
+  if (Math.min(text.length, JSON.stringify(policy).length) > POLICY_LENGTH_MAX)
     throw new StorageError(
       'policy-too-large',
-      `The policy of an access key has ${POLICY_LENGTH_MAX} characters at most`,
+      `The policy of an access key must not exceed ${POLICY_LENGTH_MAX} characters`,
     );
   return { ...claims, 'sa-policy': 'embedded-policy', sessionPolicy: Buffer.from(text).toString('base64') };
 }
 
-function expirationOf(ms: number | undefined, nowMs: number): string {
-  if (ms === undefined) return NEVER;
-  if (ms < nowMs + LASTS_MS.min || ms > nowMs + LASTS_MS.max)
-    throw new StorageError('duration-invalid', 'An access key lasts for at least 15 minutes and at most 365 days');
-  return new Date(ms).toISOString().replace(/\.\d+/, '');
+function checkLimits({ name = '', description = '', expires }: AccessKeyFacts, nowMs: number): void {
+  if (name !== '' && (!NAME.test(name) || Buffer.byteLength(name) > NAME_BYTES_MAX))
+    throw new StorageError(
+      'name-invalid',
+      `The name of an access key must start with a letter, and have at most ${NAME_BYTES_MAX} bytes and no control characters`,
+    );
+  if (Buffer.byteLength(description) > DESCRIPTION_BYTES_MAX)
+    throw new StorageError('name-invalid', `The description must not exceed ${DESCRIPTION_BYTES_MAX} bytes`);
+  if (expires?.ms !== undefined && (expires.ms < nowMs + LASTS_MS.min || expires.ms > nowMs + LASTS_MS.max))
+    throw new StorageError('duration-invalid', 'An access key must expire between 15 minutes and 365 days from now');
 }
+
+const expirationOf = (ms: number | undefined): string =>
+  ms === undefined ? NEVER : new Date(ms).toISOString().replace(/\.\d+/, '');

@@ -1,31 +1,16 @@
-/** Everything about identities as plain values, to be taken to another deployment, and what becomes of such values here. */
+/** Export and import of all users, groups, policies and access keys. */
 import { StorageError } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
-import { objectOf, type Account, type Attachment, type Document } from '../accounts/documents.js';
-import { sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
-import { addAccessKey, removeAccessKey, type NewAccessKey } from './access-keys.js';
+import { namesIn, type Account, type Attachment, type Document } from '../accounts/documents.js';
+import { sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
+import { importAccessKey, type NewAccessKey } from './access-keys.js';
+import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema.js';
 import type { Draft } from './draft.js';
-import { joinGroup, setGroupStatus } from './groups.js';
+import { joinGroup } from './groups.js';
 import { knownGroup } from './known.js';
 import { isOutsideGroup } from './names.js';
-import { putPolicy, removePolicy, setPolicies } from './policies.js';
+import { putPolicy, removePolicy, setPolicies, type Holder } from './policies.js';
 import { putUser } from './users.js';
-
-/** What there is of each kind, by name; the names of the kinds are those of the files in an archive. */
-export type IdentityArchive = Readonly<Partial<Record<ArchiveKind, Document>>>;
-
-const KINDS = [
-  'policies',
-  'users',
-  'groups',
-  'svcaccts',
-  'user_mappings',
-  'group_mappings',
-  'stsuser_mappings',
-] as const;
-export type ArchiveKind = (typeof KINDS)[number];
-/** In the order in which they need each other. */
-export const ARCHIVE_KINDS: readonly ArchiveKind[] = KINDS;
 
 export interface Imported {
   readonly kind: ArchiveKind;
@@ -35,7 +20,7 @@ export interface Imported {
   readonly outcome: 'added' | 'removed' | { readonly failure: string };
 }
 
-export function exportIdentities(directory: Directory): Required<IdentityArchive> {
+export function exportIdentities(directory: Directory): Readonly<Record<ArchiveKind, Document>> {
   const attachments = (all: ReadonlyMap<string, Attachment>): Document =>
     mapped(all, ({ policies, updatedAt }) => ({ version: 1, policy: policies.join(','), updatedAt }));
   return {
@@ -54,58 +39,52 @@ export function exportIdentities(directory: Directory): Required<IdentityArchive
   };
 }
 
-/** Takes in each entry that it can, and says what became of it. What is there already becomes what the archive says. */
+/**
+ * Imports a validated archive and reports the outcome of each entry. Each entry is a single write that replaces an existing
+ * one; an entry that conflicts with this deployment fails without changing it.
+ */
 export async function importIdentities(draft: Draft, archive: IdentityArchive): Promise<readonly Imported[]> {
   const all: Imported[] = [];
-  for (const kind of KINDS) {
-    for (const [name, value] of Object.entries(archive[kind] ?? {})) {
-      const entry = { kind, name, policies: textOf(objectOf(value)?.['policy']).split(',').filter(Boolean) };
-      try {
-        all.push({ ...entry, outcome: await take(draft, kind, name, objectOf(value) ?? {}) });
-      } catch (error) {
-        if (!(error instanceof StorageError)) throw error;
-        all.push({ ...entry, outcome: { failure: error.message } });
-      }
+  const apply = async (
+    entry: Omit<Imported, 'outcome'>,
+    change: () => Promise<unknown>,
+    isRemoval = false,
+  ): Promise<void> => {
+    try {
+      await change();
+      all.push({ ...entry, outcome: isRemoval ? 'removed' : 'added' });
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      all.push({ ...entry, outcome: { failure: error.message } });
     }
+  };
+  for (const [name, document] of archive.policies ?? []) {
+    // As in MinIO, an empty policy stands for its removal.
+    const isEmpty = document.Statement.length === 0;
+    const change = (): Promise<void> => (isEmpty ? removePolicy(draft, name) : putPolicy(draft, name, document));
+    await apply({ kind: 'policies', name, policies: [] }, change, isEmpty);
   }
+  for (const [name, { secretKey, status }] of archive.users ?? [])
+    await apply({ kind: 'users', name, policies: [] }, () => putUser(draft, name, { secretKey, isEnabled: status }));
+  for (const [name, { members, status }] of archive.groups ?? [])
+    await apply({ kind: 'groups', name, policies: [] }, () => joinGroup(draft, name, members, { disables: !status }));
+  for (const [name, key] of archive.svcaccts ?? [])
+    await apply({ kind: 'svcaccts', name, policies: [] }, () => importAccessKey(draft, keyIn(name, key)));
+  for (const kind of ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const)
+    for (const [name, { policy }] of archive[kind] ?? [])
+      await apply({ kind, name, policies: namesIn(policy) }, () =>
+        setPolicies(draft, holderOf(draft, kind, name), policy),
+      );
   return all;
 }
 
-async function take(draft: Draft, kind: ArchiveKind, name: string, value: Document): Promise<'added' | 'removed'> {
-  switch (kind) {
-    case 'policies': {
-      const isEmpty = Array.isArray(value['Statement']) ? value['Statement'].length === 0 : true;
-      await (isEmpty ? removePolicy(draft, name) : putPolicy(draft, name, value));
-      return isEmpty ? 'removed' : 'added';
-    }
-    case 'users':
-      await putUser(draft, name, { secretKey: textOf(value['secretKey']), isEnabled: value['status'] !== 'disabled' });
-      return 'added';
-    case 'groups': {
-      const members = Array.isArray(value['members']) ? value['members'].map(textOf) : [];
-      await joinGroup(draft, name, members);
-      if (value['status'] === 'disabled') await setGroupStatus(draft, name, false);
-      return 'added';
-    }
-    case 'svcaccts':
-      if (draft.directory.accessKeys.has(name)) await removeAccessKey(draft, name);
-      await addAccessKey(draft, keyIn(name, value));
-      return 'added';
-    case 'user_mappings':
-      await setPolicies(draft, { user: name }, textOf(value['policy']));
-      return 'added';
-    case 'group_mappings':
-      // As one from outside: a disabled group keeps its policies for later. Those of an LDAP directory are known only there.
-      if (!isOutsideGroup(name)) knownGroup(draft, name);
-      await setPolicies(draft, { outsideGroup: name }, textOf(value['policy']));
-      return 'added';
-    case 'stsuser_mappings':
-      await setPolicies(draft, { outsider: name }, textOf(value['policy']));
-      return 'added';
-  }
+function holderOf(draft: Draft, kind: ArchiveKind, name: string): Holder {
+  if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { outsider: name };
+  // Treated as an external group, so that a disabled group gets its policies too. Only the directory knows LDAP groups.
+  if (!isOutsideGroup(name)) knownGroup(draft, name);
+  return { outsideGroup: name };
 }
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 const enabledOr = (isEnabled: boolean): string => (isEnabled ? 'enabled' : 'disabled');
 const mapped = <T>(all: ReadonlyMap<string, T>, form: (value: T) => object): Document =>
   Object.fromEntries([...all].map(([name, value]) => [name, form(value)]));
@@ -127,20 +106,22 @@ function plainKey(account: Account): object {
   };
 }
 
-function keyIn(accessKey: string, value: Document): NewAccessKey {
-  // What a real server keeps beside its policy, in clear: it would outlive a change.
-  const { 'sessionPolicy-extracted': _, ...claims } = objectOf(value['claims']) ?? {};
-  const expiresMs = Date.parse(textOf(value['expiration']));
+function keyIn(accessKey: string, key: ArchivedKey): NewAccessKey {
+  const { secretKey, parent, groups, name, description, status, sessionPolicy, expiration } = key;
+  if (key.accessKey !== '' && key.accessKey !== accessKey)
+    throw new StorageError('access-key-invalid', 'The field accessKey differs from the name of its entry');
+  // MinIO also exports the policy as plain text; that copy would outlive a change of the policy.
+  const { 'sessionPolicy-extracted': _, ...claims } = Object.fromEntries(key.claims);
   return {
     accessKey,
-    secretKey: textOf(value['secretKey']),
-    user: textOf(value['parent']),
-    groups: Array.isArray(value['groups']) ? value['groups'].map(textOf) : [],
+    secretKey,
+    user: parent,
+    groups,
     claims,
-    name: textOf(value['name']),
-    description: textOf(value['description']),
-    isEnabled: value['status'] !== 'off',
-    policy: value['sessionPolicy'] ?? null,
-    ...(expiresMs > 0 && { expires: { ms: expiresMs } }),
+    name,
+    description,
+    isEnabled: status,
+    policy: sessionPolicy ?? sessionPolicyIn(claims) ?? null,
+    expires: { ms: expiration },
   };
 }

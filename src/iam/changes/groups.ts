@@ -6,12 +6,20 @@ import type { Draft } from './draft.js';
 import { knownGroup, userOf } from './known.js';
 import { checkGroupName } from './names.js';
 
-/** Makes the group where there is none. */
-export async function joinGroup(draft: Draft, group: string, members: readonly string[]): Promise<void> {
+/** Creates the group if it does not exist. `disables` takes effect in the same write as the new members. */
+export async function joinGroup(
+  draft: Draft,
+  group: string,
+  members: readonly string[],
+  { disables = false } = {},
+): Promise<void> {
   for (const member of members) userOf(draft, member);
   if (!draft.directory.groups.has(group)) checkGroupName(group);
   const now = await memberDocument(draft, group);
-  await write(draft, group, { ...now, members: [...new Set([...now.members, ...members])] });
+  await write(draft, group, {
+    isEnabled: now.isEnabled && !disables,
+    members: [...new Set([...now.members, ...members])],
+  });
 }
 
 /** Takes some members out; with none, removes a group that has none. */

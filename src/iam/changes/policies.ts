@@ -2,8 +2,8 @@
 import { StorageError } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/documents.js';
-import { hasVersion, parsePolicy } from '../policy/policy.js';
-import { storedForm } from '../policy/stored-form.js';
+import { refuse } from '../policy/refusal.js';
+import { requireVersion, validatePolicy } from '../policy/schema.js';
 import type { Draft } from './draft.js';
 import { knownGroup, policyOf, userOf } from './known.js';
 import { checkName } from './names.js';
@@ -15,18 +15,17 @@ export type Holder =
   | { readonly outsider: string }
   | { readonly outsideGroup: string };
 
-/** Throws policy-invalid with the place of the fault. */
-export async function putPolicy(draft: Draft, name: string, document: unknown): Promise<void> {
+/** @param input JSON as bytes, or a parsed value. Throws policy-invalid with the path of the problem. */
+export async function putPolicy(draft: Draft, name: string, input: unknown): Promise<void> {
   checkName('policy', name);
   if (name.includes(',')) throw new StorageError('policy-name-invalid', 'The name of a policy has no comma');
-  if (parsePolicy(document).statements.length === 0)
-    throw new StorageError('policy-invalid', 'the document has no statement');
-  if (!hasVersion(document))
-    throw new StorageError('policy-invalid', 'the document has no Version: it must be 2012-10-17');
+  const document = validatePolicy(input);
+  if (document.Statement.length === 0) refuse('must have at least one statement', 'Statement');
+  requireVersion(document);
   const createdAt = draft.directory.policy(name)?.createdAt ?? draft.updatedAt;
   await draft.write(pathOf.policy(name), {
     Version: 1,
-    Policy: storedForm(document),
+    Policy: document,
     CreateDate: createdAt,
     UpdateDate: draft.updatedAt,
   });

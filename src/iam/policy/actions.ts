@@ -1,5 +1,6 @@
 /** What a policy can speak of: the actions of each family, and the condition keys that each of them knows. */
-import { matchesWildcard } from '../../base/index.js';
+import { matchesWildcard, shortened, suggestion } from '../../base/index.js';
+import { AWS_ONLY_ACTIONS } from './aws-actions.js';
 import { CONDITION_KEYS } from './condition-keys.js';
 
 const named = (family: string, names: string): ReadonlySet<string> =>
@@ -32,7 +33,8 @@ const ADMIN_ACTIONS = named(
   RemoveUserFromGroup ReplicationDiff ServerInfo ServerTrace ServerUpdate ServiceFreeze ServiceRestart ServiceStop
   SetBucketQuota SetBucketTarget SetTier SiteReplicationAdd SiteReplicationDisable SiteReplicationInfo
   SiteReplicationOperation SiteReplicationRemove SiteReplicationResync StartBatchJob StorageInfo TopLocksInfo
-  UpdatePolicyAssociation UpdateServiceAccount`,
+  UpdatePolicyAssociation UpdateServiceAccount ClusterInfo DriveInfo ForceUnlock GenerateBatchJob InspectData
+  LicenseInfo PoolInfo PoolList SetInfo`,
 );
 const KMS_ACTIONS = named(
   'kms',
@@ -64,6 +66,24 @@ const fits = (pattern: string, actions: ReadonlySet<string>): boolean =>
 /** True for an action of the family; those of S3 may be patterns. */
 export function isAction(family: ActionFamily, action: string): boolean {
   return family === 's3' ? fits(action, OBJECT_ACTIONS) || fits(action, BUCKET_ACTIONS) : FAMILIES[family].has(action);
+}
+
+const ALL_ACTIONS = [OBJECT_ACTIONS, BUCKET_ACTIONS, ADMIN_ACTIONS, STS_ACTIONS, KMS_ACTIONS].flatMap((set) => [
+  ...set,
+]);
+
+/** True if the name or pattern matches an action of any family, or one that only AWS has. */
+export function isDocumentedAction(pattern: string): boolean {
+  const matches = (action: string): boolean => matchesWildcard(pattern, action);
+  return ALL_ACTIONS.some(matches) || AWS_ONLY_ACTIONS.some(matches);
+}
+
+/** The message for an action that does not exist, with the closest one that does. */
+export function unknownAction(action: string): string {
+  const name = JSON.stringify(shortened(action));
+  if (AWS_ONLY_ACTIONS.includes(action)) return `the AWS action ${name} is not supported; remove it`;
+  const names = ALL_ACTIONS.filter((one) => !one.endsWith('*'));
+  return `unknown action ${name}; ${suggestion(action, names)}`;
 }
 
 /** True where objects are acted on, or may be: the pattern fits such an action. */
@@ -139,6 +159,8 @@ const ADMIN_KEYS: ReadonlySet<string> = new Set([...REQUESTER_KEYS, ...JWT_KEYS,
 export function isConditionKey(key: string): boolean {
   return ALL_KEYS.has(key);
 }
+
+export const unknownConditionKey = (key: string): string => `unknown condition key; ${suggestion(key, [...ALL_KEYS])}`;
 
 export function isServiceKey(key: string): boolean {
   return SERVICE_KEYS.includes(key);

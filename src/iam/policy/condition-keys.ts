@@ -35,6 +35,9 @@ type WithoutNamespace<Key> = Key extends `${string}:${infer Name}` ? Name : neve
 
 export const CONDITION_KEYS: readonly ConditionKey[] = Object.values(KEYS_BY_ORIGIN).flat();
 
+/** Keys that are followed by a slash and a tag key: `s3:ExistingObjectTag/team`. */
+export const TAG_KEYS: readonly string[] = ['s3:ExistingObjectTag', 's3:RequestObjectTag'];
+
 export const keyName = (key: string): string => key.slice(key.indexOf(':') + 1);
 
 const ORIGINS: ReadonlyMap<string, KeyOrigin> = new Map(

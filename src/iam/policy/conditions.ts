@@ -1,9 +1,9 @@
 /** The condition operators of policies: what each takes as values, and when it holds. */
 import { BlockList, isIP } from 'node:net';
-import { matchesWildcard, booleanOf } from '../../base/index.js';
-import { COMMON_KEYS, isConditionKey, isServiceKey } from './actions.js';
+import { matchesWildcard, booleanOf, suggestion } from '../../base/index.js';
+import { COMMON_KEYS, isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
 import { factOf, type Facts } from './facts.js';
-import { refuse } from './refusal.js';
+import { refuse, within } from './refusal.js';
 
 export interface Condition {
   /** Without what follows a slash. */
@@ -30,18 +30,24 @@ const not =
 
 const VARIABLE = /\$\{([^}]*)\}/g;
 
+/**
+ * Replaces the wildcards in a variable's value, and in the text it is matched with, by Unicode noncharacters. Otherwise a
+ * user whose name claim is `*` would match everyone's prefix.
+ */
+export const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
+
 /** Puts values into the place of variables such as `${aws:username}`; one without a value stays as it is written. */
-export function substituted(text: string, facts: Facts): string {
+export function substituted(text: string, facts: Facts, escape = (value: string): string => value): string {
   if (!text.includes('${')) return text;
   return text.replace(VARIABLE, (variable, key: string) => {
     const [value = ''] = COMMON_KEYS.includes(key) ? factOf(facts, key) : [];
-    return value === '' ? variable : value;
+    return value === '' ? variable : escape(value);
   });
 }
 
-function texts({ operator, key, values }: Given): readonly string[] {
+function texts({ values }: Given): readonly string[] {
   return values.map((value) =>
-    typeof value === 'string' ? value : refuse(`${operator} of ${key} takes text, not ${JSON.stringify(value)}`),
+    typeof value === 'string' ? value : refuse(`expected a string, found ${JSON.stringify(value)}`),
   );
 }
 
@@ -52,15 +58,14 @@ const KNOWN_VALUES: Readonly<Record<string, readonly string[]>> = {
   's3:x-amz-metadata-directive': ['COPY', 'REPLACE'],
 };
 
-function checkValues({ operator, key }: Given, values: readonly string[], isPattern: boolean): void {
+function checkValues({ key }: Given, values: readonly string[], isPattern: boolean): void {
   for (const value of values) {
     if (key === 's3:x-amz-copy-source' && !/^\/?[^/]{3,63}\/./.test(value))
-      refuse(`${operator} of ${key} takes bucket/key, not ${JSON.stringify(value)}`);
+      refuse(`expected BUCKET/KEY, found ${JSON.stringify(value)}`);
     if (isPattern) continue;
     const known = KNOWN_VALUES[key];
-    if (known?.includes(value) === false)
-      refuse(`${operator} of ${key} takes ${known.join(' or ')}, not ${JSON.stringify(value)}`);
-    if (key === 's3:x-amz-content-sha256' && value === '') refuse(`${operator} of ${key} has an empty value`);
+    if (known?.includes(value) === false) refuse(`expected ${known.join(' or ')}, found ${JSON.stringify(value)}`);
+    if (key === 's3:x-amz-content-sha256' && value === '') refuse('must not be empty');
   }
 }
 
@@ -70,7 +75,12 @@ const compared =
     const wanted = texts(given).map(decode);
     checkValues(given, wanted, isPattern);
     return (values, facts) => {
-      const fits = (value: string): boolean => wanted.some((text) => isSame(substituted(text, facts), value));
+      const fits = (value: string): boolean =>
+        wanted.some((text) =>
+          isPattern
+            ? isSame(substituted(text, facts, literal), literal(value))
+            : isSame(substituted(text, facts), value),
+        );
       return given.isForAll ? values.every(fits) : values.some(fits);
     };
   };
@@ -83,19 +93,19 @@ const equalBytes = compared(
   (value) =>
     /^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/.test(value) && !value.includes('_')
       ? Buffer.from(value, 'base64').toString()
-      : refuse(`BinaryEquals takes base64, not ${JSON.stringify(value)}`),
+      : refuse(`expected base64, found ${JSON.stringify(value)}`),
 );
 
-function only({ operator, key, values }: Given): Value {
+function only({ operator, values }: Given): Value {
   const [value] = values;
-  return value === undefined || values.length > 1 ? refuse(`${operator} of ${key} takes one value`) : value;
+  return value === undefined || values.length > 1 ? refuse(`${operator} takes exactly one value`) : value;
 }
 
 function truthOf(given: Given): boolean {
   const value = only(given);
   if (typeof value === 'boolean') return value;
   const truth = typeof value === 'string' ? booleanOf(value) : undefined;
-  return truth ?? refuse(`${given.operator} of ${given.key} takes true or false, not ${JSON.stringify(value)}`);
+  return truth ?? refuse(`expected true or false, found ${JSON.stringify(value)}`);
 }
 
 function absent(given: Given): Test {
@@ -104,9 +114,8 @@ function absent(given: Given): Test {
 }
 
 function truth(given: Given): Test {
-  if (given.key !== 'aws:SecureTransport') refuse(`Bool is for aws:SecureTransport, not for ${given.key}`);
-  truthOf(given);
-  const wanted = String(given.values[0]);
+  if (given.key !== 'aws:SecureTransport') refuse('Bool applies only to aws:SecureTransport');
+  const wanted = String(truthOf(given));
   return ([value]) => value === wanted;
 }
 
@@ -135,8 +144,7 @@ const ordered =
   (read: (value: Value | undefined) => number | undefined, what: string, order: Order, isIfExists = false) =>
   (given: Given): Test => {
     const value = only(given);
-    const wanted =
-      read(value) ?? refuse(`${given.operator} of ${given.key} takes ${what}, not ${JSON.stringify(value)}`);
+    const wanted = read(value) ?? refuse(`expected ${what}, found ${JSON.stringify(value)}`);
     return ([first]) => {
       if (first === undefined) return isIfExists;
       const known = read(first);
@@ -145,7 +153,7 @@ const ordered =
   };
 
 function fromAddress(given: Given): Test {
-  if (given.key !== 'aws:SourceIp') refuse(`${given.operator} is for aws:SourceIp, not for ${given.key}`);
+  if (given.key !== 'aws:SourceIp') refuse(`${given.operator} applies only to aws:SourceIp`);
   const networks = new BlockList();
   for (const text of texts(given)) {
     const [address = '', bits, more] = text.split('/');
@@ -153,7 +161,7 @@ function fromAddress(given: Given): Test {
     const most = family === 4 ? 32 : 128;
     const prefix = bits === undefined ? most : /^\d{1,3}$/.test(bits) ? Number(bits) : Infinity;
     if (family === 0 || more !== undefined || prefix > most)
-      refuse(`${given.operator} takes addresses such as 10.0.0.0/8, not ${JSON.stringify(text)}`);
+      refuse(`expected an IP address or a CIDR range such as 10.0.0.0/8, found ${JSON.stringify(text)}`);
     networks.addSubnet(address, prefix, family === 4 ? 'ipv4' : 'ipv6');
   }
   return (values) =>
@@ -191,6 +199,8 @@ const SERVICE_OPERATORS: typeof OPERATORS = {
   ArnNotLike: not(alike),
 };
 
+const QUALIFIERS = ['ForAllValues', 'ForAnyValue'];
+
 /** The `Condition` of a statement. Throws policy-invalid. */
 export function parseConditions(document: unknown, isForServices = false): readonly Condition[] {
   const operators = isForServices ? SERVICE_OPERATORS : OPERATORS;
@@ -200,39 +210,38 @@ export function parseConditions(document: unknown, isForServices = false): reado
     Array.isArray(document) ||
     Object.keys(document).length === 0
   )
-    refuse('Condition is no object with operators');
+    refuse('expected an object with at least one operator');
   return Object.entries(document).flatMap(([operator, keys]: [string, unknown]) => {
-    const parts = operator.split(':');
-    const [name = '', qualifier] = parts.reverse();
+    const [name = '', ...qualifiers] = operator.split(':').reverse();
+    const qualifier = qualifiers.length === 0 ? undefined : qualifiers.join(':');
     const make = Object.hasOwn(operators, name) ? operators[name] : undefined;
-    if (
-      make === undefined ||
-      parts.length > 2 ||
-      !(qualifier === undefined || /^For(?:AllValues|AnyValue)$/.test(qualifier))
-    )
-      return refuse(`the condition operator ${JSON.stringify(operator)} is not known`);
+    if (make === undefined) return refuse(unknownOperator(name, Object.keys(operators)), operator);
+    if (qualifier !== undefined && !QUALIFIERS.includes(qualifier))
+      return refuse(`unknown set operator; ${suggestion(qualifier, QUALIFIERS)}`, operator);
     if (typeof keys !== 'object' || keys === null || Array.isArray(keys))
-      return refuse(`${operator} is no object with condition keys`);
-    return Object.entries(keys).map(([key, values]: [string, unknown]): Condition => {
-      const [plain = ''] = key.split('/');
-      if (!isConditionKey(plain) && !(isForServices && isServiceKey(plain)))
-        refuse(`the condition key ${JSON.stringify(key)} is not known`);
-      const test = make({
-        operator,
-        key: plain,
-        values: valuesOf(key, values),
-        isForAll: qualifier === 'ForAllValues',
-      });
-      return { key: plain, holds: (facts) => test(factOf(facts, key), facts) };
-    });
+      return refuse('expected an object with condition keys', operator);
+    return Object.entries(keys).map(([key, values]: [string, unknown]) =>
+      within([operator, key], (): Condition => {
+        const [plain = ''] = key.split('/');
+        if (!isConditionKey(plain) && !(isForServices && isServiceKey(plain))) refuse(unknownConditionKey(plain));
+        const test = make({ operator, key: plain, values: valuesOf(values), isForAll: qualifier === 'ForAllValues' });
+        return { key: plain, holds: (facts) => test(factOf(facts, key), facts) };
+      }),
+    );
   });
 }
 
-function valuesOf(key: string, values: unknown): readonly Value[] {
+function unknownOperator(name: string, known: readonly string[]): string {
+  return name.endsWith('IfExists') && known.includes(name.slice(0, -'IfExists'.length))
+    ? 'the suffix IfExists is not supported for this operator; use a second statement with a Null condition'
+    : `unknown condition operator; ${suggestion(name, known)}`;
+}
+
+function valuesOf(values: unknown): readonly Value[] {
   const list = Array.isArray(values) ? (values as unknown[]) : [values];
   const isValue = (value: unknown): value is Value =>
     typeof value === 'string' || typeof value === 'boolean' || Number.isSafeInteger(value);
-  if (list.length === 0 || !list.every(isValue)) return refuse(`${key} takes text, a whole number, true or false`);
-  if (new Set(list).size < list.length) refuse(`${key} has a value twice`);
+  if (list.length === 0 || !list.every(isValue)) return refuse('expected strings, whole numbers, true or false');
+  if (new Set(list).size < list.length) refuse('contains a duplicate value');
   return list;
 }

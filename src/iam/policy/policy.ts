@@ -2,12 +2,22 @@
  * Policies as real servers read, refuse and apply them: those of identities, and those of buckets, whose statements also say
  * for whom they are. Deny wins, then Allow; what nothing speaks of is denied.
  */
-import { matchesWildcard } from '../../base/index.js';
-import { familyOf, isAction, isObjectAction, knowsKey, type ActionFamily } from './actions.js';
+import { matchesWildcard, shortened } from '../../base/index.js';
+import {
+  familyOf,
+  isAction,
+  isDocumentedAction,
+  isObjectAction,
+  knowsKey,
+  unknownAction,
+  type ActionFamily,
+} from './actions.js';
 import { parseConditions, type Condition } from './conditions.js';
 import type { Facts } from './facts.js';
 import { refuse, within } from './refusal.js';
 import { concernsBucket, isAbout, isOfBuckets, isOfObjects, parseResource, type Resource } from './resources.js';
+
+export const POLICY_VERSION = '2012-10-17';
 
 /** What somebody wants to do. */
 export interface Wish {
@@ -143,24 +153,25 @@ export function parseStoredPolicy(document: unknown): Policy {
 
 /** The policy of a bucket. Throws policy-invalid. */
 export function parseBucketPolicy(document: unknown, bucket: string): Policy {
-  return parse(document, (fields) => {
-    const statement = statementOf(fields, principalsOf(fields('Principal')));
-    checkForBucket(statement, bucket);
-    return statement;
-  });
+  return parse(document, (fields) => bucketStatementOf(fields, bucket, false));
 }
 
 /** The statements that a bucket's policy has for services. Throws policy-invalid. */
 export function parseServicePolicy(document: unknown, bucket: string): Policy {
-  return parse(document, (fields) => {
-    const statement = statementOf(fields, servicesOf(fields('Principal')), true);
-    checkForBucket(statement, bucket);
-    return statement;
-  });
+  return parse(document, (fields) => bucketStatementOf(fields, bucket, true));
 }
 
-/** False for a policy that none would store under a name: clients must say by which rules it is written. */
-export const hasVersion = (document: unknown): boolean => (fieldsOf(document)('Version') ?? '') !== '';
+/** Throws policy-invalid. */
+export function checkBucketStatement(statement: unknown, bucket: string, isForServices: boolean): void {
+  bucketStatementOf(fieldsOf(statement), bucket, isForServices);
+}
+
+function bucketStatementOf(fields: Fields, bucket: string, isForServices: boolean): Statement {
+  const principals = isForServices ? servicesOf(fields('Principal')) : principalsOf(fields('Principal'));
+  const statement = statementOf(fields, principals, isForServices);
+  checkForBucket(statement, bucket);
+  return statement;
+}
 
 /**
  * True for what consoles send for an access key without a policy of its own, and for what real servers make of it:
@@ -177,7 +188,7 @@ export function isNoPolicy(document: unknown): boolean {
 type Fields = (name: string) => unknown;
 
 function fieldsOf(value: unknown): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return refuse('this is no JSON object');
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return refuse('expected an object');
   const members = new Map(Object.entries(value).map(([name, member]) => [name.toLowerCase(), member as unknown]));
   return (name) => members.get(name.toLowerCase());
 }
@@ -186,25 +197,23 @@ function fieldsOf(value: unknown): Fields {
 function parse(document: unknown, read: (fields: Fields) => Statement | undefined): Policy {
   const fields = fieldsOf(document);
   const version = fields('Version') ?? '';
-  if (version !== '' && version !== '2012-10-17') refuse(`the version ${JSON.stringify(version)} is not 2012-10-17`);
+  if (version !== '' && version !== POLICY_VERSION) refuse(`expected "${POLICY_VERSION}"`, 'Version');
   const statements = fields('Statement') ?? [];
-  if (!Array.isArray(statements)) return refuse('Statement is no list');
+  if (!Array.isArray(statements)) return refuse('expected a list', 'Statement');
   return {
-    statements: statements.flatMap(
-      (value, index) => within(`statement ${index + 1}`, () => read(fieldsOf(value))) ?? [],
-    ),
+    statements: statements.flatMap((value, index) => within(['Statement', index], () => read(fieldsOf(value))) ?? []),
   };
 }
 
 function statementOf(fields: Fields, principals: readonly string[] | undefined, isForServices = false): Statement {
   const effect = fields('Effect');
-  if (effect !== 'Allow' && effect !== 'Deny') refuse('Effect is neither Allow nor Deny');
+  if (effect !== 'Allow' && effect !== 'Deny') refuse('expected "Allow" or "Deny"', 'Effect');
   const actions = textsOf(fields, 'Action');
   const notActions = textsOf(fields, 'NotAction');
-  const resources = textsOf(fields, 'Resource').map(parseResource);
-  const notResources = textsOf(fields, 'NotResource').map(parseResource);
-  if (actions.length === 0 && notActions.length === 0) refuse('Action is missing');
-  if (actions.length > 0 && notActions.length > 0) refuse('there are both Action and NotAction');
+  const resources = resourcesOf(fields, 'Resource');
+  const notResources = resourcesOf(fields, 'NotResource');
+  if (actions.length === 0 && notActions.length === 0) refuse('required field is missing', 'Action');
+  if (actions.length > 0 && notActions.length > 0) refuse('Action and NotAction cannot be used together');
   const conditions = fields('Condition');
   return {
     isDeny: effect === 'Deny',
@@ -214,70 +223,81 @@ function statementOf(fields: Fields, principals: readonly string[] | undefined, 
     notActions,
     resources,
     notResources,
-    conditions: conditions === undefined ? [] : parseConditions(conditions, isForServices),
+    conditions: conditions === undefined ? [] : within(['Condition'], () => parseConditions(conditions, isForServices)),
     principals,
   };
 }
 
-/** One text or several. */
+const resourcesOf = (fields: Fields, name: string): readonly Resource[] =>
+  textsOf(fields, name).map((text) => within([name], () => parseResource(text)));
+
+/** One string or a list of strings. */
 function textsOf(fields: Fields, name: string): readonly string[] {
   const value = fields(name) ?? [];
   const list: readonly unknown[] = Array.isArray(value) ? value : [value];
   return [
-    ...new Set(list.map((item) => (typeof item === 'string' ? item : refuse(`${name} takes text or a list of it`)))),
+    ...new Set(
+      list.map((item) => (typeof item === 'string' ? item : refuse('expected a string or a list of strings', name))),
+    ),
   ];
 }
 
 function principalsOf(principal: unknown): readonly string[] {
   if (principal === '*') return ['*'];
   const names = textsOf(fieldsOf(principal ?? {}), 'AWS');
-  return names.length === 0 ? refuse('Principal is neither "*" nor {"AWS": [...]}') : names;
+  return names.length === 0 ? refuse('expected "*" or an object such as {"AWS": ["*"]}', 'Principal') : names;
 }
 
 /** None where it is for others, whom no service is. */
 function servicesOf(principal: unknown): readonly string[] {
-  const services = principal === '*' ? [] : textsOf(fieldsOf(principal), 'Service');
+  const services = principal === '*' ? [] : textsOf(fieldsOf(principal ?? {}), 'Service');
   if (services.length === 0) principalsOf(principal);
   else if (Object.keys(principal as object).length > 1)
-    refuse('Principal names others beside services: give them a statement of their own');
+    refuse('Service cannot be combined with other principals; use a separate statement', 'Principal');
   return services;
 }
 
 function checkForIdentity({ family, actions, resources, notResources, conditions }: Statement): void {
   for (const action of actions) {
-    if (!isAction(family, action))
-      refuse(`${JSON.stringify(action)} is no action${family === 's3' ? '' : ` of ${family}`}`);
-    checkKeys(family, action, conditions);
+    if (isAction(family, action)) continue;
+    const isMisplaced =
+      family !== 's3' ? isDocumentedAction(action) : !action.startsWith('s3:') && isDocumentedAction(action);
+    const misplaced = `${JSON.stringify(shortened(action))} is not a valid ${family} action; use a separate statement for each service, and wildcards only in s3 actions or as in "admin:*"`;
+    refuse(isMisplaced ? misplaced : unknownAction(action), 'Action');
   }
+  checkKeys(family, actions, conditions);
   if (family === 'admin' || family === 'sts') return;
   const named = [...resources, ...notResources];
   if (family === 's3') checkResourcesGiven(resources, notResources);
   const stranger = named.find(({ kind }) => kind !== 'any' && kind !== family);
-  if (stranger !== undefined) refuse(`the resource ${stranger.pattern} is for ${stranger.kind}, the actions are not`);
+  if (stranger !== undefined)
+    refuse(`${stranger.pattern} is a resource of ${stranger.kind}, but the actions are ${family} actions`, 'Resource');
 }
 
 function checkForBucket(statement: Statement, bucket: string): void {
   const { actions, notActions, resources, notResources, conditions } = statement;
   // A real server reads such a statement, and then cannot give the policy back.
-  if (notActions.length > 0) refuse('NotAction is not for policies of buckets; name the actions');
+  if (notActions.length > 0) refuse('is not supported in bucket policies; list the actions in Action', 'NotAction');
   checkResourcesGiven(resources, notResources);
   const named = resources.length > 0 ? resources : notResources;
+  const [hasObjects, hasBucket] = [named.some(isOfObjects), named.some(isOfBuckets)];
   for (const action of actions) {
-    const [isRight, what] = isObjectAction(action) ? [isOfObjects, 'object'] : [isOfBuckets, 'bucket'];
-    if (!named.some(isRight))
-      refuse(`${action} needs a resource that is ${what === 'object' ? 'an object' : 'a bucket'}`);
-    checkKeys('s3', action, conditions);
+    const [isNamed, example] = isObjectAction(action) ? [hasObjects, `${bucket}/*`] : [hasBucket, bucket];
+    if (!isNamed) refuse(`${action} requires a resource such as arn:aws:s3:::${example}`, 'Resource');
   }
+  checkKeys('s3', actions, conditions);
   const stranger = named.find((resource) => !concernsBucket(resource, bucket));
-  if (stranger !== undefined) refuse(`the resource ${stranger.pattern} is not in the bucket ${bucket}`);
+  if (stranger !== undefined) refuse(`${stranger.pattern} is not in the bucket ${bucket}`, 'Resource');
 }
 
 function checkResourcesGiven(resources: readonly Resource[], notResources: readonly Resource[]): void {
-  if (resources.length === 0 && notResources.length === 0) refuse('Resource is missing');
-  if (resources.length > 0 && notResources.length > 0) refuse('there are both Resource and NotResource');
+  if (resources.length === 0 && notResources.length === 0) refuse('required field is missing', 'Resource');
+  if (resources.length > 0 && notResources.length > 0) refuse('Resource and NotResource cannot be used together');
 }
 
-function checkKeys(family: ActionFamily, action: string, conditions: readonly Condition[]): void {
-  const stranger = conditions.find(({ key }) => !knowsKey(family, action, key));
-  if (stranger !== undefined) refuse(`the condition key ${stranger.key} is not for ${action}`);
+function checkKeys(family: ActionFamily, actions: readonly string[], conditions: readonly Condition[]): void {
+  for (const key of new Set(conditions.map((condition) => condition.key))) {
+    const action = actions.find((one) => !knowsKey(family, one, key));
+    if (action !== undefined) refuse(`the condition key ${key} does not apply to ${action}`, 'Condition');
+  }
 }

@@ -1,19 +1,25 @@
-/** Documents that no server would store, refused with the place of the fault. */
-import { isStorageError, StorageError } from '../../base/index.js';
+/** Errors in policy documents, with the path of the offending value. */
+import { StorageError } from '../../base/index.js';
+import { SchemaError } from '../../schema/index.js';
 
-export function refuse(fault: string): never {
-  throw new StorageError('policy-invalid', fault);
-}
+type Path = SchemaError['path'];
 
-/** Reads a part of a document; what it throws then names the part. */
-export function within<T>(part: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    return isStorageError(error, 'policy-invalid') ? refuse(`${part}: ${error.message}`) : raise(error);
+export class PolicyError extends StorageError {
+  constructor(readonly detail: SchemaError) {
+    super('policy-invalid', detail.message);
   }
 }
 
-function raise(error: unknown): never {
-  throw error;
+export function refuse(problem: string, ...path: Path): never {
+  throw new PolicyError(new SchemaError(problem, path));
+}
+
+/** Reads one part of a document; errors then have its path as a prefix. */
+export function within<T>(path: Path, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof PolicyError) refuse(error.detail.problem, ...path, ...error.detail.path);
+    throw error;
+  }
 }

@@ -1,6 +1,6 @@
 /** What a statement is about: patterns over buckets and keys (`arn:aws:s3:::photos/2025/*`), or over keys of a KMS. */
 import { matchesWildcard } from '../../base/index.js';
-import { substituted } from './conditions.js';
+import { literal, substituted } from './conditions.js';
 import type { Facts } from './facts.js';
 import { refuse } from './refusal.js';
 
@@ -26,11 +26,12 @@ export function parseResource(text: string): Resource {
           ? { kind: 'kms', pattern: text.slice(KMS.length) }
           : undefined;
   if (resource === undefined)
-    return refuse(`the resource ${JSON.stringify(text)} is neither * nor one that begins with ${S3} or ${KMS}`);
-  if (resource.pattern === '' || resource.pattern.startsWith('/'))
-    refuse(`the resource ${JSON.stringify(text)} names no bucket`);
+    return refuse(
+      `${JSON.stringify(text)} is not a valid resource; expected "*" or an ARN that starts with ${S3} or ${KMS}`,
+    );
+  if (resource.pattern === '' || resource.pattern.startsWith('/')) refuse(`${JSON.stringify(text)} has no bucket name`);
   if (resource.kind !== 's3' && /[/\\.]/.test(resource.pattern))
-    refuse(`the resource ${JSON.stringify(text)} is no key of a KMS`);
+    refuse(`${JSON.stringify(text)} is not a valid KMS key name; S3 resources start with ${S3}`);
   return resource;
 }
 
@@ -46,8 +47,8 @@ export function isOfObjects({ pattern }: Resource): boolean {
 
 /** `name`: `bucket/key`, or a bucket with or without a slash. */
 export function isAbout({ pattern }: Resource, name: string, facts: Facts): boolean {
-  const wanted = substituted(pattern, facts);
-  return matchesWildcard(wanted, name) || (name.endsWith('/') && name.length > 1 && wanted === name.slice(0, -1));
+  const [wanted, text] = [substituted(pattern, facts, literal), literal(name)];
+  return matchesWildcard(wanted, text) || (text.endsWith('/') && text.length > 1 && wanted === text.slice(0, -1));
 }
 
 /** True where the pattern can be about the bucket, or about something in it. */

@@ -24,7 +24,7 @@ const entryOf = (value: unknown, name: string): readonly [string, unknown] | und
  */
 const OF_CALLS_BY_SERVICES = /^(?:Arn|String)(?:Equals|Like)$/;
 
-function isForServices(statement: unknown): boolean {
+export function isForServices(statement: unknown): boolean {
   if (entryOf(entryOf(statement, 'principal')?.[1], 'service') !== undefined) return true;
   const conditions = entryOf(statement, 'condition')?.[1];
   return (
@@ -36,7 +36,6 @@ function isForServices(statement: unknown): boolean {
   );
 }
 
-/** @param document as it was sent, which may be no policy at all */
 export function policyParts(document: unknown): Parts {
   const [name = '', statements] = entryOf(document, 'statement') ?? [];
   if (!Array.isArray(statements) || !statements.some(isForServices))

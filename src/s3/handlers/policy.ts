@@ -6,9 +6,9 @@ import {
   isPublic,
   joinedPolicy,
   parseBucketPolicy,
-  parseServicePolicy,
   policyParts,
-  storedForm,
+  requireVersion,
+  validatePolicy,
 } from '../../iam/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
@@ -22,9 +22,9 @@ export const takeBucketPolicy: TakeDocument = async ({ store, onPolicy }, bucket
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   if (bytes.length > POLICY_BYTES_MAX) throw new S3Error('PolicyTooLarge');
-  const document = parsed(bytes);
+  const document = validatePolicy(bytes, bucket);
+  requireVersion(document);
   const { ofUsers, ofServices } = policyParts(document);
-  if (ofServices !== undefined) parseServicePolicy(ofServices, bucket);
   if (
     ofUsers !== undefined &&
     isPublic(parseBucketPolicy(ofUsers, bucket)) &&
@@ -32,10 +32,8 @@ export const takeBucketPolicy: TakeDocument = async ({ store, onPolicy }, bucket
   )
     throw new S3Error(
       'AccessDenied',
-      "The bucket's public access block does not allow a policy that gives everybody something.",
+      "The bucket's public access block (BlockPublicPolicy) does not allow a public policy.",
     );
-  if ((document as { Version?: unknown }).Version === undefined)
-    throw new S3Error('MalformedPolicy', 'The policy must contain a valid version string');
   await store.updateBucket(
     bucket,
     new Map([
@@ -46,8 +44,7 @@ export const takeBucketPolicy: TakeDocument = async ({ store, onPolicy }, bucket
   onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers);
 };
 
-const stored = (document: unknown): Buffer =>
-  Buffer.from(document === undefined ? '' : JSON.stringify(storedForm(document)));
+const stored = (document: unknown): Buffer => Buffer.from(document === undefined ? '' : JSON.stringify(document));
 
 export const getBucketPolicy: Handler = async ({ store }, { bucket }) => {
   const body = wholePolicy(await store.bucketSettings(bucket));
@@ -68,7 +65,10 @@ function parsed(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch (error) {
-    throw new S3Error('MalformedPolicy', `The policy is no JSON: ${error instanceof Error ? error.message : ''}`);
+    throw new S3Error(
+      'MalformedPolicy',
+      `The stored policy is not valid JSON: ${error instanceof Error ? error.message : ''}`,
+    );
   }
 }
 
