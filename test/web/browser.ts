@@ -53,11 +53,15 @@ export async function openConsole(
   return page;
 }
 
+/** Confirms the topmost dialog. */
+export const confirm = (page: Page, hands = mouse): Promise<void> =>
+  hands.press(page.locator('dialog [type=submit]').first());
+
 export async function logIn(page: Page, { accessKey, secretKey }: Omit<Keys, 'url'>, hands = mouse): Promise<void> {
   await hands.write(page.getByLabel('Access key'), accessKey);
   await hands.write(page.getByLabel('Secret key'), secretKey);
   await hands.press(page.getByRole('button', { name: 'Log in', exact: true }));
-  await page.getByRole('navigation', { name: 'Views' }).waitFor();
+  await page.getByRole('navigation', { name: 'Main menu' }).waitFor();
 }
 
 /** What it costs the processor, however busy that is with others, until somebody can log in who has nothing of the console yet. */

@@ -1,5 +1,5 @@
 /**
- * Who is told of changes in a bucket, as the console sets it.
+ * Bucket notification rules in the console.
  * @module-tag long
  */
 import { join } from 'node:path';
@@ -7,10 +7,10 @@ import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { WebAddress } from '../events/services/web-address.js';
-import { logIn, openBrowser, openConsole } from './browser.js';
+import { confirm, logIn, openBrowser, openConsole } from './browser.js';
 import { ROOT, Visitor } from './visitor.js';
 
-it('a target is told of new files once a rule says so', async () => {
+it('a rule sends the events of new objects to its target', async () => {
   using folder = temporaryFolder('console-events');
   await using web = await WebAddress.start();
   const { endpoint = '', auth_token: token = '' } = web.settings;
@@ -28,15 +28,23 @@ it('a target is told of new files once a rule says so', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
   await page.goto(`${server.url}${ROOT}settings/papers`);
-  const events = page.locator('section').filter({ has: page.getByRole('heading', { name: 'Events', exact: true }) });
-  await events.getByLabel('Names begin with').fill('in/');
-  await events.getByLabel('Of what').selectOption('new files');
+  const events = page
+    .locator('section')
+    .filter({ has: page.getByRole('heading', { name: 'Event notifications', exact: true }) });
+  await events.getByLabel('Prefix').fill('in/');
+  await events.getByLabel('Event types').selectOption('Object created');
+  // A rule that another client adds after the page loaded is kept.
+  const other = `<QueueConfiguration><Event>s3:ObjectRemoved:*</Event><Queue>arn:minio:sqs::PRIMARY:webhook</Queue></QueueConfiguration>`;
+  const body = `<NotificationConfiguration>${other}</NotificationConfiguration>`;
+  await root.call('s3/papers?notification', { method: 'PUT', body });
   await events.getByRole('button', { name: 'Add' }).click();
-  await events.getByText('PRIMARY:webhook: new files in/').waitFor();
+  await events.getByText('Send s3:ObjectCreated:* to PRIMARY:webhook').waitFor();
   expect(await rules()).toMatch(/<Value>in\/<.*<Event>s3:ObjectCreated:\*<.*:PRIMARY:webhook</s);
   await root.call('s3/papers/in/a.txt', { method: 'PUT', body: 'a' });
   await expect.poll(() => web.messages.map(({ Key }) => Key), { timeout: 20_000 }).toEqual(['papers/in/a.txt']);
 
-  await events.getByRole('button', { name: 'Remove the rule' }).click();
-  await expect.poll(rules).not.toContain('QueueConfiguration');
+  await events.getByRole('button', { name: 'Remove rule' }).last().click();
+  await confirm(page);
+  await expect.poll(rules).not.toContain('ObjectCreated');
+  expect(await rules()).toContain('s3:ObjectRemoved:*');
 });

@@ -42,16 +42,16 @@ async function walk(page: Page, hands: Hands, bucket: string): Promise<void> {
     await (await chooser).setFiles(paths.map((path) => join(folder, path)));
   };
   await logIn(page, server, hands);
-  await press(button('New bucket'));
+  await press(button('Create bucket'));
   await write(page.getByLabel('Name', { exact: true }), bucket);
-  await press(page.getByLabel('Keep versions'));
-  await press(button('Make'));
+  await press(page.getByLabel('Enable versioning'));
+  await press(button('Create'));
   await page.getByText('The bucket is empty.').waitFor();
 
   writeFileSync(join(folder, 'note.txt'), 'first words');
   await choose('Upload files', 'note.txt', 'drawing.svg', 'film.bin');
   await page.getByText('3 of 3 files uploaded').waitFor();
-  await choose('Upload a folder', 'album');
+  await choose('Upload folder', 'album');
   await row(page, 'album').waitFor();
   expect(await row(page, 'film.bin').innerText()).toMatch(/200 MiB/);
   await press(button('Close'));
@@ -60,8 +60,8 @@ async function walk(page: Page, hands: Hands, bucket: string): Promise<void> {
   const panel = page.getByRole('complementary');
   await panel.getByText('first words').waitFor();
   await press(panel.getByRole('button', { name: 'Share' }));
-  await press(button('Make a link'));
-  const link = await page.getByLabel('Link', { exact: true }).inputValue();
+  await press(button('Create presigned URL'));
+  const link = await page.getByLabel('Presigned URL', { exact: true }).inputValue();
   expect(await (await fetch(link)).text()).toBe('first words');
   await page.keyboard.press('Escape');
 
@@ -69,7 +69,7 @@ async function walk(page: Page, hands: Hands, bucket: string): Promise<void> {
   writeFileSync(join(folder, 'note.txt'), 'second words');
   await press(button('Close').last());
   await choose('Upload files', 'note.txt');
-  await press(button('Replace'));
+  await press(button('Overwrite'));
   await page.getByText('1 of 1 file uploaded').waitFor();
   await press(row(page, 'note.txt'));
   await panel.getByText('second words').waitFor();
@@ -180,7 +180,7 @@ it('a folder that comes just when its list is given up shows what is in it', asy
 it('a dialog takes what is typed right after the key that opened it', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, server);
-  await page.getByRole('button', { name: 'New bucket' }).focus();
+  await page.getByRole('button', { name: 'Create bucket' }).focus();
   // A browser that is too busy to draw a frame in between.
   await page.clock.install();
   await page.clock.pauseAt(Date.now() + 60_000);

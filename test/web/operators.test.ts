@@ -5,7 +5,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { logIn, openBrowser, openConsole, PHONE } from './browser.js';
+import { confirm, logIn, openBrowser, openConsole, PHONE } from './browser.js';
 import { keys, mouse } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
 
@@ -38,9 +38,9 @@ it('says where there is no such view', async () => {
   await logIn(page, KEYS);
   for (const address of ['nowhere', 'cluster/nowhere', 'access/nowhere', 'live/nowhere', '100%']) {
     await page.goto(`${server.url}${ROOT}${address}`);
-    await page.getByText('There is no such view').waitFor();
-    await page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Cluster' }).click();
-    await page.getByRole('link', { name: 'Map', exact: true }).and(page.locator('[aria-current=page]')).waitFor();
+    await page.getByText('Page not found').waitFor();
+    await page.getByRole('navigation', { name: 'Main menu' }).getByRole('link', { name: 'Cluster' }).click();
+    await page.getByRole('link', { name: 'Overview', exact: true }).and(page.locator('[aria-current=page]')).waitFor();
   }
   await page.context().close();
 });
@@ -71,7 +71,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
   it('makes a user with a policy, who gets no further than it allows', { tags }, async () => {
     const dialog = page.getByRole('dialog');
     await open('Access', 'Policies');
-    await press(button('New policy'));
+    await press(button('Create policy'));
     await write(dialog.getByLabel('Name'), 'papers-reader');
     await write(dialog.getByLabel('Policy'), '{"Statement":[{"Effect":"Perhaps"}]}');
     await dialog.getByText('"Effect" must be "Allow" or "Deny".').waitFor();
@@ -79,16 +79,16 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     const actions = ['s3:ListBucket', 's3:GetObject', 's3:GetBucketLocation'];
     const policy = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: actions, Resource: resources }] };
     await write(dialog.getByLabel('Policy'), JSON.stringify(policy));
-    await press(button('Save'));
+    await press(button('Create'));
     await press(button('papers-reader'));
     await press(button('Cancel'));
 
     await open('Users');
-    await press(button('New user'));
+    await press(button('Create user'));
     await write(dialog.getByLabel('Access key'), 'reader');
     await write(dialog.getByLabel('Secret key'), 'reader-secret');
     await press(dialog.getByLabel('papers-reader'));
-    await press(button('Save'));
+    await press(button('Create'));
     const reader = page.getByRole('row', { name: /reader.*papers-reader/ });
     await reader.waitFor();
 
@@ -99,20 +99,22 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     expect(await his.getByRole('button', { name: 'Upload files' }).count()).toBe(0);
     expect(await his.getByRole('link', { name: 'Cluster' }).count()).toBe(0);
     await his.goto(`${server.url}${ROOT}access/users`);
-    await his.getByText('Your policies do not allow this.').waitFor();
+    await his.getByText('Access denied.').waitFor();
 
-    await press(reader.getByRole('button', { name: 'Shut out' }));
-    await page.getByText('Let in').waitFor();
+    await press(reader.getByRole('button', { name: 'Disable' }));
+    await confirm(page, hands);
+    await page.getByRole('button', { name: 'Enable' }).waitFor();
     await his.goto(`${server.url}${ROOT}files/papers`);
     await his.getByLabel('Secret key').waitFor();
     await his.context().close();
 
-    await press(button('Remove reader'));
-    await press(button('Remove'));
-    await page.getByText('There are no users but the root user.').waitFor();
+    await press(button('Delete reader'));
+    await press(button('Delete'));
+    await page.getByText('No users other than root.').waitFor();
     await open('Policies');
     await press(button('papers-reader'));
-    await press(button('Remove the policy'));
+    await press(button('Delete policy'));
+    await confirm(page, hands);
     await button('papers-reader').waitFor({ state: 'detached' });
   });
 
@@ -122,20 +124,20 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     const drive = server.drives[1]!;
     renameSync(drive, `${drive}-dead`);
     writeFileSync(drive, 'no folder');
-    await page.getByText('What to look at').waitFor();
+    await page.getByText('Needs attention').waitFor();
     unlinkSync(drive);
     mkdirSync(drive);
-    await page.getByText('What to look at').waitFor({ state: 'detached', timeout: 60_000 });
+    await page.getByText('Needs attention').waitFor({ state: 'detached', timeout: 60_000 });
     expect(readdirSync(join(drive, 'papers'))).toHaveLength(PAPERS);
     rmSync(`${drive}-dead`, { recursive: true });
   });
 
   it('is told that the server is gone, and goes on when it is back', { tags }, async () => {
-    await open('Files', 'papers');
+    await open('Object browser', 'papers');
     await page.getByRole('grid').getByText('1.txt', { exact: true }).waitFor();
     await server.end('SIGKILL');
-    await write(page.getByPlaceholder(/^Names that begin/), '12');
-    await page.getByRole('alert').getByText('The server does not answer.').waitFor();
+    await write(page.getByPlaceholder(/^Filter by prefix/), '12');
+    await page.getByRole('alert').getByText('The server is unreachable.').waitFor();
     await server.start();
     await page.getByRole('alert').waitFor({ state: 'detached' });
     await page.getByRole('grid').getByText('12.txt').waitFor();
@@ -146,7 +148,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     const film = join(String(root), 'film.bin');
     writeFileSync(film, '');
     truncateSync(film, 200 * 1024 * 1024);
-    await open('Files', 'papers');
+    await open('Object browser', 'papers');
     const chooser = page.waitForEvent('filechooser');
     await press(button('Upload files'));
     await (await chooser).setFiles(film);
@@ -155,7 +157,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     await page.getByRole('alert').waitFor();
     await server.start();
     await page.getByText('1 of 1 file uploaded').waitFor({ timeout: 120_000 });
-    await write(page.getByPlaceholder(/^Names that begin/), 'film');
+    await write(page.getByPlaceholder(/^Filter by prefix/), 'film');
     await press(page.getByRole('grid').getByRole('row').filter({ hasText: 'film.bin' }));
     await page.getByText('200 MiB (209,715,200 B)').waitFor();
     const panel = page.getByRole('complementary');

@@ -73,7 +73,7 @@ it('somebody of the provider comes back with a session, and no token', async () 
   await page.getByRole('button', { name: 'ada@example.org' }).click();
   expect(page.url()).toBe(`${server.url}${ROOT}`);
   await page.getByRole('link', { name: 'papers', exact: true }).waitFor();
-  expect(await page.getByRole('button', { name: 'New bucket' }).count()).toBe(0);
+  expect(await page.getByRole('button', { name: 'Create bucket' }).count()).toBe(0);
   // Those of the provider are for the same host.
   const cookies = await page.context().cookies(`${server.url}${ROOT}api/session`);
   const own = cookies.filter(({ name }) => name.startsWith('mts-'));

@@ -14,11 +14,8 @@ export function LogIn(): JSX.Element {
   const [accessKey, setAccessKey] = useState('');
   const [secretKey, setSecretKey] = useState('');
   const { isBusy, error, run } = useAction();
-  const problem = useCell(loginProblem) ?? error;
-  const { value: providers = [] } = useLoad(
-    (signal) => json<readonly Provider[]>('providers', { signal }),
-    'providers',
-  );
+  const providers = useLoad((signal) => json<readonly Provider[]>('providers', { signal }), 'providers');
+  const problem = useCell(loginProblem) ?? error ?? providers.error;
   const attempt = (work: () => Promise<void>): void => {
     loginProblem.set(undefined);
     run(work);
@@ -55,7 +52,7 @@ export function LogIn(): JSX.Element {
         <button type="submit" class="primary" disabled={isBusy}>
           {t('Log in')}
         </button>
-        {providers.map((provider) => (
+        {providers.value?.map((provider) => (
           <button
             type="button"
             key={provider.name}

@@ -9,6 +9,7 @@ import { applyTheme } from './base/theme.js';
 import { UploadList } from './files/upload-list.js';
 import { LogIn } from './login.js';
 import { Navigation } from './navigation.js';
+import { Confirmations } from './ui/confirm.js';
 import { Icon } from './ui/icon.js';
 import { News, Waiting } from './ui/notes.js';
 import { View } from './views.js';
@@ -30,7 +31,7 @@ function App(): JSX.Element {
     <div class="app" key={words}>
       {!isHere && (
         <p class="lost" role="alert">
-          <Icon name="warning" /> {t('The server does not answer. The console waits for it and goes on by itself.')}
+          <Icon name="warning" /> {t('The server is unreachable. Reconnecting…')}
         </p>
       )}
       {who === undefined && <Waiting />}
@@ -38,8 +39,9 @@ function App(): JSX.Element {
       {who && (
         <>
           <a class="skip" href="#main">
-            {t('To the contents')}
+            {t('Skip to content')}
           </a>
+          <Confirmations />
           <Navigation />
           <View />
           <UploadList />

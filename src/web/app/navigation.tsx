@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useCell } from './base/cell.js';
 import { time } from './base/format.js';
+import { useAction } from './base/load.js';
 import { addressOf, Link, usePlace } from './base/place.js';
 import { logOut, may, session } from './base/session.js';
 import { choose, language, t } from './base/text.js';
@@ -25,7 +26,7 @@ export function Navigation(): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const user = useCell(session)?.name ?? '';
   const ways: readonly Way[] = [
-    { name: t('Files'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: true },
+    { name: t('Object browser'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: true },
     {
       name: t('Cluster'),
       icon: 'cluster',
@@ -35,7 +36,7 @@ export function Navigation(): JSX.Element {
     },
     { name: t('Access'), icon: 'people', to: addressOf(['access']), paths: ['access'], isOpen: true },
     {
-      name: t('Live'),
+      name: t('Monitoring'),
       icon: 'live',
       to: addressOf(['live']),
       paths: ['live'],
@@ -43,7 +44,7 @@ export function Navigation(): JSX.Element {
     },
   ];
   return (
-    <nav class="navigation" aria-label={t('Views')}>
+    <nav class="navigation" aria-label={t('Main menu')}>
       <p class="brand">
         <Mark /> mts
       </p>
@@ -66,21 +67,22 @@ export function Navigation(): JSX.Element {
 function Self({ onClose }: { readonly onClose: () => void }): JSX.Element {
   const who = session.value;
   const chosen = useCell(theme);
+  const { error, run } = useAction();
   const themes: readonly (readonly [Theme, string])[] = [
-    ['auto', t('as the system')],
-    ['light', t('light')],
-    ['dark', t('dark')],
+    ['auto', t('System')],
+    ['light', t('Light')],
+    ['dark', t('Dark')],
   ];
   return (
-    <Dialog title={who?.name ?? ''} onClose={onClose}>
+    <Dialog title={who?.name ?? ''} error={error} onClose={onClose}>
       <p class="hint">
-        {t('Logged in until {time}. Server {version}.', {
+        {t('Session expires: {time}. Server version: {version}.', {
           time: time(who?.expires ?? 0),
           version: `mts ${who?.version ?? ''}`,
         })}
       </p>
       <fieldset class="choice">
-        <legend>{t('Colours')}</legend>
+        <legend>{t('Theme')}</legend>
         {themes.map(([name, words]) => (
           <label key={name}>
             <input type="radio" name="theme" checked={chosen === name} onChange={() => chooseTheme(name)} />
@@ -97,7 +99,7 @@ function Self({ onClose }: { readonly onClose: () => void }): JSX.Element {
           </label>
         ))}
       </fieldset>
-      <button type="button" onClick={() => void logOut()}>
+      <button type="button" onClick={() => run(logOut)}>
         <Icon name="exit" /> {t('Log out')}
       </button>
     </Dialog>

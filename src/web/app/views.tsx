@@ -26,8 +26,8 @@ export function View(): JSX.Element {
   const load = LATER[name];
   if (load !== undefined) return <Later key={name} load={load} />;
   return (
-    <Page title={t('There is no such view')}>
-      <Empty title={t('Choose one from the list.')} />
+    <Page title={t('Page not found')}>
+      <Empty title={t('Select a page from the menu.')} />
     </Page>
   );
 }
@@ -37,7 +37,7 @@ function Later({ load }: { readonly load: Load }): JSX.Element {
   useEffect(() => {
     load().then(
       (view) => setLoaded({ view }),
-      () => setLoaded({ error: new Error(t('This part of the console cannot be fetched. Load the page again.')) }),
+      () => setLoaded({ error: new Error(t('This page failed to load. Reload to try again.')) }),
     );
   }, []);
   const { view: Shown, error } = loaded;

@@ -1,16 +1,13 @@
-/** The admin calls about identities. */
-import { ask, tell } from '../base/admin.js';
+/** Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed. */
+import { adminPath, ask, tell } from '../base/admin.js';
+import { conflict, expectUnchanged } from '../base/documents.js';
+import { call } from '../base/http.js';
 
 export interface User {
   readonly name: string;
   readonly policyName?: string;
   readonly status: 'enabled' | 'disabled';
   readonly memberOf?: readonly string[];
-}
-
-export async function listUsers(signal?: AbortSignal): Promise<readonly User[]> {
-  const users = await ask<Readonly<Record<string, Omit<User, 'name'>>>>('list-users', {}, signal);
-  return Object.entries(users).map(([name, user]) => ({ name, ...user }));
 }
 
 export interface Group {
@@ -20,37 +17,112 @@ export interface Group {
   readonly policy: string;
 }
 
-export async function listGroups(signal?: AbortSignal): Promise<readonly Group[]> {
-  const names = await ask<readonly string[]>('groups', {}, signal);
-  return Promise.all(names.map((group) => ask<Group>('group', { group }, signal)));
+type Names = readonly string[];
+
+/** The names in a comma-separated list. */
+export const listed = (text: string | undefined): Names => (text ?? '').split(',').filter((name) => name !== '');
+
+export async function listUsers(signal?: AbortSignal): Promise<readonly User[]> {
+  const users = await ask<Readonly<Record<string, Omit<User, 'name'>>>>('list-users', {}, signal);
+  return Object.entries(users).map(([name, user]) => ({ name, ...user }));
 }
 
-export type PolicyDocuments = Readonly<Record<string, unknown>>;
+export const listUserNames = async (signal: AbortSignal): Promise<Names> =>
+  (await listUsers(signal)).map(({ name }) => name);
 
-export const listPolicies = (signal?: AbortSignal): Promise<PolicyDocuments> =>
-  ask<PolicyDocuments>('list-canned-policies', {}, signal);
+export const listGroupNames = (signal?: AbortSignal): Promise<Names> => ask<Names>('groups', {}, signal);
 
-/** In the place of those that a user or group has. */
-export async function setPolicies(
+const readGroup = (group: string, signal?: AbortSignal): Promise<Group> => ask<Group>('group', { group }, signal);
+
+export const listGroups = async (signal?: AbortSignal): Promise<readonly Group[]> =>
+  Promise.all((await listGroupNames(signal)).map((group) => readGroup(group, signal)));
+
+export const listPolicies = (signal?: AbortSignal): Promise<Readonly<Record<string, unknown>>> =>
+  ask('list-canned-policies', {}, signal);
+
+export const listPolicyNames = async (signal: AbortSignal): Promise<Names> => Object.keys(await listPolicies(signal));
+
+/** These calls replace what has the same name, unless the header forbids it. */
+async function create(name: string, query: Readonly<Record<string, string>>, body: unknown): Promise<void> {
+  await call(adminPath(name, query), { method: 'PUT', headers: { 'if-none-match': '*' }, body: JSON.stringify(body) });
+}
+
+/** The user's edit from `seen` to `wanted`, without the parts that are already in effect. */
+function difference(seen: Names, wanted: Names, current: Names): { readonly added: Names; readonly removed: Names } {
+  return {
+    added: wanted.filter((name) => !seen.includes(name) && !current.includes(name)),
+    removed: seen.filter((name) => !wanted.includes(name) && current.includes(name)),
+  };
+}
+
+async function changePolicies(
   holder: { readonly user: string } | { readonly group: string },
-  now: readonly string[],
-  wanted: readonly string[],
+  { added, removed }: ReturnType<typeof difference>,
 ): Promise<void> {
-  const added = wanted.filter((name) => !now.includes(name));
-  const gone = now.filter((name) => !wanted.includes(name));
   if (added.length > 0) await tell('POST', 'idp/builtin/policy/attach', {}, { ...holder, policies: added });
-  if (gone.length > 0) await tell('POST', 'idp/builtin/policy/detach', {}, { ...holder, policies: gone });
+  if (removed.length > 0) await tell('POST', 'idp/builtin/policy/detach', {}, { ...holder, policies: removed });
 }
 
-export async function setMembers(group: string, now: readonly string[], wanted: readonly string[]): Promise<void> {
-  const change = (members: readonly string[], isRemove: boolean): Promise<string> =>
-    tell('PUT', 'update-group-members', {}, { group, members, isRemove, groupStatus: 'enabled' });
-  const added = wanted.filter((name) => !now.includes(name));
-  const gone = now.filter((name) => !wanted.includes(name));
-  if (added.length > 0) await change(added, false);
-  if (gone.length > 0) await change(gone, true);
+const updateGroup = (group: string, members: Names, isRemove: boolean): Promise<string> =>
+  tell('PUT', 'update-group-members', {}, { group, members, isRemove });
+
+export async function createUser(name: string, secretKey: string): Promise<User> {
+  await create('add-user', { accessKey: name }, { secretKey, status: 'enabled' });
+  return { name, status: 'enabled' };
 }
 
-/** One without members goes when nobody is taken out of it. */
-export const removeGroup = (group: string): Promise<string> =>
-  tell('PUT', 'update-group-members', {}, { group, members: [], isRemove: true, groupStatus: 'enabled' });
+export async function readUser(name: string): Promise<User> {
+  const user = (await listUsers()).find((one) => one.name === name);
+  if (user === undefined) throw conflict();
+  return user;
+}
+
+/** @param wanted an empty `secretKey` keeps the current one */
+export async function saveUser(
+  seen: User,
+  current: User,
+  wanted: { readonly secretKey: string; readonly policies: Names; readonly groups: Names },
+): Promise<void> {
+  const { name, status } = current;
+  const { secretKey, policies } = wanted;
+  const groups = difference(seen.memberOf ?? [], wanted.groups, current.memberOf ?? []);
+  // Adding a member would create a deleted group again.
+  const existing = groups.added.length === 0 ? [] : await listGroupNames();
+  if (groups.added.some((group) => !existing.includes(group))) throw conflict();
+  if (secretKey !== '') await tell('PUT', 'add-user', { accessKey: name }, { secretKey, status });
+  await changePolicies({ user: name }, difference(listed(seen.policyName), policies, listed(current.policyName)));
+  for (const group of groups.added) await updateGroup(group, [name], false);
+  for (const group of groups.removed) await updateGroup(group, [name], true);
+}
+
+export async function createGroup(name: string, members: Names): Promise<Group> {
+  await create('update-group-members', {}, { group: name, members, isRemove: false });
+  return { name, status: 'enabled', members, policy: '' };
+}
+
+export async function saveGroup(seen: Group, members: Names, policies: Names): Promise<void> {
+  const { name } = seen;
+  const current = await readGroup(name);
+  const { added, removed } = difference(seen.members, members, current.members);
+  if (added.length > 0) await updateGroup(name, added, false);
+  if (removed.length > 0) await updateGroup(name, removed, true);
+  await changePolicies({ group: name }, difference(listed(seen.policy), policies, listed(current.policy)));
+}
+
+export async function deleteGroup({ name, members, policy }: Group): Promise<void> {
+  const current = await readGroup(name);
+  expectUnchanged([members, policy], [current.members, current.policy]);
+  if (members.length > 0) await updateGroup(name, members, true);
+  // Removing no members from an empty group deletes it.
+  await updateGroup(name, [], true);
+}
+
+export const createPolicy = (name: string, document: unknown): Promise<void> =>
+  create('add-canned-policy', { name }, document);
+
+/** Replaces a policy, or deletes it if `document` is undefined, unless it changed after it was loaded. */
+export async function replacePolicy(name: string, seen: unknown, document: object | undefined): Promise<void> {
+  expectUnchanged(seen, (await listPolicies())[name]);
+  if (document === undefined) await tell('DELETE', 'remove-canned-policy', { name });
+  else await tell('PUT', 'add-canned-policy', { name }, document);
+}

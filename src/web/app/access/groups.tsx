@@ -3,13 +3,23 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Icon } from '../ui/icon.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { listGroups, listPolicies, listUsers, removeGroup, setMembers, setPolicies, type Group } from './calls.js';
-import { listed, Picks } from './picks.js';
+import {
+  createGroup,
+  deleteGroup,
+  listed,
+  listGroups,
+  listPolicyNames,
+  listUserNames,
+  saveGroup,
+  type Group,
+} from './calls.js';
+import { Picks } from './picks.js';
 
 export function Groups(): JSX.Element {
   const { value, error, reload } = useLoad(listGroups, 'groups');
@@ -18,14 +28,14 @@ export function Groups(): JSX.Element {
     <>
       <div class="finder">
         <button type="button" class="primary" onClick={() => setEdited('new')}>
-          <Icon name="plus" /> {t('New group')}
+          <Icon name="plus" /> {t('Create group')}
         </button>
       </div>
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
-        <Empty title={t('There are no groups yet.')}>
-          <p>{t('A group gives its policies to all its members.')}</p>
+        <Empty title={t('No groups.')}>
+          <p>{t('Policies attached to a group apply to all of its members.')}</p>
         </Empty>
       )}
       {value !== undefined && value.length > 0 && (
@@ -36,9 +46,9 @@ export function Groups(): JSX.Element {
                 <button type="button" class="quiet name-button" onClick={() => setEdited(group)}>
                   {group.name}
                 </button>
-                {group.status === 'disabled' && <span class="badge">{t('off')}</span>}
+                {group.status === 'disabled' && <span class="badge">{t('Disabled')}</span>}
               </th>
-              <td class="wrap">{listed(group.policy).join(', ') || <span class="hint">{t('none')}</span>}</td>
+              <td class="wrap">{listed(group.policy).join(', ') || <span class="hint">{t('None')}</span>}</td>
               <td class="wrap">{group.members.join(', ')}</td>
             </tr>
           ))}
@@ -47,8 +57,7 @@ export function Groups(): JSX.Element {
       {edited !== undefined && (
         <EditGroup
           group={edited === 'new' ? undefined : edited}
-          onClose={() => setEdited(undefined)}
-          onDone={() => {
+          onClose={() => {
             setEdited(undefined);
             void reload();
           }}
@@ -60,34 +69,39 @@ export function Groups(): JSX.Element {
 
 interface EditGroupProps {
   readonly group: Group | undefined;
-  readonly onDone: () => void;
   readonly onClose: () => void;
 }
 
-function EditGroup({ group, onDone, onClose }: EditGroupProps): JSX.Element {
+function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
+  // Set once a new group exists, so that a retry after a later error edits that group.
+  const [group, setGroup] = useState(opened);
   const [name, setName] = useState(group?.name ?? '');
-  const [policies, setChosen] = useState(listed(group?.policy));
-  const [members, setChosenMembers] = useState(group?.members ?? []);
-  const users = useLoad(listUsers, 'users').value ?? [];
-  const known = useLoad(listPolicies, 'policies').value ?? {};
+  const [policies, setPolicies] = useState(listed(group?.policy));
+  const [members, setMembers] = useState(group?.members ?? []);
   const { isBusy, error, run } = useAction();
   const save = (): void =>
     run(async () => {
-      await setMembers(name, group?.members ?? [], members);
-      await setPolicies({ group: name }, listed(group?.policy), policies);
-      onDone();
+      const seen = group ?? (await createGroup(name, members));
+      setGroup(seen);
+      await saveGroup(seen, members, policies);
+      onClose();
     });
-  const remove = (): void =>
-    run(async () => {
-      await setPolicies({ group: name }, listed(group?.policy), []);
-      await setMembers(name, group?.members ?? [], []);
-      await removeGroup(name);
-      onDone();
+  const remove = (seen: Group): void =>
+    confirmAction({
+      title: t('Delete group {name}?', { name }),
+      action: t('Delete'),
+      consequences: [
+        t('The policies of this group no longer apply to its {count|member|members}. The users are kept.', {
+          count: seen.members.length,
+        }),
+        seen.status === 'disabled' && t('The group is disabled. Deleting it restores the access of its members.'),
+      ],
+      run: () => deleteGroup(seen).then(onClose),
     });
   return (
     <Dialog
-      title={group === undefined ? t('New group') : group.name}
-      action={t('Save')}
+      title={group === undefined ? t('Create group') : group.name}
+      action={group === undefined ? t('Create') : t('Save')}
       isBlocked={name.trim() === '' || (group === undefined && members.length === 0)}
       isBusy={isBusy}
       error={error}
@@ -95,11 +109,11 @@ function EditGroup({ group, onDone, onClose }: EditGroupProps): JSX.Element {
       onClose={onClose}
     >
       {group === undefined && <TextField label={t('Name')} value={name} onChange={setName} isFirst />}
-      <Picks label={t('Members')} names={users.map((user) => user.name)} chosen={members} onChange={setChosenMembers} />
-      <Picks label={t('Policies')} names={Object.keys(known)} chosen={policies} onChange={setChosen} />
+      <Picks label={t('Members')} list={listUserNames} chosen={members} onChange={setMembers} />
+      <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
       {group !== undefined && (
-        <button type="button" class="danger" disabled={isBusy} onClick={remove}>
-          {t('Remove the group')}
+        <button type="button" class="danger" disabled={isBusy} onClick={() => remove(group)}>
+          {t('Delete group')}
         </button>
       )}
     </Dialog>

@@ -1,4 +1,4 @@
-/** Keys that applications have of a user. His own anybody may make and take back. */
+/** Access keys (service accounts). Every user can create and delete their own. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ask, tell } from '../base/admin.js';
@@ -6,12 +6,13 @@ import { time } from '../base/format.js';
 import { useAction, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
 import { Icon } from '../ui/icon.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { listUsers } from './calls.js';
+import { listUserNames } from './calls.js';
 
 interface Key {
   readonly accessKey: string;
@@ -23,36 +24,34 @@ interface Key {
 export function Keys(): JSX.Element {
   const self = session.value?.user ?? '';
   const [user, setUser] = useState(self);
-  const users =
-    useLoad((signal) => (may('admin:ListUsers') ? listUsers(signal) : Promise.resolve([])), 'users').value ?? [];
+  const users = useLoad((signal) => (may('admin:ListUsers') ? listUserNames(signal) : Promise.resolve([])), 'users');
   const { value, error, reload } = useLoad(async (signal) => {
     const query = user === self ? {} : { user };
     const { accounts } = await ask<{ accounts: readonly Key[] | null }>('list-service-accounts', query, signal);
     return accounts ?? [];
   }, user);
   const [isMaking, setMaking] = useState(false);
-  const [doomed, setDoomed] = useState<Key>();
-  const action = useAction();
   const remove = ({ accessKey }: Key): void =>
-    action.run(async () => {
-      await tell('DELETE', 'delete-service-account', { accessKey });
-      setDoomed(undefined);
-      await reload();
+    confirmAction({
+      title: t('Delete access key {name}?', { name: accessKey }),
+      action: t('Delete'),
+      consequences: [t('Applications that use this access key lose access immediately. This cannot be undone.')],
+      run: () => tell('DELETE', 'delete-service-account', { accessKey }).then(reload),
     });
   return (
     <>
       <div class="finder">
         <button type="button" class="primary" onClick={() => setMaking(true)}>
-          <Icon name="plus" /> {t('New access key')}
+          <Icon name="plus" /> {t('Create access key')}
         </button>
-        {users.length > 0 && (
+        {users.value !== undefined && users.value.length > 0 && (
           <select
             class="short-select"
-            aria-label={t('Whose keys')}
+            aria-label={t('User')}
             value={user}
             onChange={(event) => setUser(event.currentTarget.value)}
           >
-            {[self, ...users.map(({ name }) => name).filter((name) => name !== self)].map((name) => (
+            {[self, ...users.value.filter((name) => name !== self)].map((name) => (
               <option key={name} value={name}>
                 {name}
               </option>
@@ -60,36 +59,39 @@ export function Keys(): JSX.Element {
           </select>
         )}
       </div>
+      {users.error !== undefined && <Problem error={users.error} onRetry={() => void users.reload()} />}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
-        <Empty title={t('There are no access keys.')}>
-          <p>{t('Give each application keys of its own. They may do what the user may, or less.')}</p>
+        <Empty title={t('No access keys.')}>
+          <p>
+            {t('Create an access key (service account) for each application. It inherits the permissions of its user.')}
+          </p>
         </Empty>
       )}
       {value !== undefined && value.length > 0 && (
         <Table
           columns={[
             t('Access key'),
-            t('For'),
-            { title: t('Until'), class: 'narrow-out' },
-            { title: t('What to do'), isHidden: true },
+            t('Name'),
+            { title: t('Expires'), class: 'narrow-out' },
+            { title: t('Actions'), isHidden: true },
           ]}
         >
           {value.map((key) => (
             <tr key={key.accessKey}>
               <th scope="row" class="code wrap">
                 {key.accessKey}
-                {key.accountStatus === 'off' && <span class="badge">{t('off')}</span>}
+                {key.accountStatus === 'off' && <span class="badge">{t('Disabled')}</span>}
               </th>
               <td class="wrap">{key.name ?? ''}</td>
-              <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('no end')}</td>
+              <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
               <td class="last">
                 <button
                   type="button"
                   class="quiet bare"
-                  aria-label={t('Remove {name}', { name: key.accessKey })}
-                  onClick={() => setDoomed(key)}
+                  aria-label={t('Delete {name}', { name: key.accessKey })}
+                  onClick={() => remove(key)}
                 >
                   <Icon name="trash" />
                 </button>
@@ -106,19 +108,6 @@ export function Keys(): JSX.Element {
             void reload();
           }}
         />
-      )}
-      {doomed !== undefined && (
-        <Dialog
-          title={t('Remove {name}?', { name: doomed.accessKey })}
-          action={t('Remove')}
-          isDangerous
-          isBusy={action.isBusy}
-          error={action.error}
-          onSubmit={() => remove(doomed)}
-          onClose={() => setDoomed(undefined)}
-        >
-          <p>{t('Applications that use it are refused from then on.')}</p>
-        </Dialog>
       )}
     </>
   );
@@ -148,8 +137,8 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
     });
   if (made !== undefined)
     return (
-      <Dialog title={t('The new keys')} onClose={onClose}>
-        <p>{t('The secret key is shown only now. Copy it to where it is needed.')}</p>
+      <Dialog title={t('Access key created')} onClose={onClose}>
+        <p>{t('Copy the secret key now. It cannot be shown again.')}</p>
         {(
           [
             ['accessKey', t('Access key')],
@@ -172,27 +161,27 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
     );
   return (
     <Dialog
-      title={t('New access key')}
-      action={t('Make')}
+      title={t('Create access key')}
+      action={t('Create')}
       isBusy={isBusy}
       error={error}
       onSubmit={make}
       onClose={onClose}
     >
       <TextField
-        label={t('For')}
+        label={t('Name')}
         value={name}
         onChange={setName}
-        hint={t('Which application it is for.')}
+        hint={t('Optional. Identifies the application that uses the key.')}
         isFirst
         more={{ maxLength: 32 }}
       />
       <TextField
-        label={t('Days')}
+        label={t('Expires after (days)')}
         type="number"
         value={days}
         onChange={setDays}
-        hint={t('For how long it works. Empty: without an end.')}
+        hint={t('Leave empty for a key that never expires.')}
         more={{ min: '1' }}
       />
     </Dialog>

@@ -1,32 +1,37 @@
-/** Some of several names: the policies of a user, the members of a group. */
+/** A choice among names that the server lists: the policies of a user, the members of a group. */
 import type { JSX } from 'preact';
+import { useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
+import { Pending } from '../ui/notes.js';
 
 interface PicksProps {
   readonly label: string;
-  readonly names: readonly string[];
+  readonly list: (signal: AbortSignal) => Promise<readonly string[]>;
   readonly chosen: readonly string[];
   readonly onChange: (chosen: readonly string[]) => void;
 }
 
-export const Picks = ({ label, names, chosen, onChange }: PicksProps): JSX.Element => (
-  <fieldset class="picks">
-    <legend>{label}</legend>
-    {names.length === 0 && <p class="hint">{t('There are none yet.')}</p>}
-    {names.map((name) => (
-      <label key={name} class="check">
-        <input
-          type="checkbox"
-          checked={chosen.includes(name)}
-          onChange={(event) =>
-            onChange(event.currentTarget.checked ? [...chosen, name] : chosen.filter((other) => other !== name))
-          }
-        />
-        {name}
-      </label>
-    ))}
-  </fieldset>
-);
-
-export const listed = (text: string | undefined): readonly string[] =>
-  (text ?? '').split(',').filter((name) => name !== '');
+export function Picks({ label, list, chosen, onChange }: PicksProps): JSX.Element {
+  const loaded = useLoad(list, label);
+  // A policy can be attached without existing.
+  const names = [...new Set([...(loaded.value ?? []), ...chosen])];
+  return (
+    <fieldset class="picks">
+      <legend>{label}</legend>
+      {loaded.value === undefined && <Pending of={loaded} />}
+      {loaded.value !== undefined && names.length === 0 && <p class="hint">{t('None')}</p>}
+      {names.map((name) => (
+        <label key={name} class="check">
+          <input
+            type="checkbox"
+            checked={chosen.includes(name)}
+            onChange={(event) =>
+              onChange(event.currentTarget.checked ? [...chosen, name] : chosen.filter((other) => other !== name))
+            }
+          />
+          {name}
+        </label>
+      ))}
+    </fieldset>
+  );
+}

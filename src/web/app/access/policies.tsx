@@ -1,17 +1,17 @@
-/** What may be done, under names that users and groups are given. */
+/** Named policies, which are attached to users and groups. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { tell } from '../base/admin.js';
 import { useAction, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
 import { Table } from '../ui/table.js';
-import { listPolicies } from './calls.js';
+import { createPolicy, listPolicies, replacePolicy } from './calls.js';
 
 /** Every server has them. */
 const BUILT_IN = new Set(['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly']);
@@ -27,13 +27,22 @@ const EXAMPLE = {
   ],
 };
 
-/** The actions of a policy, as far as they fit into a line. */
-function summaryOf(document: unknown): string {
-  const statements =
-    (document as { Statement?: readonly { Effect?: string; Action?: string | readonly string[] }[] }).Statement ?? [];
-  return statements
-    .map(({ Effect, Action }) => `${Effect === 'Deny' ? `${t('never')} ` : ''}${[Action ?? []].flat().join(', ')}`)
-    .join('; ');
+/** One line for each statement: its effect, actions and resources, and whether it has conditions. */
+function statementsOf(document: unknown): readonly string[] {
+  const { Statement = [] } = document as { Statement?: Readonly<Record<string, string | string[]>>[] };
+  return [Statement].flat().map((statement) => {
+    const list = (name: string): string =>
+      statement[name] === undefined
+        ? ''
+        : `${name.startsWith('Not') ? `${name} ` : ''}${[statement[name]].flat().join(', ')}`;
+    const resources = list('Resource') || list('NotResource');
+    return [
+      list('Effect'),
+      list('Action') || list('NotAction'),
+      resources === '' ? '' : `→ ${resources}`,
+      Object.keys(statement['Condition'] ?? {}).length === 0 ? '' : t('(with conditions)'),
+    ].join(' ');
+  });
 }
 
 export function Policies(): JSX.Element {
@@ -48,14 +57,14 @@ export function Policies(): JSX.Element {
             class="primary"
             onClick={() => setEdited({ name: '', text: JSON.stringify(EXAMPLE, null, 2) })}
           >
-            <Icon name="plus" /> {t('New policy')}
+            <Icon name="plus" /> {t('Create policy')}
           </button>
         </div>
       )}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value !== undefined && (
-        <Table columns={[t('Policy'), t('Allows')]}>
+        <Table columns={[t('Policy'), t('Statements')]}>
           {Object.entries(value).map(([name, document]) => (
             <tr key={name}>
               <th scope="row">
@@ -67,7 +76,11 @@ export function Policies(): JSX.Element {
                   {name}
                 </button>
               </th>
-              <td class="code wrap clipped">{summaryOf(document)}</td>
+              <td class="code wrap">
+                {statementsOf(document).map((line) => (
+                  <p key={line}>{line}</p>
+                ))}
+              </td>
             </tr>
           ))}
         </Table>
@@ -75,8 +88,7 @@ export function Policies(): JSX.Element {
       {edited !== undefined && (
         <EditPolicy
           policy={edited}
-          onClose={() => setEdited(undefined)}
-          onDone={() => {
+          onClose={() => {
             setEdited(undefined);
             void reload();
           }}
@@ -88,29 +100,31 @@ export function Policies(): JSX.Element {
 
 interface EditPolicyProps {
   readonly policy: { readonly name: string; readonly text: string };
-  readonly onDone: () => void;
   readonly onClose: () => void;
 }
 
-function EditPolicy({ policy, onDone, onClose }: EditPolicyProps): JSX.Element {
+function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
   const [name, setName] = useState(policy.name);
   const [text, setText] = useState(policy.text);
   const { isBusy, error, run } = useAction();
   const isNew = policy.name === '';
+  const replace = (document?: object): Promise<void> =>
+    replacePolicy(name, JSON.parse(policy.text), document).then(onClose);
   const save = (): void =>
-    run(async () => {
-      await tell('PUT', 'add-canned-policy', { name }, JSON.parse(text) as object);
-      onDone();
-    });
+    run(() => (isNew ? createPolicy(name, JSON.parse(text)).then(onClose) : replace(JSON.parse(text) as object)));
   const remove = (): void =>
-    run(async () => {
-      await tell('DELETE', 'remove-canned-policy', { name });
-      onDone();
+    confirmAction({
+      title: t('Delete policy {name}?', { name }),
+      action: t('Delete'),
+      consequences: [
+        t('The policy is permanently deleted. OpenID users whose claims or role name it lose its permissions.'),
+      ],
+      run: replace,
     });
   return (
     <Dialog
-      title={isNew ? t('New policy') : policy.name}
-      action={t('Save')}
+      title={isNew ? t('Create policy') : policy.name}
+      action={isNew ? t('Create') : t('Save')}
       isWide
       isBlocked={name.trim() === '' || problemOf(text) !== undefined}
       isBusy={isBusy}
@@ -120,9 +134,10 @@ function EditPolicy({ policy, onDone, onClose }: EditPolicyProps): JSX.Element {
     >
       {isNew && <TextField label={t('Name')} value={name} onChange={setName} isFirst />}
       <PolicyText label={t('Policy')} value={text} onChange={setText} />
+      {!isNew && <p class="hint">{t('Changes apply immediately to every user and group that has this policy.')}</p>}
       {!isNew && !BUILT_IN.has(policy.name) && (
         <button type="button" class="danger" disabled={isBusy} onClick={remove}>
-          {t('Remove the policy')}
+          {t('Delete policy')}
         </button>
       )}
     </Dialog>

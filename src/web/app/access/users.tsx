@@ -1,49 +1,69 @@
-/** People and programs that have keys of their own. */
+/** Users of the built-in identity provider. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { tell } from '../base/admin.js';
 import { useAction, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Icon } from '../ui/icon.js';
 import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { listGroups, listPolicies, listUsers, setMembers, setPolicies, type User } from './calls.js';
-import { listed, Picks } from './picks.js';
+import {
+  createUser,
+  listed,
+  listGroupNames,
+  listPolicyNames,
+  listUsers,
+  readUser,
+  saveUser,
+  type User,
+} from './calls.js';
+import { Picks } from './picks.js';
 
 export function Users(): JSX.Element {
   const { value, error, reload } = useLoad(listUsers, 'users');
   const [edited, setEdited] = useState<User | 'new'>();
-  const [doomed, setDoomed] = useState<User>();
   const action = useAction();
-  const setStatus = ({ name, status }: User): void =>
-    action.run(async () => {
-      await tell('PUT', 'set-user-status', { accessKey: name, status: status === 'enabled' ? 'disabled' : 'enabled' });
-      await reload();
+  const setStatus = async ({ name }: User, status: User['status']): Promise<void> => {
+    await tell('PUT', 'set-user-status', { accessKey: name, status });
+    await reload();
+  };
+  const disable = (user: User): void =>
+    confirmAction({
+      title: t('Disable user {name}?', { name: user.name }),
+      action: t('Disable'),
+      consequences: [
+        t('Requests from this user and their service accounts are denied until you enable the user again.'),
+      ],
+      run: () => setStatus(user, 'disabled'),
     });
   const remove = ({ name }: User): void =>
-    action.run(async () => {
-      await tell('DELETE', 'remove-user', { accessKey: name });
-      setDoomed(undefined);
-      await reload();
+    confirmAction({
+      title: t('Delete user {name}?', { name }),
+      action: t('Delete'),
+      consequences: [
+        t('The user, their service accounts and their sessions are permanently deleted. Their objects are kept.'),
+      ],
+      run: () => tell('DELETE', 'remove-user', { accessKey: name }).then(reload),
     });
-  const problem = error ?? (doomed === undefined ? action.error : undefined);
+  const problem = error ?? action.error;
   return (
     <>
       {may('admin:CreateUser') && (
         <div class="finder">
           <button type="button" class="primary" onClick={() => setEdited('new')}>
-            <Icon name="plus" /> {t('New user')}
+            <Icon name="plus" /> {t('Create user')}
           </button>
         </div>
       )}
       {problem !== undefined && <Problem error={problem} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
-        <Empty title={t('There are no users but the root user.')}>
-          <p>{t('Give everybody keys of his own: they can be taken back one by one.')}</p>
+        <Empty title={t('No users other than root.')}>
+          <p>{t('Create a user for each person, so that access can be revoked individually.')}</p>
         </Empty>
       )}
       {value !== undefined && value.length > 0 && (
@@ -52,7 +72,7 @@ export function Users(): JSX.Element {
             t('User'),
             t('Policies'),
             { title: t('Groups'), class: 'narrow-out' },
-            { title: t('What to do'), isHidden: true },
+            { title: t('Actions'), isHidden: true },
           ]}
         >
           {value.map((user) => (
@@ -61,19 +81,26 @@ export function Users(): JSX.Element {
                 <button type="button" class="quiet name-button" onClick={() => setEdited(user)}>
                   {user.name}
                 </button>
-                {user.status === 'disabled' && <span class="badge">{t('shut out')}</span>}
+                {user.status === 'disabled' && <span class="badge">{t('Disabled')}</span>}
               </th>
-              <td class="wrap">{listed(user.policyName).join(', ') || <span class="hint">{t('none')}</span>}</td>
+              <td class="wrap">{listed(user.policyName).join(', ') || <span class="hint">{t('None')}</span>}</td>
               <td class="narrow-out wrap">{(user.memberOf ?? []).join(', ')}</td>
               <td class="last">
-                <button type="button" class="quiet" disabled={action.isBusy} onClick={() => setStatus(user)}>
-                  {user.status === 'enabled' ? t('Shut out') : t('Let in')}
+                <button
+                  type="button"
+                  class="quiet"
+                  disabled={action.isBusy}
+                  onClick={() =>
+                    user.status === 'enabled' ? disable(user) : action.run(() => setStatus(user, 'enabled'))
+                  }
+                >
+                  {user.status === 'enabled' ? t('Disable') : t('Enable')}
                 </button>
                 <button
                   type="button"
                   class="quiet bare"
-                  aria-label={t('Remove {name}', { name: user.name })}
-                  onClick={() => setDoomed(user)}
+                  aria-label={t('Delete {name}', { name: user.name })}
+                  onClick={() => remove(user)}
                 >
                   <Icon name="trash" />
                 </button>
@@ -85,25 +112,11 @@ export function Users(): JSX.Element {
       {edited !== undefined && (
         <EditUser
           user={edited === 'new' ? undefined : edited}
-          onClose={() => setEdited(undefined)}
-          onDone={() => {
+          onClose={() => {
             setEdited(undefined);
             void reload();
           }}
         />
-      )}
-      {doomed !== undefined && (
-        <Dialog
-          title={t('Remove {name}?', { name: doomed.name })}
-          action={t('Remove')}
-          isDangerous
-          isBusy={action.isBusy}
-          error={action.error}
-          onSubmit={() => remove(doomed)}
-          onClose={() => setDoomed(undefined)}
-        >
-          <p>{t('The keys of his applications go with him. Files stay.')}</p>
-        </Dialog>
       )}
     </>
   );
@@ -112,33 +125,32 @@ export function Users(): JSX.Element {
 interface EditUserProps {
   /** undefined for a new one. */
   readonly user: User | undefined;
-  readonly onDone: () => void;
   readonly onClose: () => void;
 }
 
-function EditUser({ user, onDone, onClose }: EditUserProps): JSX.Element {
+function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
+  // Set once a new user exists, so that a retry after a later error edits that user.
+  const [user, setUser] = useState(opened);
   const [name, setName] = useState(user?.name ?? '');
   const [secretKey, setSecretKey] = useState('');
-  const [policies, setChosenPolicies] = useState(listed(user?.policyName));
+  const [policies, setPolicies] = useState(listed(user?.policyName));
   const [groups, setGroups] = useState(user?.memberOf ?? []);
-  const knownPolicies = useLoad(listPolicies, 'policies').value ?? {};
-  const knownGroups = useLoad(listGroups, 'groups').value ?? [];
   const { isBusy, error, run } = useAction();
   const save = (): void =>
     run(async () => {
-      if (secretKey !== '')
-        await tell('PUT', 'add-user', { accessKey: name }, { secretKey, status: user?.status ?? 'enabled' });
-      await setPolicies({ user: name }, listed(user?.policyName), policies);
-      const before = user?.memberOf ?? [];
-      for (const group of groups.filter((one) => !before.includes(one))) await setMembers(group, [], [name]);
-      for (const group of before.filter((one) => !groups.includes(one))) await setMembers(group, [name], []);
+      if (user === undefined) {
+        const created = await createUser(name, secretKey);
+        setUser(created);
+        setSecretKey('');
+        await saveUser(created, created, { secretKey: '', policies, groups });
+      } else await saveUser(user, await readUser(name), { secretKey, policies, groups });
       tellUser(t('Saved.'));
-      onDone();
+      onClose();
     });
   return (
     <Dialog
-      title={user === undefined ? t('New user') : user.name}
-      action={t('Save')}
+      title={user === undefined ? t('Create user') : user.name}
+      action={user === undefined ? t('Create') : t('Save')}
       isBlocked={name.length < 3 || (secretKey.length < 8 && (user === undefined || secretKey !== ''))}
       isBusy={isBusy}
       error={error}
@@ -150,7 +162,7 @@ function EditUser({ user, onDone, onClose }: EditUserProps): JSX.Element {
           label={t('Access key')}
           value={name}
           onChange={setName}
-          hint={t('His name, from 3 letters on.')}
+          hint={t('The user name, at least 3 characters.')}
           isFirst
         />
       )}
@@ -161,20 +173,15 @@ function EditUser({ user, onDone, onClose }: EditUserProps): JSX.Element {
         onChange={setSecretKey}
         hint={
           user === undefined
-            ? t('From 8 letters on.')
-            : t('Leave it empty to keep the one of before. A new one logs him out everywhere.')
+            ? t('At least 8 characters.')
+            : t(
+                'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.',
+              )
         }
         more={{ autocomplete: 'new-password' }}
       />
-      <Picks label={t('Policies')} names={Object.keys(knownPolicies)} chosen={policies} onChange={setChosenPolicies} />
-      {knownGroups.length > 0 && (
-        <Picks
-          label={t('Groups')}
-          names={knownGroups.map((group) => group.name)}
-          chosen={groups}
-          onChange={setGroups}
-        />
-      )}
+      <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
+      <Picks label={t('Groups')} list={listGroupNames} chosen={groups} onChange={setGroups} />
     </Dialog>
   );
 }

@@ -38,6 +38,9 @@ export interface Bucket {
   };
 }
 
+/** In bytes; 0 if there is none. */
+export const quotaOf = ({ details }: Bucket): number => details.quota?.size || details.quota?.quota || 0;
+
 /** Those that the user may see. */
 export async function listBuckets(signal?: AbortSignal): Promise<readonly Bucket[]> {
   const { Buckets } = await ask<{ Buckets: readonly Bucket[] | null }>('accountinfo', {}, signal);

@@ -65,7 +65,11 @@ export async function call(path: string, { method = 'GET', headers = {}, body, s
       throw await refusal(answer);
     await serverBack();
     if (method !== 'GET' && method !== 'HEAD')
-      throw new CallError(0, 'ServerLost', t('The server went away before it answered. Look whether it was done.'));
+      throw new CallError(
+        0,
+        'ServerLost',
+        t('The connection was lost before the server responded. Check whether the change was applied.'),
+      );
   }
 }
 
@@ -93,12 +97,13 @@ export function refusalOf(status: number, text: string): CallError {
         Message: document?.querySelector('Message')?.textContent ?? '',
       };
   const { Code: code = '', Message: message = '' } = said;
-  // Where it is not for policies, as with a locked version, the server says what it is for.
-  if (code === 'AccessDenied' && (message === '' || message === 'Access Denied.'))
-    return new CallError(status, code, t('Your policies do not allow this.'));
+  // The server gives its own message if the cause is not a policy, as with a locked version.
+  // The response to a HEAD request has no body.
+  if ((code === 'AccessDenied' || (status === 403 && code === '')) && (message === '' || message === 'Access Denied.'))
+    return new CallError(status, code, t('Access denied. You do not have permission for this action.'));
   return new CallError(
     status,
     code,
-    message === '' ? t('The server answered with status {status}.', { status }) : message,
+    message === '' ? t('The request failed with HTTP status {status}.', { status }) : message,
   );
 }

@@ -1,5 +1,5 @@
 /** The S3 calls of the console. Keys are percent-encoded in answers: XML cannot hold all that a key may. */
-import { API, call, CallError, xml, type Call } from './http.js';
+import { API, call, xml, type Call } from './http.js';
 
 export interface StoredObject {
   readonly key: string;
@@ -22,7 +22,9 @@ export interface Page<T> {
 
 type Query = Readonly<Record<string, string | undefined>>;
 
-const encodeKey = (key: string): string => key.split('/').map(encodeURIComponent).join('/');
+/** Browsers resolve `.` and `..` in a URL, which would address another key or bucket; encoded slashes prevent that. */
+const encodeKey = (key: string): string =>
+  /(^|\/)\.\.?(\/|$)/.test(key) ? encodeURIComponent(key) : key.split('/').map(encodeURIComponent).join('/');
 
 /** Of a bucket, or with a key of an object. */
 export function pathOf(bucket: string, key = '', query: Query = {}): string {
@@ -130,16 +132,6 @@ function crc32(bytes: Uint8Array): string {
 /** Control characters go as references: a key may hold them. */
 export const escapeXml = (text: string): string =>
   text.replace(/[<>&"'\u0000-\u001f]/g, (character) => `&#${character.charCodeAt(0)};`);
-
-/** A document of a bucket or object; undefined where it has none. */
-export async function settingOf(path: string, signal?: AbortSignal): Promise<string | undefined> {
-  try {
-    return await (await call(path, { signal })).text();
-  } catch (error) {
-    if (error instanceof CallError && error.status === 404 && error.code !== 'NoSuchBucket') return undefined;
-    throw error;
-  }
-}
 
 export const put = async (path: string, body: string, options: Call = {}): Promise<void> =>
   void (await call(path, { ...options, method: 'PUT', body }));

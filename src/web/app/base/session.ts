@@ -30,7 +30,7 @@ export async function findSession(): Promise<void> {
     session.set(await (isReturn ? endVisit(query) : json<Session>('session')));
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    if (isReturn) loginProblem.set(error);
+    if (isReturn || error.status >= 500) loginProblem.set(error);
     session.set(null);
   }
 }
@@ -49,7 +49,8 @@ export async function beginVisit(provider: Provider): Promise<void> {
 
 async function endVisit(query: URLSearchParams): Promise<Session> {
   const [state, code, issuer] = ['state', 'code', 'iss'].map((name) => query.get(name) ?? undefined);
-  if (code === undefined) throw new CallError(403, 'LoginRefused', t('The provider has let nobody in.'));
+  if (code === undefined)
+    throw new CallError(403, 'LoginRefused', t('The identity provider did not complete the login.'));
   return json('return', { method: 'POST', body: JSON.stringify({ state, code, issuer }) });
 }
 
@@ -57,8 +58,11 @@ export async function logIn(accessKey: string, secretKey: string): Promise<void>
   session.set(await json<Session>('session', { method: 'POST', body: JSON.stringify({ accessKey, secretKey }) }));
 }
 
+/** Rejects if the session may still be valid. */
 export async function logOut(): Promise<void> {
-  await call('session', { method: 'DELETE' }).catch(() => undefined);
+  await call('session', { method: 'DELETE' }).catch((error: unknown) => {
+    if (!(error instanceof CallError && error.status === 401)) throw error;
+  });
   session.set(null);
 }
 

@@ -1,7 +1,11 @@
-/** What the console says, in the language of whoever reads it. */
+/** Translation of the console's text into the user's language. */
 import { Cell } from './cell.js';
-import { CHINESE, type Text } from './texts.js';
+import { LABELS } from './texts/labels.js';
+import { MESSAGES } from './texts/messages.js';
 
+const CHINESE = { ...LABELS, ...MESSAGES };
+
+type Text = keyof typeof CHINESE;
 export type Language = 'en' | 'zh';
 type Values = Readonly<Record<string, string | number>>;
 

@@ -1,12 +1,11 @@
-/** What everybody may do with a bucket: one of the usual choices, or its policy as text. */
+/** Anonymous access to a bucket: one of the usual presets, or a custom bucket policy. */
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { call } from '../base/http.js';
-import { useAction, useLoad } from '../base/load.js';
-import { pathOf, put, settingOf } from '../base/s3.js';
+import { useState } from 'preact/hooks';
 import { t } from '../base/text.js';
-import { Problem, Waiting } from '../ui/notes.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Pending } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
+import { useSetting } from './parts.js';
 
 type Choice = 'none' | 'download' | 'upload' | 'public' | 'custom';
 
@@ -49,81 +48,88 @@ function policyFor(bucket: string, choice: keyof typeof GRANTS): string {
   return JSON.stringify(document, null, 2);
 }
 
-interface Statement {
-  readonly Effect?: string;
-  readonly Action?: string | readonly string[];
-  readonly Condition?: object;
+/** One line for each combination of action and resource, with everything else that its statement says. */
+function grantsOf(text: string): string {
+  const { Statement = [] } = JSON.parse(text) as { Statement?: Readonly<Record<string, unknown>>[] };
+  const lines = [Statement].flat().flatMap(({ Effect, Principal, Action, Resource, Condition, ...rest }) => {
+    const principal = (Principal as { AWS?: unknown } | undefined)?.AWS ?? Principal;
+    return [Action]
+      .flat()
+      .flatMap((action) =>
+        [Resource]
+          .flat()
+          .map((one) =>
+            JSON.stringify([Effect, [principal].flat(), action, one, Condition ?? {}, { ...rest, Sid: '' }]),
+          ),
+      );
+  });
+  return [...new Set(lines)].sort().join('\n');
 }
 
-/** Which of the usual ones a policy is. */
-function choiceOf(text: string): Choice {
+/** A preset only if the policy grants exactly the same, to everyone, on the whole bucket. */
+function choiceOf(bucket: string, text: string): Choice {
   if (text === '') return 'none';
-  const { Statement: statements = [] } = JSON.parse(text) as { Statement?: readonly Statement[] };
-  const isPlain = statements.every(
-    ({ Effect, Condition }) => Effect === 'Allow' && Object.keys(Condition ?? {}).length === 0,
-  );
-  const actions = statements
-    .flatMap(({ Action }) => Action ?? [])
-    .sort()
-    .join();
-  const known = (Object.keys(GRANTS) as (keyof typeof GRANTS)[]).find(
-    (name) => [...GRANTS[name].bucket, ...GRANTS[name].objects].sort().join() === actions,
-  );
-  return (isPlain && known) || 'custom';
+  const presets = Object.keys(GRANTS) as (keyof typeof GRANTS)[];
+  return presets.find((name) => grantsOf(policyFor(bucket, name)) === grantsOf(text)) ?? 'custom';
 }
+
+const choices = (): Readonly<Record<Choice, readonly [label: string, effect: string]>> => ({
+  none: [t('Private'), t('The bucket has no policy. Anonymous requests are denied.')],
+  download: [t('Public read'), t('Anyone can list and download all objects without credentials.')],
+  upload: [t('Public write'), t('Anyone can upload, overwrite and delete objects without credentials.')],
+  public: [
+    t('Public read and write'),
+    t('Anyone can list, download, upload, overwrite and delete objects without credentials.'),
+  ],
+  custom: [t('Custom policy'), t('The bucket policy determines access, including access without credentials.')],
+});
 
 export function Access({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
-  const path = pathOf(bucket, '', { policy: '' });
-  const { value, error, reload } = useLoad(async (signal) => (await settingOf(path, signal)) ?? '', path);
-  const [choice, setChoice] = useState<Choice>('none');
-  const [text, setText] = useState('');
-  useEffect(() => {
-    if (value === undefined) return;
-    setChoice(choiceOf(value));
-    setText(value === '' ? policyFor(bucket, 'download') : JSON.stringify(JSON.parse(value), null, 2));
-  }, [value]);
-  const action = useAction();
-  if (error !== undefined) return <Problem error={error} />;
-  if (value === undefined) return <Waiting />;
-  const save = (event: Event): void => {
+  const [loaded, save] = useSetting(bucket, 'policy', onChange);
+  const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string }>({});
+  const { value } = loaded;
+  if (value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const current = choiceOf(bucket, value);
+  const stored = value === '' ? '' : JSON.stringify(JSON.parse(value), null, 2);
+  const { choice = current, text = stored || policyFor(bucket, 'download') } = draft;
+  const submit = (event: Event): void => {
     event.preventDefault();
-    action.run(async () => {
-      if (choice === 'none') await call(path, { method: 'DELETE' });
-      else await put(path, choice === 'custom' ? text : policyFor(bucket, choice));
-      await reload();
-      onChange();
+    const next = choice === 'none' ? '' : choice === 'custom' ? text : policyFor(bucket, choice);
+    confirmAction({
+      title: t('Change access to {bucket}?', { bucket }),
+      action: t('Save'),
+      consequences: [
+        choices()[choice][1],
+        current === 'custom' &&
+          choice !== 'custom' &&
+          t('The current custom policy is discarded, including its Deny statements.'),
+      ],
+      run: () => save(next).then(() => setDraft({})),
     });
   };
-  const words: readonly (readonly [Choice, string])[] = [
-    ['none', t('nothing')],
-    ['download', t('list and read')],
-    ['upload', t('write, but not read')],
-    ['public', t('everything')],
-    ['custom', t('as a policy says')],
-  ];
+  const isBlocked = choice === 'custom' ? text === stored || problemOf(text) !== undefined : choice === current;
   return (
-    <form onSubmit={save}>
+    <form onSubmit={submit}>
       <span class="joined">
         <select
-          aria-label={t('What everybody may do')}
+          aria-label={t('Access policy')}
           value={choice}
-          onChange={(event) => setChoice(event.currentTarget.value as Choice)}
+          onChange={(event) => setDraft({ ...draft, choice: event.currentTarget.value as Choice })}
         >
-          {words.map(([name, label]) => (
+          {Object.entries(choices()).map(([name, [label]]) => (
             <option key={name} value={name}>
               {label}
             </option>
           ))}
         </select>
-        <button
-          type="submit"
-          disabled={action.isBusy || (choice === 'custom' ? problemOf(text) !== undefined : choice === choiceOf(value))}
-        >
+        <button type="submit" disabled={isBlocked}>
           {t('Save')}
         </button>
       </span>
-      {choice === 'custom' && <PolicyText label={t('Policy of the bucket')} value={text} onChange={setText} />}
-      {action.error !== undefined && <Problem error={action.error} />}
+      <p class="hint">{choices()[current][1]}</p>
+      {choice === 'custom' && (
+        <PolicyText label={t('Bucket policy')} value={text} onChange={(typed) => setDraft({ ...draft, text: typed })} />
+      )}
     </form>
   );
 }

@@ -1,22 +1,22 @@
-/** Who is told of changes in a bucket. Rules that other programs wrote are shown, and kept as they are. */
+/** A bucket's event notification rules. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ask } from '../base/admin.js';
+import { useDocument } from '../base/documents.js';
 import { useAction, useLoad } from '../base/load.js';
-import { escapeXml, parse, pathOf, put, settingOf } from '../base/s3.js';
+import { escapeXml, pathOf } from '../base/s3.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
-import { Problem, Waiting } from '../ui/notes.js';
-import { Rules, textsOf } from './rules.js';
+import { Pending, Problem } from '../ui/notes.js';
+import { addRule, Filter, Rules, textIn, type Condition, type RuleDocument } from './rules.js';
 
 interface Info {
   readonly region?: string;
   readonly services?: { readonly notifications?: readonly Readonly<Record<string, readonly object[]>>[] };
 }
 
-/** ARNs of what administrators set up; none for who may not see it. */
+/** The ARNs of the configured notification targets. */
 async function targets(signal: AbortSignal): Promise<readonly string[]> {
-  if (!may('admin:ServerInfo')) return [];
   const { region = '', services } = await ask<Info>('info', {}, signal);
   return (services?.notifications ?? []).flatMap((kinds) =>
     Object.entries(kinds).flatMap(([kind, named]) =>
@@ -33,36 +33,63 @@ const WHAT = {
 type What = keyof typeof WHAT;
 
 const wordsFor = (what: What): string =>
-  ({ changes: t('every change'), created: t('new files'), removed: t('deleted files') })[what];
+  ({ changes: t('Object created or removed'), created: t('Object created'), removed: t('Object removed') })[what];
 
-/** In words where it is one of ours. */
-function eventsOf(rule: Element): string {
-  const events = [...rule.querySelectorAll('Event')].map((event) => event.textContent ?? '');
-  const known = (Object.keys(WHAT) as What[]).find((what) => WHAT[what].join() === events.join());
-  return known === undefined ? events.join(', ') : wordsFor(known);
+const eventsOf = (rule: Element): string =>
+  [...rule.querySelectorAll('Event')].map((event) => event.textContent ?? '').join(', ');
+
+function Rule({ rule }: { readonly rule: Element }): JSX.Element {
+  const conditions = [...rule.querySelectorAll('FilterRule')].map((filter): Condition => [
+    textIn(filter, 'Name') === 'suffix' ? t('Suffix') : t('Prefix'),
+    textIn(filter, 'Value'),
+  ]);
+  return (
+    <>
+      <Filter conditions={conditions} />
+      <p>{t('Send {events} to {target}', { events: eventsOf(rule), target: nameOf(textIn(rule, 'Queue')) })}</p>
+    </>
+  );
 }
+
+const nameOf = (arn: string): string => arn.split(':').slice(-2).join(':');
 
 export function Events({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
   const path = pathOf(bucket, '', { notification: '' });
-  const { value, error, reload } = useLoad(
-    async (signal) => ({ text: (await settingOf(path, signal)) ?? '', known: await targets(signal) }),
+  const loaded = useDocument(path);
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const document: RuleDocument = {
     path,
+    wrap: (rules) => `<NotificationConfiguration>${rules}</NotificationConfiguration>`,
+    onChange: () => loaded.reload().then(onChange),
+  };
+  return (
+    <>
+      <Rules
+        document={document}
+        text={loaded.value}
+        consequence={t('The target no longer receives these events, and they cannot be sent later.')}
+      >
+        {(rule) => <Rule rule={rule} />}
+      </Rules>
+      {may('admin:ServerInfo') ? (
+        <NewRule document={document} />
+      ) : (
+        <p class="hint">{t('Adding a rule here requires the admin:ServerInfo permission, to list the targets.')}</p>
+      )}
+    </>
   );
+}
+
+function NewRule({ document }: { readonly document: RuleDocument }): JSX.Element {
+  const loaded = useLoad(targets, 'targets');
   const [what, setWhat] = useState<What>('changes');
   const [prefix, setPrefix] = useState('');
   const [arn, setArn] = useState('');
   const action = useAction();
-  if (error !== undefined) return <Problem error={error} />;
-  if (value === undefined) return <Waiting />;
-  const { known } = value;
-  const rules = value.text === '' ? [] : [...parse(value.text).querySelectorAll('QueueConfiguration')];
-  const save = (next: readonly string[]): void =>
-    action.run(async () => {
-      await put(path, `<NotificationConfiguration>${next.join('')}</NotificationConfiguration>`);
-      setPrefix('');
-      await reload();
-      onChange();
-    });
+  const known = loaded.value;
+  if (known === undefined) return <Pending of={loaded} />;
+  if (known.length === 0)
+    return <p class="hint">{t('No notification target is configured. Add one under Cluster, Configuration.')}</p>;
   const chosen = arn || (known[0] ?? '');
   const add = (event: Event): void => {
     event.preventDefault();
@@ -70,53 +97,42 @@ export function Events({ bucket, onChange }: { readonly bucket: string; readonly
     const filter = prefix === '' ? '' : `<Filter><S3Key>${rule}</S3Key></Filter>`;
     const events = WHAT[what].map((name) => `<Event>${name}</Event>`).join('');
     const queue = `<Queue>${escapeXml(chosen)}</Queue>`;
-    save([...textsOf(rules), `<QueueConfiguration>${filter}${events}${queue}</QueueConfiguration>`]);
+    action.run(async () => {
+      await addRule(document, `<QueueConfiguration>${filter}${events}${queue}</QueueConfiguration>`);
+      setPrefix('');
+    });
   };
   return (
     <>
-      <Rules rules={rules} isBusy={action.isBusy} onChange={save}>
-        {(rule) => (
-          <>
-            <code>{rule.querySelector('Queue')?.textContent?.split(':').slice(-2).join(':')}</code>: {eventsOf(rule)}{' '}
-            {[...rule.querySelectorAll('FilterRule > Value')].map((node, at) => (
-              <code key={at}>{node.textContent}</code>
-            ))}
-          </>
-        )}
-      </Rules>
-      {known.length === 0 ? (
-        <p class="hint">{t('No program is set up to be told. An operator does it with `mts admin config set`.')}</p>
-      ) : (
-        <form class="joined" onSubmit={add}>
-          <select
-            aria-label={t('Of what')}
-            value={what}
-            onChange={(event) => setWhat(event.currentTarget.value as What)}
-          >
-            {(Object.keys(WHAT) as What[]).map((name) => (
-              <option key={name} value={name}>
-                {wordsFor(name)}
-              </option>
-            ))}
-          </select>
-          <input
-            aria-label={t('Names begin with')}
-            placeholder={t('all names, or logs/')}
-            value={prefix}
-            onInput={(event) => setPrefix(event.currentTarget.value)}
-          />
-          <select aria-label={t('Who is told')} value={chosen} onChange={(event) => setArn(event.currentTarget.value)}>
-            {known.map((one) => (
-              <option key={one} value={one}>
-                {one.split(':').slice(-2).join(':')}
-              </option>
-            ))}
-          </select>
-          <button type="submit" disabled={action.isBusy}>
-            {t('Add')}
-          </button>
-        </form>
-      )}
+      <form class="joined" onSubmit={add}>
+        <select
+          aria-label={t('Event types')}
+          value={what}
+          onChange={(event) => setWhat(event.currentTarget.value as What)}
+        >
+          {(Object.keys(WHAT) as What[]).map((name) => (
+            <option key={name} value={name}>
+              {wordsFor(name)}
+            </option>
+          ))}
+        </select>
+        <input
+          aria-label={t('Prefix')}
+          placeholder={t('Prefix, such as logs/')}
+          value={prefix}
+          onInput={(event) => setPrefix(event.currentTarget.value)}
+        />
+        <select aria-label={t('Target')} value={chosen} onChange={(event) => setArn(event.currentTarget.value)}>
+          {known.map((one) => (
+            <option key={one} value={one}>
+              {nameOf(one)}
+            </option>
+          ))}
+        </select>
+        <button type="submit" disabled={action.isBusy}>
+          {t('Add rule')}
+        </button>
+      </form>
       {action.error !== undefined && <Problem error={action.error} />}
     </>
   );

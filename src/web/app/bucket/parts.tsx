@@ -1,42 +1,61 @@
-/** Settings of a bucket that are one choice each. */
+/** Bucket settings that are a single choice each: versioning, quota, default encryption and default retention. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { tell, type Bucket } from '../base/admin.js';
-import { call } from '../base/http.js';
-import { useAction, useLoad } from '../base/load.js';
-import { parse, pathOf, put, settingOf } from '../base/s3.js';
+import { listBuckets, quotaOf, tell, type Bucket } from '../base/admin.js';
+import { expectUnchanged, replaceDocument, useDocument } from '../base/documents.js';
+import { size } from '../base/format.js';
+import { useAction, type Loaded } from '../base/load.js';
+import { parse, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
-import { Problem, Waiting } from '../ui/notes.js';
+import { parseVersioning } from '../base/versioning.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Pending, Problem } from '../ui/notes.js';
+import { textIn } from './rules.js';
 
 interface PartProps<T> {
   readonly bucket: T;
   readonly onChange: () => void;
 }
 
+/** A document of the bucket, and a function that replaces it unless it changed after it was loaded. */
+export function useSetting(
+  bucket: string,
+  name: string,
+  onChange: () => void,
+): readonly [Loaded<string>, (next: string) => Promise<void>] {
+  const path = pathOf(bucket, '', { [name]: '' });
+  const loaded = useDocument(path);
+  const save = async (next: string): Promise<void> => {
+    await replaceDocument(path, loaded.value ?? '', next);
+    await loaded.reload();
+    onChange();
+  };
+  return [loaded, save];
+}
+
 interface SwitchProps {
   readonly label: string;
   readonly isOn: boolean;
-  readonly onChange: (isOn: boolean) => Promise<void>;
+  readonly onEnable: () => Promise<void>;
+  /** Asks for confirmation; the switch stays on until `isOn` changes. */
+  readonly onDisable: () => void;
   readonly isFixed?: boolean;
 }
 
-function Switch({ label, isOn, onChange, isFixed }: SwitchProps): JSX.Element {
+function Switch({ label, isOn, onEnable, onDisable, isFixed }: SwitchProps): JSX.Element {
   const { isBusy, error, run } = useAction();
-  // It moves at once, and back where the server says no.
-  const [isShownOn, setShownOn] = useState(isOn);
-  useEffect(() => setShownOn(isOn), [isOn, error]);
   return (
     <>
       <label class="switch">
         <input
           type="checkbox"
           role="switch"
-          checked={isShownOn}
+          checked={isOn || isBusy}
           disabled={isBusy || isFixed === true}
           onChange={(event) => {
-            const wanted = event.currentTarget.checked;
-            setShownOn(wanted);
-            run(() => onChange(wanted));
+            event.currentTarget.checked = true;
+            if (isOn) onDisable();
+            else run(onEnable);
           }}
         />
         {label}
@@ -47,51 +66,88 @@ function Switch({ label, isOn, onChange, isFixed }: SwitchProps): JSX.Element {
 }
 
 export function Versioning({ bucket: { name, details }, onChange }: PartProps<Bucket>): JSX.Element {
-  const set = async (isOn: boolean): Promise<void> => {
-    const status = isOn ? 'Enabled' : 'Suspended';
-    const document = `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
-    await put(pathOf(name, '', { versioning: '' }), document);
-    onChange();
-  };
+  const [loaded, save] = useSetting(name, 'versioning', onChange);
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const { status, excludedPrefixes } = parseVersioning(loaded.value);
+  const set = (next: string): Promise<void> =>
+    save(`<VersioningConfiguration><Status>${next}</Status></VersioningConfiguration>`);
+  const suspend = (): void =>
+    confirmAction({
+      title: t('Suspend versioning?'),
+      action: t('Suspend'),
+      consequences: [
+        t('Existing versions are kept. Objects written from now on are lost permanently when overwritten or deleted.'),
+        excludedPrefixes.length > 0 && t('The list of excluded prefixes is discarded.'),
+      ],
+      run: () => set('Suspended'),
+    });
   return (
     <>
-      <Switch label={t('Keep versions')} isOn={details.versioning} isFixed={details.locking} onChange={set} />
-      {details.locking && <p class="hint">{t('A bucket whose files can be locked keeps them always.')}</p>}
-      {details.versioningSuspended && <p class="hint">{t('Suspended: versions of before are still there.')}</p>}
+      <Switch
+        label={t('Enable versioning')}
+        isOn={status === 'enabled'}
+        isFixed={details.locking}
+        onEnable={() => set('Enabled')}
+        onDisable={suspend}
+      />
+      {details.locking && <p class="hint">{t('Versioning cannot be suspended on a bucket with Object Lock.')}</p>}
+      {status === 'unversioned' && <p class="hint">{t('Once enabled, versioning can only be suspended.')}</p>}
+      {status === 'suspended' && <p class="hint">{t('Versioning is suspended. Existing versions are kept.')}</p>}
+      {excludedPrefixes.length > 0 && (
+        <p class="hint">{t('Excluded from versioning: {prefixes}', { prefixes: excludedPrefixes.join(', ') })}</p>
+      )}
     </>
   );
 }
 
 const GIB = 1024 ** 3;
 
-export function Quota({ bucket: { name, details }, onChange }: PartProps<Bucket>): JSX.Element {
-  const known = details.quota?.size || details.quota?.quota || 0;
-  const [text, setText] = useState('');
-  useEffect(() => setText(known === 0 ? '' : String(Number((known / GIB).toFixed(3)))), [known]);
+export function Quota({ bucket, onChange }: PartProps<Bucket>): JSX.Element {
+  const { name } = bucket;
+  const known = quotaOf(bucket);
+  const shown = known === 0 ? '' : String(Number((known / GIB).toPrecision(6)));
+  const [text, setText] = useState(shown);
+  useEffect(() => setText(shown), [shown]);
   const { isBusy, error, run } = useAction();
-  const bytes = Math.round(Number(text) * GIB);
+  const bytes = Math.ceil(Number(text) * GIB);
+  const apply = async (): Promise<void> => {
+    const current = (await listBuckets()).find((one) => one.name === name);
+    expectUnchanged(known, current && quotaOf(current));
+    await tell('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
+    onChange();
+  };
   const save = (event: Event): void => {
     event.preventDefault();
-    run(async () => {
-      await tell('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
-      onChange();
+    if (bytes > bucket.size) return run(apply);
+    confirmAction({
+      title: bytes === 0 ? t('Remove the quota?') : t('Set the quota to {size}?', { size: size(bytes) }),
+      action: t('Save'),
+      consequences: [
+        bytes === 0
+          ? t('The bucket can then grow without limit.')
+          : t('The bucket already holds {size}, so all uploads will be rejected.', { size: size(bucket.size) }),
+      ],
+      run: apply,
     });
   };
   return (
-    <form class="joined" onSubmit={save}>
-      <input
-        type="number"
-        min="0"
-        step="any"
-        aria-label={t('Quota in GiB')}
-        placeholder={t('none')}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
-      />
-      <span class="unit">GiB</span>
-      <button type="submit" disabled={isBusy || !(bytes >= 0) || bytes === known}>
-        {t('Save')}
-      </button>
+    <form onSubmit={save}>
+      <span class="joined">
+        <input
+          type="number"
+          min="0"
+          step="any"
+          aria-label={t('Quota in GiB')}
+          placeholder={t('No quota')}
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+        <span class="unit">GiB</span>
+        <button type="submit" disabled={isBusy || !(bytes >= 0) || text === shown || bytes === known}>
+          {t('Save')}
+        </button>
+      </span>
+      {known > 0 && <p class="hint">{t('{used} of {size} used', { used: size(bucket.size), size: size(known) })}</p>}
       {error !== undefined && <Problem error={error} />}
     </form>
   );
@@ -100,84 +156,119 @@ export function Quota({ bucket: { name, details }, onChange }: PartProps<Bucket>
 const SSE = `<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>`;
 
 export function Encryption({ bucket, onChange }: PartProps<string>): JSX.Element {
-  const path = pathOf(bucket, '', { encryption: '' });
-  const { value, error, reload } = useLoad(async (signal) => (await settingOf(path, signal)) ?? '', path);
-  if (error !== undefined) return <Problem error={error} />;
-  if (value === undefined) return <Waiting />;
-  const set = async (isOn: boolean): Promise<void> => {
-    if (isOn) await put(path, SSE);
-    else await call(path, { method: 'DELETE' });
-    await reload();
-    onChange();
-  };
-  const key = parse(value).querySelector('KMSMasterKeyID')?.textContent;
+  const [loaded, save] = useSetting(bucket, 'encryption', onChange);
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const root = parse(loaded.value).documentElement;
+  const key = textIn(root, 'KMSMasterKeyID');
+  const kind = textIn(root, 'SSEAlgorithm') === 'AES256' ? 'SSE-S3' : 'SSE-KMS';
+  const current = key === '' ? kind : t('{kind} with key {name}', { kind, name: key });
+  const disable = (): void =>
+    confirmAction({
+      title: t('Disable default encryption?'),
+      action: t('Disable'),
+      subject: current,
+      consequences: [t('New objects are no longer encrypted by default. Existing objects stay encrypted.')],
+      run: () => save(''),
+    });
   return (
     <>
-      <Switch label={t('Encrypt new files')} isOn={value !== ''} onChange={set} />
-      {key !== undefined && key !== null && <p class="hint">{t('With the key {name}.', { name: key })}</p>}
+      <Switch
+        label={t('Encrypt new objects')}
+        isOn={loaded.value !== ''}
+        onEnable={() => save(SSE)}
+        onDisable={disable}
+      />
+      {loaded.value !== '' && <p class="hint">{current}</p>}
     </>
   );
 }
 
-type Mode = '' | 'GOVERNANCE' | 'COMPLIANCE';
+interface DefaultRetention {
+  /** Empty, GOVERNANCE or COMPLIANCE. */
+  readonly mode: string;
+  readonly period: string;
+  readonly unit: 'Days' | 'Years';
+}
+
+function retentionIn(text: string): DefaultRetention {
+  const root = parse(text).documentElement;
+  const unit = Number(textIn(root, 'Years')) > 0 ? 'Years' : 'Days';
+  return { mode: textIn(root, 'Mode'), period: textIn(root, unit), unit };
+}
+
+function explain({ mode, period, unit }: DefaultRetention): string {
+  const count = Number(period);
+  const values = { period: unit === 'Years' ? t('{count|year|years}', { count }) : t('{count|day|days}', { count }) };
+  if (mode === '') return t('New object versions are not locked by default.');
+  return mode === 'COMPLIANCE'
+    ? t(
+        'Compliance mode: for {period}, no user, including root, can delete a new object version or shorten its retention.',
+        values,
+      )
+    : t(
+        'Governance mode: for {period}, only users with s3:BypassGovernanceRetention can delete a new object version or shorten its retention.',
+        values,
+      );
+}
 
 export function Retention({ bucket, onChange }: PartProps<string>): JSX.Element {
-  const path = pathOf(bucket, '', { 'object-lock': '' });
-  const { value, error, reload } = useLoad(async (signal) => (await settingOf(path, signal)) ?? '', path);
-  const [draft, setDraft] = useState<{ readonly mode: Mode; readonly days: string }>({ mode: '', days: '30' });
-  useEffect(() => {
-    if (value === undefined || value === '') return;
-    const document = parse(value);
-    const years = Number(document.querySelector('Years')?.textContent ?? 0);
-    const mode = (document.querySelector('Mode')?.textContent ?? '') as Mode;
-    setDraft({ mode, days: document.querySelector('Days')?.textContent ?? String(years === 0 ? 30 : years * 365) });
-  }, [value]);
-  const action = useAction();
-  const save = (event: Event): void => {
+  const [loaded, save] = useSetting(bucket, 'object-lock', onChange);
+  const [edited, setDraft] = useState<DefaultRetention>();
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const current = retentionIn(loaded.value);
+  const draft = edited ?? current;
+  const { mode, period, unit } = draft;
+  const submit = (event: Event): void => {
     event.preventDefault();
-    action.run(async () => {
-      const { mode, days } = draft;
-      const rule =
-        mode === ''
-          ? ''
-          : `<Rule><DefaultRetention><Mode>${mode}</Mode><Days>${Number(days)}</Days></DefaultRetention></Rule>`;
-      await put(
-        path,
-        `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${rule}</ObjectLockConfiguration>`,
-      );
-      await reload();
-      onChange();
+    const rule =
+      mode === ''
+        ? ''
+        : `<Rule><DefaultRetention><Mode>${mode}</Mode><${unit}>${Number(period)}</${unit}></DefaultRetention></Rule>`;
+    const document = `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${rule}</ObjectLockConfiguration>`;
+    confirmAction({
+      title: t('Change the default retention?'),
+      action: t('Save'),
+      consequences: [explain(draft), t('Existing object versions keep their retention.')],
+      run: () => save(document).then(() => setDraft(undefined)),
     });
   };
-  const problem = error ?? action.error;
-  if (value === undefined && error === undefined) return <Waiting />;
   return (
-    <form onSubmit={save}>
+    <form onSubmit={submit}>
       <span class="joined">
         <select
-          aria-label={t('How strict')}
-          value={draft.mode}
-          onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value as Mode })}
+          aria-label={t('Retention mode')}
+          value={mode}
+          onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}
         >
-          <option value="">{t('not kept')}</option>
-          <option value="GOVERNANCE">{t('unless somebody may override it')}</option>
-          <option value="COMPLIANCE">{t('whoever asks')}</option>
+          <option value="">{t('None')}</option>
+          <option value="GOVERNANCE">{t('Governance')}</option>
+          <option value="COMPLIANCE">{t('Compliance')}</option>
         </select>
         <input
           type="number"
+          class="short"
           min="1"
-          max="36500"
-          aria-label={t('Days')}
-          disabled={draft.mode === ''}
-          value={draft.days}
-          onInput={(event) => setDraft({ ...draft, days: event.currentTarget.value })}
+          max={unit === 'Years' ? '100' : '36500'}
+          aria-label={t('Retention period')}
+          disabled={mode === ''}
+          value={period}
+          onInput={(event) => setDraft({ ...draft, period: event.currentTarget.value })}
         />
-        <span class="unit">{t('days')}</span>
-        <button type="submit" disabled={action.isBusy}>
+        <select
+          class="short"
+          aria-label={t('Unit')}
+          disabled={mode === ''}
+          value={unit}
+          onChange={(event) => setDraft({ ...draft, unit: event.currentTarget.value === 'Years' ? 'Years' : 'Days' })}
+        >
+          <option value="Days">{t('days')}</option>
+          <option value="Years">{t('years')}</option>
+        </select>
+        <button type="submit" disabled={explain(draft) === explain(current) || (mode !== '' && !(Number(period) >= 1))}>
           {t('Save')}
         </button>
       </span>
-      {problem !== undefined && <Problem error={problem} />}
+      <p class="hint">{explain(current)}</p>
     </form>
   );
 }

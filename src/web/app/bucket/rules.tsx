@@ -1,40 +1,91 @@
-/** The rules in a document of a bucket, each to be taken out. */
+/** The rules of a lifecycle or notification configuration. Rules that other clients wrote are preserved as they are. */
 import type { ComponentChildren, JSX } from 'preact';
+import { conflict, updateDocument } from '../base/documents.js';
+import { parse } from '../base/s3.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Icon } from '../ui/icon.js';
 
+export interface RuleDocument {
+  readonly path: string;
+  /** Builds the document from serialized rules. */
+  readonly wrap: (rules: string) => string;
+  /** Called after each change. */
+  readonly onChange: () => Promise<void>;
+}
+
+/** The serializer declares each element's namespace, but the document that is sent has none. */
+const serialize = (rule: Element): string =>
+  new XMLSerializer().serializeToString(rule).replace(/^(<\w+) xmlns="[^"]*"/, '$1');
+
+const rulesIn = (text: string): readonly Element[] =>
+  [...parse(text).documentElement.children].filter(({ tagName }) => tagName !== 'ExpiryUpdatedAt');
+
+async function updateRules(
+  { path, wrap, onChange }: RuleDocument,
+  change: (current: readonly string[]) => readonly string[],
+): Promise<void> {
+  await updateDocument(path, (current) => wrap(change(rulesIn(current).map(serialize)).join('')));
+  await onChange();
+}
+
+export const addRule = (document: RuleDocument, rule: string): Promise<void> =>
+  updateRules(document, (current) => [...current, rule]);
+
 interface RulesProps {
-  readonly rules: readonly Element[];
-  readonly isBusy: boolean;
-  /** Given what is left, as it is to be put into the document. */
-  readonly onChange: (texts: readonly string[]) => void;
-  /** What a rule does. */
+  readonly document: RuleDocument;
+  readonly text: string;
+  /** Of removing a rule. */
+  readonly consequence: string;
+  /** Describes a rule. */
   readonly children: (rule: Element) => ComponentChildren;
 }
 
-/** Serialized, an element names the namespace that it had; the document around it has none. */
-export const textsOf = (rules: readonly Element[]): string[] =>
-  rules.map((rule) => new XMLSerializer().serializeToString(rule).replace(/ xmlns="[^"]*"/g, ''));
-
-export function Rules({ rules, isBusy, onChange, children }: RulesProps): JSX.Element | null {
-  if (rules.length === 0) return null;
-  const texts = textsOf(rules);
+export function Rules({ document, text, consequence, children }: RulesProps): JSX.Element {
+  const rules = rulesIn(text);
+  if (rules.length === 0) return <p class="rules hint">{t('No rules.')}</p>;
+  const remove = (rule: Element): void =>
+    confirmAction({
+      title: t('Remove this rule?'),
+      action: t('Remove'),
+      subject: children(rule),
+      consequences: [consequence],
+      run: () =>
+        updateRules(document, (current) => {
+          const index = current.indexOf(serialize(rule));
+          if (index < 0) throw conflict();
+          return current.toSpliced(index, 1);
+        }),
+    });
   return (
     <ul class="rules">
-      {rules.map((rule, index) => (
-        <li key={texts[index]}>
-          <span>{children(rule)}</span>
-          <button
-            type="button"
-            class="quiet bare"
-            aria-label={t('Remove the rule')}
-            disabled={isBusy}
-            onClick={() => onChange(texts.filter((_, other) => other !== index))}
-          >
+      {rules.map((rule) => (
+        <li key={serialize(rule)}>
+          <div>{children(rule)}</div>
+          <button type="button" class="quiet bare" aria-label={t('Remove rule')} onClick={() => remove(rule)}>
             <Icon name="close" />
           </button>
         </li>
       ))}
     </ul>
+  );
+}
+
+export const textIn = (rule: Element, selector: string): string => rule.querySelector(selector)?.textContent ?? '';
+
+export type Condition = readonly [label: string, value: string];
+
+/** The objects that a rule applies to. Conditions with an empty value are not set. */
+export function Filter({ conditions }: { readonly conditions: readonly Condition[] }): JSX.Element {
+  const set = conditions.filter(([, value]) => value !== '');
+  return (
+    <span class="filter">
+      {set.length === 0 && <b>{t('All objects')}</b>}
+      {set.map(([label, value]) => (
+        <span key={label + value}>
+          <b>{label}</b> <code>{value}</code>{' '}
+        </span>
+      ))}
+    </span>
   );
 }

@@ -1,7 +1,7 @@
 /** How a bucket behaves. Each part is saved by itself, and says what it means. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { listBuckets } from '../base/admin.js';
+import { listBuckets, type Bucket } from '../base/admin.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
 import { addressOf, go } from '../base/place.js';
@@ -16,12 +16,13 @@ import { Tags } from '../ui/tags.js';
 import { Encryption, Quota, Retention, Versioning } from './parts.js';
 import { Access } from './access.js';
 import { Events } from './events.js';
-import { Expiry } from './expiry.js';
+import { Lifecycle } from './lifecycle.js';
 
 export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Element {
   const { value, error, reload } = useLoad(async (signal) => {
     const found = (await listBuckets(signal)).find(({ name }) => name === bucket);
-    if (found === undefined) throw new Error(t('There is no bucket {name}, or you may not see it.', { name: bucket }));
+    if (found === undefined)
+      throw new Error(t('The bucket {name} does not exist, or you do not have access to it.', { name: bucket }));
     return found;
   }, bucket);
   const changed = (): void => {
@@ -38,39 +39,51 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
       {value === undefined && error === undefined && <Waiting />}
       {value !== undefined && (
         <div class="settings">
-          <Part
-            title={t('Versions')}
-            about={t('What is replaced or deleted stays as an older version, and can be brought back.')}
-          >
+          <Part title={t('Versioning')} about={t('Keep previous versions of overwritten and deleted objects.')}>
             <Versioning bucket={value} onChange={changed} />
           </Part>
           {may('admin:SetBucketQuota') && (
-            <Part title={t('Quota')} about={t('How much the bucket may hold. What would be more is refused.')}>
+            <Part
+              title={t('Quota')}
+              about={t('The maximum size of the bucket. Uploads that would exceed it are rejected.')}
+            >
               <Quota bucket={value} onChange={changed} />
             </Part>
           )}
-          <Part title={t('Access without keys')} about={t('What everybody may do who knows the address.')}>
+          <Part
+            title={t('Anonymous access')}
+            about={t('The bucket policy controls what clients can do without credentials.')}
+          >
             <Access bucket={bucket} onChange={changed} />
           </Part>
-          <Part title={t('Expiry')} about={t('Files go by themselves after a time.')}>
-            <Expiry bucket={bucket} onChange={changed} />
+          <Part title={t('Lifecycle rules')} about={t('Delete objects automatically when they reach a given age.')}>
+            <Lifecycle bucket={bucket} onChange={changed} />
           </Part>
-          <Part title={t('Events')} about={t('Other programs are told of changes.')}>
+          <Part
+            title={t('Event notifications')}
+            about={t('Send object events to a webhook, message queue or database.')}
+          >
             <Events bucket={bucket} onChange={changed} />
           </Part>
-          <Part title={t('Encryption')} about={t('New files are encrypted on the drives, whatever their senders say.')}>
+          <Part
+            title={t('Encryption')}
+            about={t('Apply server-side encryption to new objects by default. Requires a KMS.')}
+          >
             <Encryption bucket={bucket} onChange={changed} />
           </Part>
           {value.details.locking && (
-            <Part title={t('Retention')} about={t('New files cannot be deleted or replaced for a time.')}>
+            <Part
+              title={t('Default retention')}
+              about={t('Object Lock protects new object versions from deletion for this period.')}
+            >
               <Retention bucket={bucket} onChange={changed} />
             </Part>
           )}
-          <Part title={t('Tags')} about={t('For people and programs; they change nothing here.')}>
+          <Part title={t('Tags')} about={t('Key-value pairs for organizing buckets.')}>
             <Tags path={pathOf(bucket, '', { tagging: '' })} />
           </Part>
-          <Part title={t('Remove the bucket')} about={t('With everything that is in it.')}>
-            <RemoveBucket bucket={bucket} objects={value.objects} />
+          <Part title={t('Delete bucket')} about={t('Permanently delete the bucket and its contents.')}>
+            <RemoveBucket bucket={value} />
           </Part>
         </div>
       )}
@@ -94,25 +107,28 @@ const Part = ({ title, about, children }: PartProps): JSX.Element => (
   </section>
 );
 
-function RemoveBucket({ bucket, objects }: { readonly bucket: string; readonly objects: number }): JSX.Element {
+function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly bucket: Bucket }): JSX.Element {
   const [isAsking, setAsking] = useState(false);
   const [typed, setTyped] = useState('');
   const { isBusy, error, run } = useAction();
   const remove = (): void =>
     run(async () => {
-      await call(pathOf(bucket), { method: 'DELETE', headers: { 'x-minio-force-delete': 'true' } });
-      tellUser(t('The bucket {name} was removed.', { name: bucket }));
+      await call(pathOf(bucket), {
+        method: 'DELETE',
+        headers: details.locking ? {} : { 'x-minio-force-delete': 'true' },
+      });
+      tellUser(t('Deleted bucket {name}.', { name: bucket }));
       go(addressOf([]));
     });
   return (
     <>
       <button type="button" class="danger" onClick={() => setAsking(true)}>
-        {t('Remove …')}
+        {t('Delete bucket')}
       </button>
       {isAsking && (
         <Dialog
-          title={t('Remove the bucket {name}?', { name: bucket })}
-          action={t('Remove')}
+          title={t('Delete bucket {name}?', { name: bucket })}
+          action={t('Delete')}
           isDangerous
           isBlocked={typed !== bucket}
           isBusy={isBusy}
@@ -121,12 +137,12 @@ function RemoveBucket({ bucket, objects }: { readonly bucket: string; readonly o
           onClose={() => setAsking(false)}
         >
           <p>
-            {t(
-              'It holds {count|object|objects}, as last counted. All of them go, with all versions, and cannot be brought back.',
-              { count: objects },
-            )}
+            {details.locking
+              ? t('This bucket has Object Lock, so it can only be deleted when it is empty.')
+              : t('All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.')}
           </p>
-          <TextField label={t('Type the name of the bucket')} value={typed} onChange={setTyped} isFirst />
+          {objects > 0 && <p>{t('The last scan counted {count|object|objects}.', { count: objects })}</p>}
+          <TextField label={t('Type the bucket name to confirm')} value={typed} onChange={setTyped} isFirst />
         </Dialog>
       )}
     </>

@@ -22,7 +22,7 @@ export function Cluster(): JSX.Element {
       title={t('Cluster')}
       root="cluster"
       tabs={[
-        { name: t('Map'), view: () => <ClusterMap now={now} /> },
+        { name: t('Overview'), view: () => <ClusterMap now={now} /> },
         { name: t('Healing'), part: 'healing', isAllowed: may('admin:Heal'), view: () => <Healing now={now} /> },
         { name: t('Traffic'), part: 'traffic', view: () => <TrafficView /> },
         {

@@ -1,14 +1,23 @@
-/** What administrators set for the whole cluster. What the environment says counts more, and is shown as fixed. */
+/** The editor of the server configuration. Environment variables override it and are shown read-only. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { adminPath, ask } from '../base/admin.js';
-import { call } from '../base/http.js';
+import { ask } from '../base/admin.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
-import { Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Pending, Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
+import {
+  readConfig,
+  removedTargets,
+  saveTargets,
+  saveValues,
+  targetsIn,
+  valuesIn,
+  type Config,
+} from './config-lines.js';
 
 interface Help {
   readonly key: string;
@@ -20,24 +29,6 @@ interface Help {
 const helpFor = async (subsystem: string, signal: AbortSignal): Promise<readonly Help[]> =>
   (await ask<{ keysHelp: readonly Help[] }>('help-config-kv', { subSys: subsystem }, signal)).keysHelp;
 
-const linesOf = async (subsystem: string, signal: AbortSignal): Promise<string> =>
-  (await call(adminPath('get-config-kv', { key: subsystem }), { signal })).text();
-
-/** `api requests_max=0 cors_allow_origin="a b"`: names and values. */
-const valuesIn = (line: string): ReadonlyMap<string, string> =>
-  new Map(
-    [...line.matchAll(/ (\w+)=(?:"([^"]*)"|(\S*))/g)].map(([, name = '', quoted, plain = '']) => [
-      name,
-      quoted ?? plain,
-    ]),
-  );
-
-/** Gives whether it counts at once. */
-async function save(lines: string): Promise<boolean> {
-  const answer = await call(adminPath('set-config-kv'), { method: 'PUT', body: lines });
-  return answer.headers.has('x-minio-config-applied');
-}
-
 export function Configuration(): JSX.Element {
   const { value, error, reload } = useLoad((signal) => helpFor('', signal), 'settings');
   const [edited, setEdited] = useState<Help>();
@@ -45,7 +36,7 @@ export function Configuration(): JSX.Element {
     return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
   return (
     <>
-      <Table columns={[t('Settings'), t('What for')]}>
+      <Table columns={[t('Subsystem'), t('Description')]}>
         {value.map((one) => (
           <tr key={one.key}>
             <th scope="row">
@@ -68,48 +59,69 @@ interface EditProps {
 }
 
 function Edit({ subsystem: { key, description, multipleTargets }, onClose }: EditProps): JSX.Element {
-  const known = useLoad(
-    async (signal) => ({ help: await helpFor(key, signal), lines: await linesOf(key, signal) }),
+  const loaded = useLoad(
+    async (signal) => ({ help: await helpFor(key, signal), config: await readConfig(key, signal) }),
     key,
   );
   const [changes, setChanges] = useState<Readonly<Record<string, string>>>({});
-  const [text, setText] = useState<string>();
+  const [edited, setEdited] = useState<string>();
   const { isBusy, error, run } = useAction();
-  const lines = known.value?.lines ?? '';
-  const pairs = Object.entries(changes).map(([name, value]) => `${name}="${value}"`);
-  const submit = (): void =>
-    run(async () => {
-      const isLive = await save(multipleTargets ? (text ?? lines) : `${key} ${pairs.join(' ')}`);
-      tellUser(isLive ? t('Saved. It counts at once.') : t('Saved. It counts when the servers start again.'));
-      onClose();
+  const { help = [], config } = loaded.value ?? {};
+  const lines = [...(config?.targets.values() ?? [])].map((line) => `${line}\n`).join('');
+  const text = edited ?? lines;
+  const done = (outcome: string): void => {
+    tellUser(outcome);
+    onClose();
+  };
+  const submit = async (seen: Config): Promise<void> => {
+    if (!multipleTargets) return done(await saveValues(key, seen, changes));
+    const wanted = targetsIn(key, text);
+    const save = (): Promise<void> => saveTargets(key, seen, wanted).then(done);
+    const removed = removedTargets(seen, wanted);
+    if (removed.length === 0) return save();
+    confirmAction({
+      title: t('Remove {count|target|targets}?', { count: removed.length }),
+      action: t('Remove'),
+      subject: removed.join(', '),
+      consequences: [t('The server stops using them. Their settings, including secrets, are deleted.')],
+      run: save,
     });
-  const isChanged = multipleTargets ? text !== undefined && text !== lines : pairs.length > 0;
+  };
   return (
     <Dialog
       title={key}
       action={t('Save')}
       isWide
-      isBlocked={!isChanged}
+      isBlocked={multipleTargets ? text === lines : Object.keys(changes).length === 0}
       isBusy={isBusy}
-      error={error ?? known.error}
-      onSubmit={submit}
+      error={error}
+      onSubmit={() => config !== undefined && run(() => submit(config))}
       onClose={onClose}
     >
       <p class="hint">{description}</p>
-      {known.value === undefined && known.error === undefined && <Waiting />}
-      {known.value !== undefined && multipleTargets && (
+      {config === undefined && <Pending of={loaded} />}
+      {config !== undefined && config.variables.length > 0 && (
+        <p class="hint">
+          {t('These environment variables override the values below:')} <code>{config.variables.join(', ')}</code>
+        </p>
+      )}
+      {config !== undefined && multipleTargets && (
         <>
           <textarea
             class="code"
             rows={6}
             spellcheck={false}
-            aria-label={t('Settings of {name}', { name: key })}
-            value={text ?? lines}
-            onInput={(event) => setText(event.currentTarget.value)}
+            aria-label={t('Settings for {name}', { name: key })}
+            value={text}
+            onInput={(event) => setEdited(event.currentTarget.value)}
           />
-          <p class="hint">{t('A line for each target: {example}', { example: `${key}:name key=value` })}</p>
-          <dl class="facts">
-            {known.value.help.map((one) => (
+          <p class="hint">
+            {t('One line per target: {example}. Delete a line to remove its target. Stored secrets are not shown.', {
+              example: `${key}:name key=value`,
+            })}
+          </p>
+          <dl class="facts keys">
+            {help.map((one) => (
               <div key={one.key}>
                 <dt class="code">{one.key}</dt>
                 <dd>{one.description}</dd>
@@ -118,8 +130,8 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
           </dl>
         </>
       )}
-      {known.value !== undefined && !multipleTargets && (
-        <Values help={known.value.help} lines={lines} changes={changes} onChange={setChanges} />
+      {config !== undefined && !multipleTargets && (
+        <Values help={help} stored={valuesIn(config.targets.get(key))} changes={changes} onChange={setChanges} />
       )}
     </Dialog>
   );
@@ -127,32 +139,23 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
 
 interface ValuesProps {
   readonly help: readonly Help[];
-  readonly lines: string;
+  readonly stored: ReadonlyMap<string, string>;
   readonly changes: Readonly<Record<string, string>>;
   readonly onChange: (changes: Readonly<Record<string, string>>) => void;
 }
 
-function Values({ help, lines, changes, onChange }: ValuesProps): JSX.Element {
-  const stored = valuesIn(lines.split('\n').find((line) => !line.startsWith('#')) ?? '');
-  const fixed = lines.split('\n').filter((line) => line.startsWith('#'));
-  return (
-    <>
-      {fixed.length > 0 && (
-        <p class="hint">
-          {t('The environment of the servers counts more:')}{' '}
-          <code>{fixed.map((line) => line.slice(2)).join(', ')}</code>
-        </p>
-      )}
-      {help.map((one) => (
-        <TextField
-          key={one.key}
-          label={one.key}
-          hint={one.description}
-          value={changes[one.key] ?? stored.get(one.key) ?? ''}
-          onChange={(value) => onChange({ ...changes, [one.key]: value })}
-          more={{ placeholder: one.type }}
-        />
-      ))}
-    </>
-  );
-}
+/** The server omits `enable=on` and secrets that are set. */
+const Values = ({ help, stored, changes, onChange }: ValuesProps): JSX.Element => (
+  <>
+    {help.map(({ key, type, description }) => (
+      <TextField
+        key={key}
+        label={key}
+        hint={description}
+        value={changes[key] ?? stored.get(key) ?? (key === 'enable' ? 'on' : '')}
+        onChange={(value) => onChange({ ...changes, [key]: value })}
+        more={{ placeholder: stored.has(key) || key in changes ? type : t('Set, but not shown') }}
+      />
+    ))}
+  </>
+);

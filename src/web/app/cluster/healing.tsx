@@ -4,10 +4,11 @@ import { useEffect, useState } from 'preact/hooks';
 import type { DriveView } from '../../../operations/cluster/cluster-state.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
 import { ask, listBuckets, tell } from '../base/admin.js';
-import { count, duration, rate, size, time } from '../base/format.js';
+import { expectUnchanged } from '../base/documents.js';
+import { duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
-import { Dialog } from '../ui/dialog.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
@@ -21,22 +22,24 @@ export function Healing({ now }: { readonly now: Loaded<ClusterNow> }): JSX.Elem
   const backgrounds = (value.info.servers ?? []).flatMap(({ mts }) => mts?.background ?? []);
   const total = (of: (one: (typeof backgrounds)[number]) => number): number =>
     backgrounds.reduce((sum, one) => sum + of(one), 0);
-  if (value.background === undefined)
-    return <Empty title={t('A single drive has no others that it could be healed from.')} />;
+  if (value.state.drivesOnline + value.state.drivesOffline === 1)
+    return <Empty title={t('Healing is not available on a single drive, which has no parity.')} />;
+  const problem = error ?? value.problem;
   return (
     <>
+      {problem !== undefined && <Problem error={problem} />}
       <section class="set">
-        <h2>{t('Drives that are being filled')}</h2>
-        {drives.length === 0 ? (
-          <p class="hint">{t('None. Drives that come back or are replaced are filled without being asked.')}</p>
+        <h2>{t('Drives being healed')}</h2>
+        {drives.length === 0 && problem === undefined ? (
+          <p class="hint">{t('None. Replaced and reconnected drives are healed automatically.')}</p>
         ) : (
           drives.map((drive) => <HealingDrive key={drive.endpoint} drive={drive} />)
         )}
       </section>
       <section class="set">
-        <h2>{t('Healed by the way')}</h2>
+        <h2>{t('Background healing')}</h2>
         <p>
-          {t('{items|object|objects} since the servers started, {size}; {queued} wait, {failed} could not be healed.', {
+          {t('{items|object|objects} ({size}) healed since server start, {queued} queued, {failed} failed.', {
             items: total(({ itemsHealed }) => itemsHealed),
             size: size(total(({ bytesHealed }) => bytesHealed)),
             queued: total(({ queued }) => queued),
@@ -65,11 +68,11 @@ function HealingDrive({ drive }: { readonly drive: DriveView }): JSX.Element {
       <p>
         <b class="code">{endpoint}</b> <span class="healed">{Math.floor(percent)} %</span>
       </p>
-      <Meter label={t('{name} is healed', { name: endpoint })} value={percent / 100} tone="good" />
+      <Meter label={t('Healing progress of {name}', { name: endpoint })} value={percent / 100} tone="good" />
       <p class="hint">
         {t('{count|version|versions} healed, {failed} failed', { count: itemsHealed, failed: itemsFailed })}
         {bytesPerSecond > 0 && ` · ${rate(bytesPerSecond)}`}
-        {remainingMs !== undefined && ` · ${t('{time} left', { time: duration(remainingMs) })}`}
+        {remainingMs !== undefined && ` · ${t('{time} remaining', { time: duration(remainingMs) })}`}
         {current !== '' && ` · ${current}`}
       </p>
     </div>
@@ -86,7 +89,7 @@ const SHOWN_FAILURES = 20;
 
 /** Goes through objects now, instead of waiting for the scanner. */
 function HealNow(): JSX.Element {
-  const buckets = useLoad(listBuckets, 'buckets').value ?? [];
+  const buckets = useLoad(listBuckets, 'buckets');
   const [bucket, setBucket] = useState('');
   const [isDeep, setDeep] = useState(false);
   const [run, setRun] = useState<Run>();
@@ -101,16 +104,14 @@ function HealNow(): JSX.Element {
   };
   return (
     <section class="set">
-      <h2>{t('Heal now')}</h2>
-      <p class="hint">{t('The scanner finds damage by itself. This looks at once, at everything.')}</p>
+      <h2>{t('Manual healing')}</h2>
+      <p class="hint">
+        {t('The scanner heals objects in the background. Start healing here to check all objects now.')}
+      </p>
       <form class="joined" onSubmit={start}>
-        <select
-          aria-label={t('What to heal')}
-          value={bucket}
-          onChange={(event) => setBucket(event.currentTarget.value)}
-        >
-          <option value="">{t('all buckets')}</option>
-          {buckets.map(({ name }) => (
+        <select aria-label={t('Bucket')} value={bucket} onChange={(event) => setBucket(event.currentTarget.value)}>
+          <option value="">{t('All buckets')}</option>
+          {buckets.value?.map(({ name }) => (
             <option key={name} value={name}>
               {name}
             </option>
@@ -118,12 +119,13 @@ function HealNow(): JSX.Element {
         </select>
         <label class="check">
           <input type="checkbox" checked={isDeep} onChange={(event) => setDeep(event.currentTarget.checked)} />
-          {t('Read every byte')}
+          {t('Deep scan (detects bitrot)')}
         </label>
         <button type="submit" disabled={action.isBusy}>
-          <Icon name="heal" /> {t('Heal')}
+          <Icon name="heal" /> {t('Start healing')}
         </button>
       </form>
+      {buckets.error !== undefined && <Problem error={buckets.error} />}
       {action.error !== undefined && <Problem error={action.error} />}
       {run !== undefined && <HealRun key={run.token} run={run} />}
     </section>
@@ -134,7 +136,7 @@ const isWhole = ({ after }: HealResultItem): boolean => (after.drives ?? []).eve
 const wasWhole = ({ before }: HealResultItem): boolean => (before.drives ?? []).every(({ state }) => state === 'ok');
 
 function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
-  const [seen, setSeen] = useState({ looked: 0, healed: 0, summary: 'running', detail: '' });
+  const [seen, setSeen] = useState({ looked: 0, healed: 0, failed: 0, summary: 'running', detail: '' });
   const [failures, setFailures] = useState<readonly HealResultItem[]>([]);
   const [error, setError] = useState<Error>();
   useEffect(() => {
@@ -146,6 +148,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
         setSeen((before) => ({
           looked: before.looked + items.length,
           healed: before.healed + items.filter((item) => !wasWhole(item) && isWhole(item)).length,
+          failed: before.failed + items.filter((item) => !isWhole(item)).length,
           summary: status.Summary,
           detail: status.Detail ?? '',
         }));
@@ -162,11 +165,13 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
   return (
     <div role="status">
       <p>
-        <b>{seen.summary === 'running' ? t('Healing …') : seen.summary === 'finished' ? t('Done.') : t('Stopped.')}</b>{' '}
-        {t('{looked} looked at, {healed} healed, {failed} not whole.', {
+        <b>
+          {seen.summary === 'running' ? t('Healing…') : seen.summary === 'finished' ? t('Finished.') : t('Stopped.')}
+        </b>{' '}
+        {t('{looked} checked, {healed} healed, {failed} still degraded.', {
           looked: seen.looked,
           healed: seen.healed,
-          failed: failures.length,
+          failed: seen.failed,
         })}{' '}
         {seen.detail}
       </p>
@@ -175,7 +180,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
         {failures.map((item) => (
           <li key={item.resultId}>
             {item.bucket}/{item.object}:{' '}
-            {item.detail === undefined || item.detail === '' ? t('drives are missing') : item.detail}
+            {item.detail === undefined || item.detail === '' ? t('drives are offline') : item.detail}
           </li>
         ))}
       </ul>
@@ -183,12 +188,12 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
   );
 }
 
+const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> => ask('mts/quarantine', {}, signal);
+
+const idsOf = (items: readonly QuarantinedItem[]): readonly string[] => items.map(({ id }) => id).sort();
+
 function Quarantine(): JSX.Element {
-  const { value, error, reload } = useLoad(
-    (signal) => ask<readonly QuarantinedItem[]>('mts/quarantine', {}, signal),
-    'quarantine',
-  );
-  const [isEmptying, setEmptying] = useState(false);
+  const { value, error, reload } = useLoad(listQuarantine, 'quarantine');
   const action = useAction();
   const restore = ({ id }: QuarantinedItem): void =>
     action.run(async () => {
@@ -196,28 +201,33 @@ function Quarantine(): JSX.Element {
       tellUser(t('Restored.'));
       await reload();
     });
-  const empty = (): void =>
-    action.run(async () => {
-      await tell('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
-      setEmptying(false);
-      await reload();
+  const empty = (seen: readonly QuarantinedItem[]): void =>
+    confirmAction({
+      title: t('Empty the quarantine?'),
+      action: t('Delete'),
+      consequences: [t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length })],
+      run: async () => {
+        expectUnchanged(idsOf(seen), idsOf(await listQuarantine()));
+        await tell('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
+        await reload();
+      },
     });
   return (
     <section class="set">
       <h2>{t('Quarantine')}</h2>
       <p class="hint">
-        {t('What too few drives had to be an object any more. It is kept here until somebody decides.')}
+        {t('Dangling versions, which have too few shards to be read, are kept here until you restore or delete them.')}
       </p>
       {error !== undefined && <Problem error={error} />}
-      {action.error !== undefined && !isEmptying && <Problem error={action.error} />}
-      {value?.length === 0 && <p>{t('Nothing is in it.')}</p>}
+      {action.error !== undefined && <Problem error={action.error} />}
+      {value?.length === 0 && <p>{t('The quarantine is empty.')}</p>}
       {value !== undefined && value.length > 0 && (
         <>
           <Table
             columns={[
               t('Object'),
               { title: t('Size'), class: 'number' },
-              { title: t('Since'), class: 'narrow-out' },
+              { title: t('Quarantined'), class: 'narrow-out' },
               { title: t('Restore'), isHidden: true },
             ]}
           >
@@ -237,23 +247,10 @@ function Quarantine(): JSX.Element {
               </tr>
             ))}
           </Table>
-          <button type="button" class="danger" onClick={() => setEmptying(true)}>
-            {t('Empty the quarantine …')}
+          <button type="button" class="danger" onClick={() => empty(value)}>
+            {t('Empty quarantine')}
           </button>
         </>
-      )}
-      {isEmptying && (
-        <Dialog
-          title={t('Empty the quarantine?')}
-          action={t('Empty')}
-          isDangerous
-          isBusy={action.isBusy}
-          error={action.error}
-          onSubmit={empty}
-          onClose={() => setEmptying(false)}
-        >
-          <p>{t('{count} entries go for good.', { count: count(value?.length ?? 0) })}</p>
-        </Dialog>
       )}
     </section>
   );

@@ -25,7 +25,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterNow> }): JSX.E
       ))}
       {state.strays.length > 0 && (
         <section class="set">
-          <h2>{t('Drives without a place')}</h2>
+          <h2>{t('Drives outside any erasure set')}</h2>
           <DriveTable drives={state.strays} />
         </section>
       )}
@@ -56,14 +56,18 @@ function Verdict({ state }: { readonly state: ClusterState }): JSX.Element {
           <dd>{objects === undefined ? '–' : count(objects)}</dd>
         </div>
         <div>
-          <dt>{t('Data')}</dt>
+          <dt>{t('Object data')}</dt>
           <dd>{size(usedByObjectsBytes)}</dd>
         </div>
         <div>
-          <dt>{t('Space used')}</dt>
+          <dt>{t('Capacity used')}</dt>
           <dd>
             {percent(rawUsedBytes, rawTotalBytes)}
-            <Meter label={t('Space used')} value={share} tone={share > 0.9 ? 'bad' : share > 0.75 ? 'warn' : 'plain'} />
+            <Meter
+              label={t('Capacity used')}
+              value={share}
+              tone={share > 0.9 ? 'bad' : share > 0.75 ? 'warn' : 'plain'}
+            />
           </dd>
         </div>
       </dl>
@@ -80,7 +84,7 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
   if (drives.length + nodes.length === 0) return null;
   return (
     <section>
-      <h2>{t('What to look at')}</h2>
+      <h2>{t('Needs attention')}</h2>
       <ul class="troubles">
         {nodes.map((node) => (
           <li key={node.endpoint} class="bad">
@@ -89,8 +93,8 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
               <b>{node.endpoint}</b>
               <p>
                 {node.state === 'offline'
-                  ? t('The server does not answer. Look whether its machine runs and the network reaches it.')
-                  : t('The server starts.')}
+                  ? t('The server is unreachable. Check that it is running and that the network is up.')
+                  : t('The server is starting.')}
               </p>
               {node.reason !== '' && <p class="hint">{node.reason}</p>}
             </div>
@@ -114,11 +118,11 @@ function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
         <b>{endpoint === '' ? t('Slot {number}', { number: drive.slot + 1 }) : endpoint}</b>{' '}
         <span class="badge">{name}</span>
         {advice !== '' && <p>{advice}</p>}
-        {missedChanges > 0 && (
-          <p>{t('It missed {count|change|changes}, which it is being brought.', { count: missedChanges })}</p>
-        )}
+        {missedChanges > 0 && <p>{t('Healing {count|missed write|missed writes}.', { count: missedChanges })}</p>}
         {remark !== '' && missedChanges === 0 && <p class="hint">{remark}</p>}
-        {healing?.percent !== undefined && <Meter label={t('Healed')} value={healing.percent / 100} tone="good" />}
+        {healing?.percent !== undefined && (
+          <Meter label={t('Healing progress')} value={healing.percent / 100} tone="good" />
+        )}
       </div>
     </li>
   );
@@ -129,10 +133,10 @@ function SetMap({ set }: { readonly set: SetView }): JSX.Element {
   return (
     <section class="set">
       <header>
-        <h2>{t('Pool {pool}, set {set}', { pool: set.pool + 1, set: set.set + 1 })}</h2>
+        <h2>{t('Pool {pool}, erasure set {set}', { pool: set.pool + 1, set: set.set + 1 })}</h2>
         <span class={`state ${tone}`}>{name}</span>
         <span class="hint">
-          {t('{data} + {parity} parity; {reads} may fail for reads, {writes} for writes', {
+          {t('{data} data + {parity} parity. Drive failures tolerated: {reads} for reads, {writes} for writes', {
             data: set.size - set.parity,
             parity: set.parity,
             reads: Math.max(0, set.readFailuresLeft),
@@ -171,9 +175,9 @@ function DriveTable({ drives }: { readonly drives: readonly DriveView[] }): JSX.
     <Table
       columns={[
         t('Drive'),
-        t('State'),
+        t('Status'),
         { title: t('Used'), class: 'number' },
-        { title: t('Answers in'), class: 'number narrow-out' },
+        { title: t('Latency'), class: 'number narrow-out' },
       ]}
     >
       {drives.map((drive) => {
@@ -210,9 +214,9 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeView[] }): JSX.Element 
       <Table
         columns={[
           t('Server'),
-          t('State'),
+          t('Status'),
           { title: t('Drives'), class: 'number' },
-          { title: t('Up for'), class: 'narrow-out' },
+          { title: t('Uptime'), class: 'narrow-out' },
           { title: t('Version'), class: 'narrow-out' },
         ]}
       >
@@ -223,7 +227,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeView[] }): JSX.Element 
             </th>
             <td>
               <span class={`state ${node.state === 'online' ? 'good' : node.state === 'offline' ? 'bad' : 'warn'}`}>
-                {node.state === 'online' ? t('online') : node.state === 'offline' ? t('offline') : t('starts')}
+                {node.state === 'online' ? t('online') : node.state === 'offline' ? t('offline') : t('starting')}
               </span>
             </td>
             <td class="number">

@@ -13,24 +13,32 @@ import { t } from '../base/text.js';
 
 export interface ClusterNow {
   readonly state: ClusterState;
-  /** undefined where somebody may not see it, or a single drive has nothing to be healed from. */
-  readonly background: BackgroundHeal | undefined;
   readonly info: ServerInfo;
+  /** Why the heal status is missing from `state`, if the user may see it. */
+  readonly problem: Error | undefined;
 }
 
 export async function clusterNow(signal: AbortSignal): Promise<ClusterNow> {
-  const [info, storage, background] = await Promise.all([
+  const [info, storage, heal] = await Promise.all([
     ask<ServerInfo>('info', {}, signal),
-    ask<StorageInfo>('storageinfo', {}, signal).catch(orNothing),
+    ask<StorageInfo>('storageinfo', {}, signal).catch(asValue),
     may('admin:Heal')
-      ? tell('POST', 'background-heal/status').then((text) => JSON.parse(text) as BackgroundHeal, orNothing)
+      ? tell('POST', 'background-heal/status').then((text) => JSON.parse(text) as BackgroundHeal, asValue)
       : undefined,
   ]);
-  return { state: clusterState({ info, storage, background, nowMs: Date.now() }), background, info };
+  const state = clusterState({
+    info,
+    storage: storage instanceof CallError ? undefined : storage,
+    background: heal instanceof CallError ? undefined : heal,
+    nowMs: Date.now(),
+  });
+  return { state, info, problem: heal instanceof CallError ? heal : undefined };
 }
 
-function orNothing(error: unknown): undefined {
+/** The state can be computed without these calls. */
+function asValue(error: unknown): CallError {
   if (!(error instanceof CallError)) throw error;
+  return error;
 }
 
 export type Tone = 'good' | 'warn' | 'bad';
@@ -49,61 +57,68 @@ export function wordsOf(state: DriveState): DriveWords {
     case 'online':
       return words('O', 'good', t('online'));
     case 'healing':
-      return words('H', 'warn', t('healing'), t('It is being filled from the others. Nothing is to be done.'));
+      return words(
+        'H',
+        'warn',
+        t('healing'),
+        t('The drive is being rebuilt from the rest of its erasure set. No action is needed.'),
+      );
     case 'offline':
       return words(
         'X',
         'bad',
         t('offline'),
         t(
-          'It does not answer. Look whether it is mounted and its server runs. A dead one is replaced by an empty one at the same path: the server fills it by itself.',
+          'The drive is unreachable. Check that it is mounted and its server is running. If it has failed, mount an empty drive at the same path; healing starts automatically.',
         ),
       );
     case 'unformatted':
       return words(
         'U',
         'bad',
-        t('empty'),
+        t('unformatted'),
         t(
-          'It is an empty folder without an identity. Where the disk should hold data, mount it; else the server takes it in by itself.',
+          'The directory is empty and has no format.json. If the drive should contain data, mount it; otherwise the server formats it automatically.',
         ),
       );
     case 'foreign':
       return words(
         'A',
         'bad',
-        t('of another cluster'),
-        t('It belongs to another cluster, and nothing is written to it. Put in the right one.'),
+        t('foreign'),
+        t('The drive belongs to another deployment and receives no writes. Mount the correct drive.'),
       );
     case 'doubled':
       return words(
         'D',
         'bad',
-        t('a copy'),
-        t('Another drive has the same identity, and nothing is written to this one. Take the copy out.'),
+        t('duplicate'),
+        t('Another drive has the same ID, so this one receives no writes. Remove the duplicate.'),
       );
     case 'misplaced':
       return words(
         'M',
         'warn',
-        t('in another place'),
-        t('It is served where it is. MinIO would refuse it: give the drives in their order before it starts.'),
+        t('wrong position'),
+        t(
+          'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.',
+        ),
       );
     case 'full':
-      return words('F', 'warn', t('full'), t('It takes no new data. Delete something, or add a pool.'));
+      return words('F', 'warn', t('full'), t('The drive has no free space. Delete objects or add a pool.'));
     case 'read-only':
       return words(
         'R',
         'warn',
-        t('read only'),
-        t('It takes no changes. Look why the file system was mounted read only; often the disk is failing.'),
+        t('read-only'),
+        t('The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.'),
       );
     case 'denied':
       return words(
         'P',
         'warn',
-        t('no permission'),
-        t('The server may not change some of its files. Give them to the user that runs it.'),
+        t('permission denied'),
+        t('The server cannot write to some files on this drive. Change their owner to the user that runs the server.'),
       );
     case 'slow':
       return words(
@@ -111,22 +126,24 @@ export function wordsOf(state: DriveState): DriveWords {
         'warn',
         t('slow'),
         t(
-          'It takes much longer than the others of its set. Look at its health (SMART) and replace it before it fails.',
+          'The drive is much slower than the rest of its erasure set. Check its SMART data and replace it before it fails.',
         ),
       );
     case 'faulty':
       return words(
         'E',
         'bad',
-        t('failing'),
-        t('It fails, or has not answered for half a minute. Replace it by an empty one at the same path.'),
+        t('faulty'),
+        t(
+          'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.',
+        ),
       );
     case 'corrupt':
       return words(
         'C',
         'bad',
-        t('identity damaged'),
-        t('Its format.json is damaged. The server gives it back where enough other drives are there.'),
+        t('corrupt format.json'),
+        t('The format.json on this drive is corrupted. The server restores it if enough other drives are online.'),
       );
     case 'unknown':
       return words('?', 'bad', t('unknown'));
@@ -140,9 +157,9 @@ export function healthWords(health: SetHealth): { readonly name: string; readonl
     case 'degraded':
       return { name: t('degraded'), tone: 'warn' };
     case 'no-writes':
-      return { name: t('no writes'), tone: 'bad' };
+      return { name: t('write quorum lost'), tone: 'bad' };
     case 'no-reads':
-      return { name: t('some files cannot be read'), tone: 'bad' };
+      return { name: t('read quorum lost'), tone: 'bad' };
   }
 }
 
@@ -152,10 +169,13 @@ export function verdictOf({ sets, health }: ClusterState): string {
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   if (sets.length === 0) return '';
   if (health === 'no-reads')
-    return t('Some files cannot be read until {count|more drive is|more drives are} back.', { count: -reads });
+    return t('Some objects are unreadable until {count|more drive is|more drives are} online.', { count: -reads });
   if (health === 'no-writes')
-    return t('Nothing can be written until {count|more drive is|more drives are} back. Files can be read.', {
+    return t('Writes fail until {count|more drive is|more drives are} online. Reads still work.', {
       count: -writes,
     });
-  return t('{writes|more drive|more drives} may fail before writes stop, {reads} before reads do.', { writes, reads });
+  return t('Writes tolerate {writes|more drive failure|more drive failures}; reads tolerate {reads}.', {
+    writes,
+    reads,
+  });
 }

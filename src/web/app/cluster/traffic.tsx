@@ -72,26 +72,26 @@ export function TrafficView(): JSX.Element {
           format={perSecond}
           length={LENGTH}
           series={[
-            { name: t('all'), tone: 'a', values: series((one) => one.requestsPerSecond) },
-            { name: t('errors'), tone: 'bad', values: series((one) => one.errorsPerSecond) },
+            { name: t('Total'), tone: 'a', values: series((one) => one.requestsPerSecond) },
+            { name: t('Errors'), tone: 'bad', values: series((one) => one.errorsPerSecond) },
           ]}
         />
         <Chart
-          title={t('Bytes')}
+          title={t('Throughput')}
           format={rate}
           length={LENGTH}
           series={[
-            { name: t('in'), tone: 'a', values: series((one) => one.receivedBytesPerSecond) },
-            { name: t('out'), tone: 'b', values: series((one) => one.sentBytesPerSecond) },
+            { name: t('Received'), tone: 'a', values: series((one) => one.receivedBytesPerSecond) },
+            { name: t('Sent'), tone: 'b', values: series((one) => one.sentBytesPerSecond) },
           ]}
         />
         <Chart
-          title={t('Time to the first byte')}
+          title={t('Time to first byte')}
           format={latency}
           length={LENGTH}
           series={[
-            { name: t('half within'), tone: 'a', values: series((one) => one.p50Ms) },
-            { name: t('99 % within'), tone: 'b', values: series((one) => one.p99Ms) },
+            { name: t('p50'), tone: 'a', values: series((one) => one.p50Ms) },
+            { name: t('p99'), tone: 'b', values: series((one) => one.p99Ms) },
           ]}
         />
       </div>
@@ -104,15 +104,15 @@ function Operations({ operations }: Pick<Traffic, 'operations'>): JSX.Element {
   const rows = Object.entries(operations).sort(([, a], [, b]) => b.requests - a.requests);
   return (
     <section class="set">
-      <h2>{t('By operation, since the servers started')}</h2>
+      <h2>{t('Requests by operation since server start')}</h2>
       <Table
         columns={[
           t('Operation'),
           { title: t('Requests'), class: 'number' },
-          { title: t('Refused'), class: 'number' },
-          { title: t('Failed'), class: 'number' },
-          { title: t('in'), class: 'number narrow-out' },
-          { title: t('out'), class: 'number narrow-out' },
+          { title: t('4xx errors'), class: 'number' },
+          { title: t('5xx errors'), class: 'number' },
+          { title: t('Received'), class: 'number narrow-out' },
+          { title: t('Sent'), class: 'number narrow-out' },
         ]}
       >
         {rows.map(([name, { requests, errors4xx, errors5xx, receivedBytes, sentBytes }]) => (

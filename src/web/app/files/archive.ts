@@ -28,8 +28,10 @@ export async function download(bucket: string, prefix: string, entries: readonly
       }
   }
   if (keys.length > FILES_MAX)
-    throw new Error(t('An archive holds at most {count|file|files}. For more use `mts cp -r`.', { count: FILES_MAX }));
-  if (keys.length === 0) throw new Error(t('There is nothing in it.'));
+    throw new Error(
+      t('A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.', { count: FILES_MAX }),
+    );
+  if (keys.length === 0) throw new Error(t('The selection contains no objects.'));
   // A form has the browser save the answer as it comes, however large.
   const form = document.createElement('form');
   form.method = 'post';

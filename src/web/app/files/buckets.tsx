@@ -1,7 +1,7 @@
 /** All buckets that somebody may see, and how much is in them. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { listBuckets, type Bucket } from '../base/admin.js';
+import { listBuckets, quotaOf, type Bucket } from '../base/admin.js';
 import { count, size, time } from '../base/format.js';
 import { useLoad } from '../base/load.js';
 import { addressOf, Link } from '../base/place.js';
@@ -25,7 +25,7 @@ export function Buckets(): JSX.Element {
   const shown = (value ?? []).filter(({ name }) => name.includes(wanted.trim().toLowerCase()));
   const make = may('s3:CreateBucket') && (
     <button type="button" class="primary" onClick={() => setMaking(true)}>
-      <Icon name="plus" /> {t('New bucket')}
+      <Icon name="plus" /> {t('Create bucket')}
     </button>
   );
   return (
@@ -33,11 +33,11 @@ export function Buckets(): JSX.Element {
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
-        <Empty title={t('There are no buckets yet.')}>
+        <Empty title={t('No buckets.')}>
           <p>
             {may('s3:CreateBucket')
-              ? t('A bucket holds files and folders. Make the first one.')
-              : t('Ask an operator for one, or for the right to see it.')}
+              ? t('Create a bucket to start storing objects.')
+              : t('Ask an administrator to create a bucket or grant you access to one.')}
           </p>
         </Empty>
       )}
@@ -51,8 +51,8 @@ export function Buckets(): JSX.Element {
                 <Icon name="search" />
                 <input
                   type="search"
-                  aria-label={t('Find a bucket')}
-                  placeholder={t('Find a bucket')}
+                  aria-label={t('Search buckets')}
+                  placeholder={t('Search buckets')}
                   value={wanted}
                   onInput={(event) => setWanted(event.currentTarget.value)}
                 />
@@ -72,7 +72,7 @@ function Summary({ buckets }: { readonly buckets: readonly Bucket[] }): JSX.Elem
   return (
     <p class="summary">
       <b>{size(total((bucket) => bucket.size))}</b>{' '}
-      {t('in {objects|object|objects}, {buckets|bucket|buckets}', {
+      {t('in {objects|object|objects} across {buckets|bucket|buckets}', {
         objects: total(({ objects }) => objects),
         buckets: buckets.length,
       })}
@@ -88,9 +88,9 @@ function BucketTable({ buckets }: { readonly buckets: readonly Bucket[] }): JSX.
       columns={[
         t('Name'),
         { title: t('Size'), class: 'number' },
-        { title: t('Beside the largest'), class: 'share', isHidden: true },
+        { title: t('Relative size'), class: 'share', isHidden: true },
         { title: t('Objects'), class: 'number narrow-out' },
-        { title: t('Made'), class: 'narrow-out' },
+        { title: t('Created'), class: 'narrow-out' },
         { title: t('Settings'), isHidden: true },
       ]}
     >
@@ -103,11 +103,11 @@ function BucketTable({ buckets }: { readonly buckets: readonly Bucket[] }): JSX.
 
 function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly largest: number }): JSX.Element {
   const { name, size: bytes, objects, created, details, access } = bucket;
-  const quota = details.quota?.size || details.quota?.quota || 0;
+  const quota = quotaOf(bucket);
   const badges = [
-    details.versioning && t('versions'),
-    details.locking && t('locks'),
-    !access.write && t('read only'),
+    details.versioning && t('Versioning'),
+    details.locking && t('Object Lock'),
+    !access.write && t('Read-only'),
   ].filter((badge): badge is string => badge !== false);
   return (
     <tr>
@@ -128,7 +128,11 @@ function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly larg
       </td>
       <td class="share">
         <Meter
-          label={quota > 0 ? t('Of the quota of {name}', { name }) : t('{name} beside the largest', { name })}
+          label={
+            quota > 0
+              ? t('Quota usage of {name}', { name })
+              : t('Size of {name} relative to the largest bucket', { name })
+          }
           value={quota > 0 ? bytes / quota : bytes / largest}
           tone={quota > 0 && bytes / quota > 0.9 ? 'warn' : 'plain'}
         />
@@ -139,7 +143,7 @@ function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly larg
         <Link
           to={addressOf(['settings', name])}
           class="button quiet bare"
-          aria-label={t('Settings of {name}', { name })}
+          aria-label={t('Settings for {name}', { name })}
         >
           <Icon name="gear" />
         </Link>

@@ -28,10 +28,11 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
     isDeep: query.get('deep') === 'yes',
     withDeleted: query.get('deleted') === 'yes',
   };
-  const facts = useLoad(
-    async (signal) => (await listBuckets(signal)).find(({ name }) => name === bucket),
-    bucket,
-  ).value;
+  const {
+    value: facts,
+    error,
+    reload,
+  } = useLoad(async (signal) => (await listBuckets(signal)).find(({ name }) => name === bucket), bucket);
   const [round, setRound] = useState(0);
   const seen = round + useCell(stored);
   const listing = useListing(question, seen);
@@ -62,6 +63,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
       isFilled
       actions={<FolderActions bucket={bucket} prefix={prefix} mayWrite={mayWrite} onMade={refresh} />}
     >
+      {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       <div class={`browser${opened === null ? '' : ' with-panel'}`}>
         <DropZone bucket={bucket} prefix={prefix} isOn={mayWrite}>
           {selection.chosen.size === 0 ? (
@@ -112,7 +114,6 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
         <Remove
           bucket={bucket}
           entries={doomed}
-          isVersioned={isVersioned}
           onClose={() => setDoomed([])}
           onDone={() => {
             setDoomed([]);
@@ -178,17 +179,17 @@ function FolderActions({
       {mayWrite && (
         <>
           <Chooser label={t('Upload files')} isMain onChange={take} />
-          <Chooser label={t('Upload a folder')} isFolder onChange={take} />
+          <Chooser label={t('Upload folder')} isFolder onChange={take} />
           <button type="button" onClick={() => setNaming(true)}>
-            <Icon name="folder" /> <span class="wide-only">{t('New folder')}</span>
+            <Icon name="folder" /> <span class="wide-only">{t('Create folder')}</span>
           </button>
         </>
       )}
       <Link
         to={addressOf(['settings', bucket])}
         class="button"
-        aria-label={t('Settings of the bucket')}
-        title={t('Settings of the bucket')}
+        aria-label={t('Bucket settings')}
+        title={t('Bucket settings')}
       >
         <Icon name="gear" />
       </Link>
@@ -258,9 +259,7 @@ function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Elemen
       }}
     >
       {children}
-      {isOver && (
-        <p class="drop-note">{t('Let go to upload into {name}', { name: prefix === '' ? bucket : prefix })}</p>
-      )}
+      {isOver && <p class="drop-note">{t('Drop to upload to {name}', { name: prefix === '' ? bucket : prefix })}</p>}
     </div>
   );
 }
@@ -285,8 +284,8 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
         <Icon name="search" />
         <input
           type="search"
-          aria-label={t('Find in this folder')}
-          placeholder={t('Names that begin with … Enter looks everywhere below')}
+          aria-label={t('Search this folder')}
+          placeholder={t('Filter by prefix, or press Enter to search subfolders')}
           value={text}
           onInput={(event) => find(event.currentTarget.value, false)}
         />
@@ -294,8 +293,8 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
       {listing.question.isDeep && (
         <span class="hint" role="status">
           {listing.isComplete
-            ? t('{count|match|matches} below this folder', { count: listing.entries.length })
-            : t('{count} found, {looked|object|objects} looked at …', {
+            ? t('{count|match|matches} in this folder and its subfolders', { count: listing.entries.length })
+            : t('{count} found, {looked|object|objects} searched…', {
                 count: listing.entries.length,
                 looked: listing.looked,
               })}
@@ -308,7 +307,7 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
             checked={query.get('deleted') === 'yes'}
             onChange={(event) => goWith({ deleted: event.currentTarget.checked ? 'yes' : undefined }, { isSame: true })}
           />
-          {t('Show deleted')}
+          {t('Show deleted objects')}
         </label>
       )}
     </form>
@@ -324,8 +323,8 @@ interface SelectedProps extends ActionProps {
 function Selected({ bucket, prefix, entries, mayWrite, onRemove, onClear }: SelectedProps): JSX.Element {
   const { isBusy, error, run } = useAction();
   return (
-    <div class="finder selected" role="toolbar" aria-label={t('What was chosen')}>
-      <b role="status">{t('{count} chosen', { count: entries.length })}</b>
+    <div class="finder selected" role="toolbar" aria-label={t('Selection')}>
+      <b role="status">{t('{count} selected', { count: entries.length })}</b>
       <button type="button" disabled={isBusy} onClick={() => run(() => download(bucket, prefix, entries))}>
         <Icon name="download" /> {t('Download')}
       </button>
@@ -335,7 +334,7 @@ function Selected({ bucket, prefix, entries, mayWrite, onRemove, onClear }: Sele
         </button>
       )}
       <button type="button" class="quiet" onClick={onClear}>
-        {t('Choose none')}
+        {t('Clear selection')}
       </button>
       {error !== undefined && <Problem error={error} />}
     </div>
@@ -360,10 +359,10 @@ function Contents({ listing, facts, prefix, identity, selection, onOpen, onRemov
   if (entries.length === 0 && !isComplete) return <Waiting />;
   if (entries.length === 0) {
     const isSearch = !identity.includes('"wanted":""');
-    if (isSearch) return <Empty title={t('Nothing has such a name.')} />;
+    if (isSearch) return <Empty title={t('No matching objects.')} />;
     return (
       <Empty title={prefix === '' ? t('The bucket is empty.') : t('The folder is empty.')}>
-        {facts?.access.write !== false && <p>{t('Drop files or folders here, or use Upload.')}</p>}
+        {facts?.access.write !== false && <p>{t('Drag files or folders here to upload them.')}</p>}
       </Empty>
     );
   }

@@ -26,8 +26,8 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
     });
   return (
     <Dialog
-      title={t('New bucket')}
-      action={t('Make')}
+      title={t('Create bucket')}
+      action={t('Create')}
       isBlocked={!isGood}
       isBusy={isBusy}
       error={error}
@@ -38,7 +38,7 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
         label={t('Name')}
         value={name}
         onChange={(text) => setName(text.toLowerCase().replace(/[ _]/g, '-'))}
-        hint={t('3 to 63 small letters, digits, dots and hyphens.')}
+        hint={t('3 to 63 lowercase letters, digits, dots and hyphens.')}
         isFirst
         more={{ maxLength: 63, 'aria-invalid': name.length > 2 && !isGood }}
       />
@@ -50,15 +50,17 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
           onChange={(event) => setVersions(event.currentTarget.checked)}
         />
         <span>
-          {t('Keep versions')}
-          <span class="hint">{t('What is replaced or deleted can be brought back.')}</span>
+          {t('Enable versioning')}
+          <span class="hint">{t('Keep previous versions of overwritten and deleted objects.')}</span>
         </span>
       </label>
       <label class="check">
         <input type="checkbox" checked={hasLocks} onChange={(event) => setLocks(event.currentTarget.checked)} />
         <span>
-          {t('Let files be locked')}
-          <span class="hint">{t('For a time, or until somebody says otherwise. This can be chosen only now.')}</span>
+          {t('Enable Object Lock')}
+          <span class="hint">
+            {t('Allows retention periods and legal holds. Requires versioning and cannot be disabled later.')}
+          </span>
         </span>
       </label>
     </Dialog>

@@ -1,6 +1,7 @@
 /** A folder without anything in it: an empty object whose key ends with a slash, as S3 consoles keep one. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { CallError } from '../base/http.js';
 import { useAction } from '../base/load.js';
 import { addressOf, go } from '../base/place.js';
 import { pathOf, put } from '../base/s3.js';
@@ -18,19 +19,23 @@ interface NewFolderProps {
 export function NewFolder({ bucket, prefix, onMade, onClose }: NewFolderProps): JSX.Element {
   const [name, setName] = useState('');
   const { isBusy, error, run } = useAction();
-  const key = `${prefix}${name.trim().replace(/^\/+|\/+$/g, '')}/`;
+  const trimmed = name.trim().replace(/^\/+|\/+$/g, '');
+  const key = `${prefix}${trimmed}/`;
   const make = (): void =>
     run(async () => {
-      await put(pathOf(bucket, key), '');
+      await put(pathOf(bucket, key), '', { headers: { 'if-none-match': '*' } }).catch((failure: unknown) => {
+        const exists = failure instanceof CallError && failure.status === 412;
+        throw exists ? new Error(t('The folder {name} already exists.', { name: trimmed })) : failure;
+      });
       onMade();
       onClose();
       go(addressOf(['files', bucket], { prefix: key }));
     });
   return (
     <Dialog
-      title={t('New folder')}
-      action={t('Make')}
-      isBlocked={name.trim() === ''}
+      title={t('Create folder')}
+      action={t('Create')}
+      isBlocked={trimmed === ''}
       isBusy={isBusy}
       error={error}
       onSubmit={make}

@@ -2,13 +2,14 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullTime, size } from '../base/format.js';
-import { call } from '../base/http.js';
+import { call, CallError } from '../base/http.js';
 import { useLoad } from '../base/load.js';
 import { addressOfObject, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Tags } from '../ui/tags.js';
+import { decodeHeader } from './metadata.js';
 import { Preview } from './preview.js';
 import { Share } from './share.js';
 import { attachment, Versions } from './versions.js';
@@ -32,10 +33,11 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
   const [isSharing, setSharing] = useState(false);
   const title = useRef<HTMLHeadingElement>(null);
   const path = pathOf(bucket, objectKey, { versionId });
-  const { value: head, error } = useLoad(
-    async (signal) => (await call(path, { method: 'HEAD', signal })).headers,
-    `${path} ${round}`,
-  );
+  const {
+    value: head,
+    error,
+    reload,
+  } = useLoad(async (signal) => (await call(path, { method: 'HEAD', signal })).headers, `${path} ${round}`);
   useLayoutEffect(() => title.current?.focus(), [objectKey]);
   const name = objectKey.split('/').filter(Boolean).at(-1) ?? '';
   const facts = { size: Number(head?.get('content-length')), modifiedMs: Date.parse(head?.get('last-modified') ?? '') };
@@ -56,7 +58,15 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
         </button>
       </header>
       {error !== undefined &&
-        (isVersioned ? <p class="hint">{t('It was deleted. Its versions are below.')}</p> : <Problem error={error} />)}
+        (error instanceof CallError && error.status === 404 ? (
+          <p class="hint">
+            {versionId === undefined && isVersioned
+              ? t('This object has no current version.')
+              : t('This object or version does not exist.')}
+          </p>
+        ) : (
+          <Problem error={error} onRetry={() => void reload()} />
+        ))}
       {head === undefined && error === undefined && <Waiting />}
       {head !== undefined && (
         <>
@@ -118,19 +128,27 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
   </section>
 );
 
+const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language', 'Cache-Control'];
+
 function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey: string }): JSX.Element {
   const bytes = Number(head.get('content-length'));
   const meta = [...head].flatMap(([name, value]) =>
-    name.startsWith('x-amz-meta-') ? [[name.slice(11), readable(value)] as const] : [],
+    name.startsWith('x-amz-meta-') ? [[name.slice(11), decodeHeader(value)] as const] : [],
   );
   const rows: readonly (readonly [string, string | null])[] = [
-    [t('Path'), objectKey],
+    [t('Object key'), objectKey],
     [t('Size'), `${size(bytes)}${bytes >= 1024 ? ` (${bytes.toLocaleString()} B)` : ''}`],
-    [t('Changed'), fullTime(head.get('last-modified') ?? '')],
-    [t('Type'), head.get('content-type')],
-    [t('Checksum'), (head.get('etag') ?? '').replaceAll('"', '')],
-    [t('Encrypted'), head.get('x-amz-server-side-encryption')],
-    [t('Kept until'), head.get('x-amz-object-lock-retain-until-date')],
+    [t('Last modified'), fullTime(head.get('last-modified') ?? '')],
+    [t('Content type'), head.get('content-type')],
+    ...STANDARD.map((name) => [name, decodeHeader(head.get(name) ?? '')] as const),
+    ['ETag', (head.get('etag') ?? '').replaceAll('"', '')],
+    [t('Version ID'), head.get('x-amz-version-id')],
+    [t('Storage class'), head.get('x-amz-storage-class')],
+    [t('Replication'), head.get('x-amz-replication-status')],
+    [t('Encryption'), head.get('x-amz-server-side-encryption')],
+    [t('KMS key'), head.get('x-amz-server-side-encryption-aws-kms-key-id')],
+    [t('Retention mode'), head.get('x-amz-object-lock-mode')],
+    [t('Retain until'), head.get('x-amz-object-lock-retain-until-date')],
     [t('Legal hold'), head.get('x-amz-object-lock-legal-hold')],
     [t('Expires'), /expiry-date="([^"]+)"/.exec(head.get('x-amz-expiration') ?? '')?.[1] ?? null],
     ...meta,
@@ -149,15 +167,4 @@ function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey
       )}
     </dl>
   );
-}
-
-/** Headers come as latin1; what was stored as UTF-8 reads as such. */
-function readable(value: string): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(
-      Uint8Array.from(value, (character) => character.charCodeAt(0)),
-    );
-  } catch {
-    return value;
-  }
 }

@@ -25,12 +25,12 @@ export function ObjectRows(props: ObjectRowsProps): JSX.Element {
   const titles: readonly (readonly [by: Order, words: string])[] = [
     ['name', t('Name')],
     ['size', t('Size')],
-    ['time', t('Changed')],
+    ['time', t('Last modified')],
   ];
   const header = (
     <>
       <span role="columnheader" class="cell pick">
-        <span class="hidden">{t('Chosen')}</span>
+        <span class="hidden">{t('Selected')}</span>
       </span>
       {titles.map(([by, words]) => (
         <span
@@ -50,7 +50,7 @@ export function ObjectRows(props: ObjectRowsProps): JSX.Element {
   );
   return (
     <Rows
-      label={t('Files and folders')}
+      label={t('Objects and folders')}
       count={entries.length}
       rowHeight={ROW_HEIGHT}
       header={header}
@@ -101,7 +101,7 @@ function ObjectRow({ entry, isChosen, onPick }: ObjectRowProps): JSX.Element {
           onPick(event.shiftKey);
         }}
       >
-        <input type="checkbox" tabIndex={-1} checked={isChosen} aria-label={t('Choose {name}', { name })} />
+        <input type="checkbox" tabIndex={-1} checked={isChosen} aria-label={t('Select {name}', { name })} />
       </span>
       <span role="gridcell" class={`cell name${isDeleted ? ' deleted' : ''}`}>
         <Icon name={isFolder ? 'folder' : 'file'} />
@@ -109,7 +109,7 @@ function ObjectRow({ entry, isChosen, onPick }: ObjectRowProps): JSX.Element {
           {slash > 0 && <span class="hint">{name.slice(0, slash + 1)}</span>}
           {isFolder ? name.slice(0, -1) : name.slice(slash + 1)}
         </span>
-        {isDeleted && <span class="badge">{t('deleted')}</span>}
+        {isDeleted && <span class="badge">{t('Deleted')}</span>}
       </span>
       <span role="gridcell" class="cell size">
         {isFolder || isDeleted ? '' : size(bytes)}

@@ -47,7 +47,8 @@ export function Preview({ bucket, objectKey, size, contentType, versionId, round
     addressOfObject(bucket, objectKey, { versionId, 'response-content-type': type, round: String(round) });
   const onError = (): void => setBroken(true);
   if (kind === undefined || size === 0) return null;
-  if (isBroken) return <p class="hint preview-none">{t('This browser cannot show it.')}</p>;
+  if (isBroken)
+    return <p class="hint preview-none">{t('The preview could not be loaded. Download the object to view it.')}</p>;
   // A picture of vectors is one only under its own type.
   const type = /\.svg$/i.test(objectKey) ? 'image/svg+xml' : undefined;
   if (kind === 'image') return <img class="preview" src={address(type)} alt={name} onError={onError} />;
@@ -70,10 +71,10 @@ function TextPreview({ bucket, objectKey, size, versionId }: Omit<PreviewProps, 
   if (value === undefined) return <Waiting />;
   return (
     <>
-      <pre class="preview text" tabIndex={0} aria-label={t('Contents')}>
+      <pre class="preview text" tabIndex={0} aria-label={t('Preview')}>
         {value}
       </pre>
-      {size > TEXT_MAX && <p class="hint">{t('Only the beginning is shown.')}</p>}
+      {size > TEXT_MAX && <p class="hint">{t('The preview is truncated.')}</p>}
     </>
   );
 }

@@ -1,19 +1,18 @@
-/** The question before something is deleted, which names what goes, and the work after it. */
+/** The dialog that deletes objects and folders. It says how many are affected and whether they can be restored. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { size } from '../base/format.js';
-import { useAction } from '../base/load.js';
+import { useAction, useLoad } from '../base/load.js';
 import { keysBelow, removeObjects } from '../base/s3.js';
 import { t } from '../base/text.js';
+import { deletionConsequence, readVersioning } from '../base/versioning.js';
 import { Dialog } from '../ui/dialog.js';
-import { tellUser } from '../ui/notes.js';
+import { Pending, tellUser } from '../ui/notes.js';
 import type { Entry } from './listing.js';
 
 interface RemoveProps {
   readonly bucket: string;
   readonly entries: readonly Entry[];
-  /** Versions stay, and can be brought back. */
-  readonly isVersioned: boolean;
   readonly onDone: () => void;
   readonly onClose: () => void;
 }
@@ -25,14 +24,22 @@ interface Contents {
   readonly objects: number;
   readonly bytes: number;
   readonly isCounted: boolean;
+  readonly error?: Error;
 }
 
-export function Remove({ bucket, entries, isVersioned, onDone, onClose }: RemoveProps): JSX.Element {
+export function Remove({ bucket, entries, onDone, onClose }: RemoveProps): JSX.Element {
   const contents = useContents(bucket, entries);
+  const readConsequence = async (signal?: AbortSignal): Promise<string> =>
+    deletionConsequence(await readVersioning(bucket, signal), entries);
+  const consequence = useLoad(readConsequence, bucket);
   const [removed, setRemoved] = useState(0);
   const { isBusy, error, run } = useAction();
   const remove = (): void =>
     run(async () => {
+      if ((await readConsequence()) !== consequence.value) {
+        await consequence.reload();
+        throw new Error(t('The versioning configuration has changed. Nothing was deleted. Review and confirm again.'));
+      }
       let count = 0;
       for await (const keys of allKeys(bucket, entries)) {
         const failures = await removeObjects(bucket, keys);
@@ -47,11 +54,16 @@ export function Remove({ bucket, entries, isVersioned, onDone, onClose }: Remove
   const [only] = entries;
   return (
     <Dialog
-      title={entries.length === 1 && only !== undefined ? t('Delete {name}?', { name: only.name }) : t('Delete these?')}
+      title={
+        entries.length === 1 && only !== undefined
+          ? t('Delete {name}?', { name: only.name })
+          : t('Delete the selected items?')
+      }
       action={t('Delete')}
       isDangerous
+      isBlocked={consequence.value === undefined}
       isBusy={isBusy}
-      error={error}
+      error={error ?? contents.error}
       onSubmit={remove}
       onClose={onClose}
     >
@@ -66,17 +78,13 @@ export function Remove({ bucket, entries, isVersioned, onDone, onClose }: Remove
       <p>
         {isBusy
           ? t('{count|object|objects} deleted', { count: removed })
-          : t('{count|object goes|objects go}, {size} in all.', {
+          : t('This deletes {count|object|objects} ({size}).', {
               count: contents.objects,
               size: size(contents.bytes),
             })}
-        {!contents.isCounted && ` ${t('Counting goes on.')}`}
+        {!contents.isCounted && contents.error === undefined && ` ${t('Still counting…')}`}
       </p>
-      <p class="hint">
-        {isVersioned
-          ? t('The bucket keeps versions: they can be brought back.')
-          : t('The bucket keeps no versions: this cannot be undone.')}
-      </p>
+      {consequence.value === undefined ? <Pending of={consequence} /> : <p>{consequence.value}</p>}
     </Dialog>
   );
 }
@@ -101,8 +109,9 @@ function useContents(bucket: string, entries: readonly Entry[]): Contents {
       }
       setContents({ objects, bytes, isCounted: true });
     };
-    // Should it fail, the deletion says why.
-    look().catch(() => undefined);
+    look().catch((error: unknown) => {
+      if (error instanceof Error && !closed.signal.aborted) setContents((before) => ({ ...before, error }));
+    });
     return () => closed.abort();
   }, []);
   return contents;

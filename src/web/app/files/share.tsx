@@ -36,21 +36,21 @@ export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JS
     setCopied(isDone);
   };
   const terms: readonly (readonly [seconds: number, words: string])[] = [
-    [HOUR, t('an hour')],
-    [24 * HOUR, t('a day')],
-    [7 * 24 * HOUR, t('a week')],
+    [HOUR, t('1 hour')],
+    [24 * HOUR, t('1 day')],
+    [7 * 24 * HOUR, t('7 days')],
   ];
   return (
     <Dialog
       title={t('Share {name}', { name: objectKey.split('/').at(-1) ?? '' })}
-      action={t('Make a link')}
+      action={t('Create presigned URL')}
       isBusy={isBusy}
       error={error}
       onSubmit={make}
       onClose={onClose}
     >
       <fieldset class="choice">
-        <legend>{t('The link works for')}</legend>
+        <legend>{t('Expires after')}</legend>
         {terms.map(([term, words]) => (
           <label key={term}>
             <input type="radio" name="term" checked={seconds === term} onChange={() => setSeconds(term)} />
@@ -60,8 +60,8 @@ export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JS
       </fieldset>
       {link !== undefined && (
         <Field
-          label={t('Link')}
-          hint={t('Whoever has it can read the file until {time}.', { time: fullTime(link.expires) })}
+          label={t('Presigned URL')}
+          hint={t('Anyone with this URL can download the object until {time}.', { time: fullTime(link.expires) })}
         >
           {(props) => (
             <span class="joined">

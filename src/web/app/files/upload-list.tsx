@@ -45,14 +45,17 @@ export function UploadList(): JSX.Element | null {
       <Meter label={t('Uploads')} value={total === 0 ? done / all.length : sent / total} tone="good" />
       {isOpen && (
         <>
+          {existing.length > 0 && (
+            <p class="uploads-all">{t('Overwriting is permanent unless versioning is enabled for the object.')}</p>
+          )}
           {existing.length > 1 && (
             <p class="uploads-all">
-              {t('{count|file exists|files exist} already.', { count: existing.length })}
+              {t('{count|object already exists|objects already exist}.', { count: existing.length })}
               <button type="button" class="quiet" onClick={() => existing.forEach(({ id }) => again(id, true))}>
-                {t('Replace all')}
+                {t('Overwrite all')}
               </button>
               <button type="button" class="quiet" onClick={() => existing.forEach(({ id }) => cancel(id))}>
-                {t('Keep all')}
+                {t('Skip all')}
               </button>
             </p>
           )}
@@ -70,12 +73,12 @@ export function UploadList(): JSX.Element | null {
 function UploadRow({ upload }: { readonly upload: Upload }): JSX.Element {
   const { id, key, file, state, sentBytes, message } = upload;
   const words = {
-    waiting: t('waits'),
+    waiting: t('Queued'),
     sending: `${size(sentBytes)} / ${size(file.size)}`,
-    done: t('done'),
-    failed: message === '' ? t('failed') : message,
-    exists: t('exists already'),
-    canceled: t('canceled'),
+    done: t('Uploaded'),
+    failed: message === '' ? t('Upload failed') : message,
+    exists: t('Already exists'),
+    canceled: t('Canceled'),
   }[state];
   return (
     <li class={state}>
@@ -85,12 +88,12 @@ function UploadRow({ upload }: { readonly upload: Upload }): JSX.Element {
       <span class="state">{words}</span>
       {state === 'exists' && (
         <button type="button" class="quiet" onClick={() => again(id, true)}>
-          {t('Replace')}
+          {t('Overwrite')}
         </button>
       )}
       {state === 'failed' && (
         <button type="button" class="quiet" onClick={() => again(id)}>
-          {t('Try again')}
+          {t('Retry')}
         </button>
       )}
       {state !== 'done' && state !== 'canceled' && (

@@ -1,12 +1,13 @@
-/** All versions of an object: look at them, bring one back, delete one for good. */
+/** The versions of an object, which can be viewed, restored or permanently deleted. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { expectUnchanged } from '../base/documents.js';
 import { size, time } from '../base/format.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
-import { addressOfObject, listVersions, pathOf, type Version } from '../base/s3.js';
+import { addressOfObject, listVersions, pathOf, type Page, type Version } from '../base/s3.js';
 import { t } from '../base/text.js';
-import { Dialog } from '../ui/dialog.js';
+import { exclusionsOf, readVersioning } from '../base/versioning.js';
+import { confirmAction } from '../ui/confirm.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, tellUser, Waiting } from '../ui/notes.js';
 
@@ -18,38 +19,77 @@ interface VersionsProps {
   readonly onChange: () => void;
 }
 
+/** Longer keys with the same prefix are listed after the object's own versions. */
+async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Promise<readonly Version[]> {
+  const versions: Version[] = [];
+  for (let next: Page<Version>['next'] = {}; next !== undefined;) {
+    const page: Page<Version> = await listVersions(bucket, { prefix: key, ...next }, signal);
+    versions.push(...page.items.filter((version) => version.key === key));
+    next = page.items.at(-1)?.key === key ? page.next : undefined;
+  }
+  return versions;
+}
+
+const describe = ({ key, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
+  [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes)].join(' · ');
+
 export function Versions({ bucket, objectKey, shownId, onShow, onChange }: VersionsProps): JSX.Element {
-  const { value, error, reload } = useLoad(async (signal) => {
-    const { items } = await listVersions(bucket, { prefix: objectKey }, signal);
-    return items.filter(({ key }) => key === objectKey);
-  }, `${bucket}/${objectKey}`);
-  const [doomed, setDoomed] = useState<Version>();
+  const { value, error, reload } = useLoad((signal) => versionsOf(bucket, objectKey, signal), `${bucket}/${objectKey}`);
   const action = useAction();
   const changed = async (): Promise<void> => {
     await reload();
     onChange();
   };
-  const restore = ({ id }: Version): void =>
+  /** A copy of the old version becomes the current one. */
+  const copy = async ({ id }: Version): Promise<void> => {
+    const source = `/${bucket}/${objectKey.split('/').map(encodeURIComponent).join('/')}?versionId=${encodeURIComponent(id)}`;
+    await call(pathOf(bucket, objectKey), { method: 'PUT', headers: { 'x-amz-copy-source': source } });
+    tellUser(t('Restored.'));
+    onShow(undefined);
+    await changed();
+  };
+  const restore = (version: Version): void =>
     action.run(async () => {
-      // A copy of the old version becomes the newest one.
-      const source = `/${bucket}/${objectKey.split('/').map(encodeURIComponent).join('/')}?versionId=${encodeURIComponent(id)}`;
-      await call(pathOf(bucket, objectKey), { method: 'PUT', headers: { 'x-amz-copy-source': source } });
-      tellUser(t('Restored.'));
-      onShow(undefined);
-      await changed();
+      const [versioning, current] = await Promise.all([readVersioning(bucket), versionsOf(bucket, objectKey)]);
+      const isVersioned =
+        versioning.status === 'enabled' && exclusionsOf(versioning, [{ key: objectKey, isFolder: false }]).length === 0;
+      // Without versioning, a write replaces the version whose ID is `null`.
+      const replaced = current.find(({ id, isDeleteMarker }) => id === 'null' && !isDeleteMarker);
+      if (isVersioned || replaced === undefined || replaced.id === version.id) return copy(version);
+      confirmAction({
+        title: t('Overwrite the unversioned copy?'),
+        action: t('Restore'),
+        subject: describe(replaced),
+        consequences: [t('Unless versioning is enabled for this object, restoring permanently overwrites this copy.')],
+        run: () => copy(version),
+      });
     });
-  const remove = (version: Version): void =>
-    action.run(async () => {
-      await call(pathOf(bucket, objectKey, { versionId: version.id }), { method: 'DELETE' });
-      setDoomed(undefined);
-      if (shownId === version.id) onShow(undefined);
-      await changed();
+  const remove = async (version: Version): Promise<void> => {
+    // The ID `null` is reused by each unversioned write, and a marker may have been superseded.
+    expectUnchanged(
+      version,
+      (await versionsOf(bucket, objectKey)).find(({ id }) => id === version.id),
+    );
+    await call(pathOf(bucket, objectKey, { versionId: version.id }), { method: 'DELETE' });
+    await changed();
+    if (shownId === version.id) onShow(undefined);
+  };
+  const confirmRemoval = (version: Version): void =>
+    confirmAction({
+      title: t('Delete this version?'),
+      action: t('Delete'),
+      subject: describe(version),
+      consequences: [
+        t('Deleting a version is permanent and cannot be undone.'),
+        version.isLatest && value?.length !== 1 && t('The previous version becomes the current version.'),
+      ],
+      run: () => remove(version),
     });
   if (error !== undefined) return <Problem error={error} onRetry={() => void reload()} />;
   if (value === undefined) return <Waiting />;
   return (
     <>
-      {action.error !== undefined && doomed === undefined && <Problem error={action.error} />}
+      {action.error !== undefined && <Problem error={action.error} />}
       <ol class="versions">
         {value.map((version) => (
           <li
@@ -64,8 +104,8 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
             >
               <span>{time(version.modifiedMs)}</span>
               <span class="hint">
-                {version.isDeleteMarker ? t('deleted') : size(version.size)}
-                {version.isLatest && ` · ${t('newest')}`}
+                {version.isDeleteMarker ? t('Delete marker') : size(version.size)}
+                {version.isLatest && ` · ${t('Current version')}`}
               </span>
             </button>
             {!version.isDeleteMarker && (
@@ -78,23 +118,28 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                 <Icon name="download" />
               </a>
             )}
-            {version.isDeleteMarker ? (
-              <button type="button" class="quiet" disabled={action.isBusy} onClick={() => remove(version)}>
-                {t('Undelete')}
-              </button>
-            ) : (
-              !version.isLatest && (
-                <button type="button" class="quiet" disabled={action.isBusy} onClick={() => restore(version)}>
-                  {t('Restore')}
-                </button>
-              )
-            )}
-            {!version.isDeleteMarker && (
+            {version.isDeleteMarker
+              ? version.isLatest && (
+                  <button
+                    type="button"
+                    class="quiet"
+                    disabled={action.isBusy}
+                    onClick={() => action.run(() => remove(version))}
+                  >
+                    {t('Undelete')}
+                  </button>
+                )
+              : !version.isLatest && (
+                  <button type="button" class="quiet" disabled={action.isBusy} onClick={() => restore(version)}>
+                    {t('Restore')}
+                  </button>
+                )}
+            {!(version.isDeleteMarker && version.isLatest) && (
               <button
                 type="button"
                 class="quiet bare"
                 aria-label={t('Delete this version')}
-                onClick={() => setDoomed(version)}
+                onClick={() => confirmRemoval(version)}
               >
                 <Icon name="trash" />
               </button>
@@ -102,25 +147,6 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
           </li>
         ))}
       </ol>
-      {doomed !== undefined && (
-        <Dialog
-          title={t('Delete this version?')}
-          action={t('Delete')}
-          isDangerous
-          isBusy={action.isBusy}
-          error={action.error}
-          onSubmit={() => remove(doomed)}
-          onClose={() => setDoomed(undefined)}
-        >
-          <p>
-            {t('{name}, as of {time}, {size}. It cannot be brought back.', {
-              name: objectKey,
-              time: time(doomed.modifiedMs),
-              size: size(doomed.size),
-            })}
-          </p>
-        </Dialog>
-      )}
     </>
   );
 }

@@ -20,11 +20,11 @@ const AGAIN_MS = 2000;
 
 export const Live = (): JSX.Element => (
   <TabbedPage
-    title={t('Live')}
+    title={t('Monitoring')}
     root="live"
     tabs={[
-      { name: t('Requests'), part: 'requests', isAllowed: may('admin:ServerTrace'), view: () => <Requests /> },
-      { name: t('Log'), part: 'log', isAllowed: may('admin:ConsoleLog'), view: () => <Log /> },
+      { name: t('Trace'), part: 'requests', isAllowed: may('admin:ServerTrace'), view: () => <Requests /> },
+      { name: t('Logs'), part: 'log', isAllowed: may('admin:ConsoleLog'), view: () => <Log /> },
     ]}
   />
 );
@@ -79,8 +79,8 @@ function Requests(): JSX.Element {
           <Icon name="search" />
           <input
             type="search"
-            aria-label={t('Only with')}
-            placeholder={t('Only with …')}
+            aria-label={t('Filter')}
+            placeholder={t('Filter by operation or path')}
             value={wanted}
             onInput={(event) => setWanted(event.currentTarget.value)}
           />
@@ -91,15 +91,15 @@ function Requests(): JSX.Element {
             checked={onlyErrors}
             onChange={(event) => setOnlyErrors(event.currentTarget.checked)}
           />
-          {t('Only errors')}
+          {t('Errors only')}
         </label>
         <button type="button" onClick={() => setPaused(!isPaused)}>
-          {isPaused ? t('Go on') : t('Hold')}
+          {isPaused ? t('Resume') : t('Pause')}
         </button>
       </div>
       {error !== undefined && <Problem error={error} />}
       {shown.length === 0 ? (
-        <Empty title={t('Waiting for requests.')} />
+        error === undefined && <Empty title={t('Waiting for requests…')} />
       ) : (
         <Table
           class="dense"
@@ -108,9 +108,9 @@ function Requests(): JSX.Element {
             t('Operation'),
             t('Status'),
             t('Path'),
-            { title: t('Took'), class: 'number' },
+            { title: t('Duration'), class: 'number' },
             { title: t('Bytes'), class: 'number narrow-out' },
-            { title: t('From'), class: 'narrow-out' },
+            { title: t('Client'), class: 'narrow-out' },
           ]}
         >
           {shown.map((line, index) => {
@@ -140,9 +140,9 @@ function Log(): JSX.Element {
   return (
     <>
       {error !== undefined && <Problem error={error} />}
-      {lines.length === 0 && <Empty title={t('Nothing was logged yet.')} />}
+      {lines.length === 0 && error === undefined && <Empty title={t('No log entries.')} />}
       {lines.length > 0 && (
-        <Table class="dense" columns={[t('Time'), t('Kind'), t('What happened')]}>
+        <Table class="dense" columns={[t('Time'), t('Level'), t('Message')]}>
           {lines.map((line, index) => (
             <tr key={`${line.time ?? ''}-${index}`}>
               <td class="when">{clock(line.time ?? 0)}</td>

@@ -1,6 +1,7 @@
 /** What the console says by the way: problems where they happened, news at the edge. */
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from '../base/cell.js';
+import type { Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Icon } from './icon.js';
 
@@ -10,7 +11,7 @@ export const Problem = ({ error, onRetry }: { readonly error: Error; readonly on
     <span>{error.message}</span>
     {onRetry !== undefined && (
       <button type="button" class="quiet" onClick={onRetry}>
-        {t('Try again')}
+        {t('Retry')}
       </button>
     )}
   </p>
@@ -39,6 +40,10 @@ export const Waiting = (): JSX.Element => (
     <i />
   </div>
 );
+
+/** Stands in for a value that is loading or failed to load, so that an error never looks like an empty result. */
+export const Pending = ({ of: { error, reload } }: { readonly of: Loaded<unknown> }): JSX.Element =>
+  error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
 
 const news = new Cell<{ readonly text: string } | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;

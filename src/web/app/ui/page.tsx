@@ -81,7 +81,7 @@ export function TabbedPage({
           </Link>
         ))}
       </nav>
-      {shown === undefined ? <Empty title={t('There is no such view')} /> : shown.view()}
+      {shown === undefined ? <Empty title={t('Page not found')} /> : shown.view()}
     </Page>
   );
 }

@@ -22,12 +22,11 @@ export function problemOf(text: string): string | undefined {
     policy = JSON.parse(text);
   } catch (error) {
     const place = /position (\d+)/.exec(String(error))?.[1];
-    if (place === undefined) return t('This is no JSON yet.');
-    return t('Line {line}: this is no JSON yet.', { line: text.slice(0, Number(place)).split('\n').length });
+    if (place === undefined) return t('Invalid JSON.');
+    return t('Invalid JSON on line {line}.', { line: text.slice(0, Number(place)).split('\n').length });
   }
   const statements = (policy as { Statement?: unknown } | null)?.Statement;
-  if (!Array.isArray(statements) || statements.length === 0)
-    return t('"Statement" must be a list with something in it.');
+  if (!Array.isArray(statements) || statements.length === 0) return t('"Statement" must be a non-empty array.');
   for (const [index, one] of (statements as Readonly<Record<string, unknown>>[]).entries()) {
     const problem = problemOfStatement(one);
     if (problem !== undefined) return t('Statement {number}: {problem}', { number: index + 1, problem });
@@ -37,7 +36,7 @@ export function problemOf(text: string): string | undefined {
 
 function problemOfStatement(statement: Readonly<Record<string, unknown>>): string | undefined {
   const unknown = Object.keys(statement).find((name) => !MEMBERS.includes(name));
-  if (unknown !== undefined) return t('"{name}" is no part of one.', { name: unknown });
+  if (unknown !== undefined) return t('unknown field "{name}".', { name: unknown });
   if (statement['Effect'] !== 'Allow' && statement['Effect'] !== 'Deny')
     return t('"Effect" must be "Allow" or "Deny".');
   const actions = [statement['Action'] ?? statement['NotAction'] ?? []].flat() as unknown[];
@@ -47,7 +46,7 @@ function problemOfStatement(statement: Readonly<Record<string, unknown>>): strin
   );
   return odd === undefined
     ? undefined
-    : t('{action} is no action: write s3:GetObject, or admin:*.', { action: JSON.stringify(odd) });
+    : t('{action} is not a valid action. Use a name such as s3:GetObject or admin:*.', { action: JSON.stringify(odd) });
 }
 
 interface PolicyTextProps {
@@ -72,7 +71,7 @@ export function PolicyText({ label, value, onChange }: PolicyTextProps): JSX.Ele
         onInput={(event) => onChange(event.currentTarget.value)}
       />
       <p id={id} class={problem === undefined ? 'hint' : 'hint bad'} role="status">
-        {problem ?? t('Reads like a policy.')}
+        {problem ?? t('No syntax errors. The server validates the policy when you save it.')}
       </p>
     </div>
   );

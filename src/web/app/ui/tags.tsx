@@ -1,44 +1,67 @@
-/** Names and values that somebody gave a bucket or an object. */
+/** The tags of a bucket or an object. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { call } from '../base/http.js';
-import { useAction, useLoad } from '../base/load.js';
-import { put, settingOf, tagging, tagsIn } from '../base/s3.js';
+import { expectUnchanged, updateDocument, useDocument } from '../base/documents.js';
+import { useAction } from '../base/load.js';
+import { tagging, tagsIn } from '../base/s3.js';
 import { t } from '../base/text.js';
+import { confirmAction } from './confirm.js';
 import { Icon } from './icon.js';
-import { Problem } from './notes.js';
+import { Pending, Problem } from './notes.js';
+
+type Tag = readonly [key: string, value: string];
 
 /** @param path of the tagging document */
 export function Tags({ path }: { readonly path: string }): JSX.Element {
-  const { value, error, reload } = useLoad(async (signal) => tagsIn((await settingOf(path, signal)) ?? ''), path);
-  const [draft, setDraft] = useState({ name: '', value: '' });
+  const loaded = useDocument(path);
+  const [draft, setDraft] = useState({ key: '', value: '' });
   const action = useAction();
-  const tags = value ?? [];
-  const save = (next: readonly (readonly [string, string])[]): void =>
-    action.run(async () => {
-      if (next.length === 0) await call(path, { method: 'DELETE' });
-      else await put(path, tagging(next));
-      setDraft({ name: '', value: '' });
-      await reload();
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const tags = tagsIn(loaded.value);
+  const update = async (change: (current: readonly Tag[]) => readonly Tag[]): Promise<void> => {
+    await updateDocument(path, (current) => {
+      const next = change(tagsIn(current));
+      return next.length === 0 ? '' : tagging(next);
     });
+    await loaded.reload();
+  };
   const add = (event: Event): void => {
     event.preventDefault();
-    if (draft.name !== '') save([...tags.filter(([name]) => name !== draft.name), [draft.name, draft.value]]);
+    action.run(async () => {
+      await update((current) => {
+        if (current.some(([key]) => key === draft.key))
+          throw new Error(
+            t('The tag {name} already exists. Remove it first to change its value.', { name: draft.key }),
+          );
+        return [...current, [draft.key, draft.value]];
+      });
+      setDraft({ key: '', value: '' });
+    });
   };
-  const problem = error ?? action.error;
+  const remove = (tag: Tag): void =>
+    confirmAction({
+      title: t('Remove tag {name}?', { name: tag[0] }),
+      action: t('Remove'),
+      consequences: [t('Lifecycle rules and policy conditions that refer to this tag will no longer match.')],
+      run: () =>
+        update((current) => {
+          expectUnchanged(tag, current.find(([key]) => key === tag[0]) ?? tag);
+          return current.filter(([key]) => key !== tag[0]);
+        }),
+    });
   return (
     <div class="tags">
-      {problem !== undefined && <Problem error={problem} />}
+      {action.error !== undefined && <Problem error={action.error} />}
       {tags.length > 0 && (
         <ul>
-          {tags.map(([name, text]) => (
-            <li key={name}>
-              <b>{name}</b> {text}
+          {tags.map((tag) => (
+            <li key={tag[0]}>
+              <b>{tag[0]}</b> {tag[1]}
               <button
                 type="button"
                 class="quiet bare"
-                aria-label={t('Remove the tag {name}', { name })}
-                onClick={() => save(tags.filter(([other]) => other !== name))}
+                aria-label={t('Remove tag {name}', { name: tag[0] })}
+                onClick={() => remove(tag)}
               >
                 <Icon name="close" />
               </button>
@@ -48,18 +71,18 @@ export function Tags({ path }: { readonly path: string }): JSX.Element {
       )}
       <form class="joined" onSubmit={add}>
         <input
-          aria-label={t('Name of the tag')}
-          placeholder={t('name')}
-          value={draft.name}
-          onInput={(event) => setDraft({ ...draft, name: event.currentTarget.value })}
+          aria-label={t('Tag key')}
+          placeholder={t('Tag key')}
+          value={draft.key}
+          onInput={(event) => setDraft({ ...draft, key: event.currentTarget.value })}
         />
         <input
-          aria-label={t('Value of the tag')}
-          placeholder={t('value')}
+          aria-label={t('Tag value')}
+          placeholder={t('Tag value')}
           value={draft.value}
           onInput={(event) => setDraft({ ...draft, value: event.currentTarget.value })}
         />
-        <button type="submit" disabled={draft.name === '' || action.isBusy}>
+        <button type="submit" disabled={draft.key === '' || action.isBusy}>
           {t('Add')}
         </button>
       </form>

@@ -1,0 +1,250 @@
+/** Hints, confirmations and errors: the English text is the key of the Chinese one. */
+export const MESSAGES = {
+  '"Action" is missing.': '缺少 "Action"。',
+  '"Effect" must be "Allow" or "Deny".': '"Effect" 必须是 "Allow" 或 "Deny"。',
+  '"Statement" must be a non-empty array.': '"Statement" 必须是非空数组。',
+  '3 to 63 lowercase letters, digits, dots and hyphens.': '3 到 63 个小写字母、数字、点或连字符。',
+  'A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.':
+    'ZIP 下载最多包含 {count} 个对象。请改用 `mts cp -r`。',
+  'Access denied. You do not have permission for this action.': '访问被拒绝。您没有执行此操作的权限。',
+  'Add this lifecycle rule?': '添加此生命周期规则？',
+  'Adding a rule here requires the admin:ServerInfo permission, to list the targets.':
+    '在此添加规则需要 admin:ServerInfo 权限，以便列出目标。',
+  'All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.':
+    '所有对象、所有版本以及存储桶设置都将被永久删除，无法撤销。',
+  'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
+    '支持保留期限和依法保留。需要版本控制，启用后无法关闭。',
+  'Another drive has the same ID, so this one receives no writes. Remove the duplicate.':
+    '另一块磁盘具有相同的 ID，因此不会写入此磁盘。请移除重复的磁盘。',
+  'Anyone can list and download all objects without credentials.': '任何人无需凭证即可列出和下载所有对象。',
+  'Anyone can list, download, upload, overwrite and delete objects without credentials.':
+    '任何人无需凭证即可列出、下载、上传、覆盖和删除对象。',
+  'Anyone can upload, overwrite and delete objects without credentials.': '任何人无需凭证即可上传、覆盖和删除对象。',
+  'Anyone with this URL can download the object until {time}.': '在 {time} 之前，任何获得此 URL 的人都可以下载该对象。',
+  'Applications that use this access key lose access immediately. This cannot be undone.':
+    '使用此访问密钥的应用将立即失去访问权限，无法撤销。',
+  'Apply server-side encryption to new objects by default. Requires a KMS.':
+    '默认对新对象进行服务器端加密。需要配置 KMS。',
+  'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
+  'At least 8 characters.': '至少 8 个字符。',
+  'Change access to {bucket}?': '更改 {bucket} 的访问权限？',
+  'Change the default retention?': '更改默认保留设置？',
+  'Changes apply immediately to every user and group that has this policy.':
+    '更改将立即应用于附加了此策略的所有用户和用户组。',
+  'Compliance mode: for {period}, no user, including root, can delete a new object version or shorten its retention.':
+    '合规模式：在 {period}内，任何用户（包括 root）都无法删除新的对象版本或缩短其保留期限。',
+  'Copy the secret key now. It cannot be shown again.': '请立即复制私有密钥，之后将无法再次查看。',
+  'Create a bucket to start storing objects.': '创建存储桶后即可存储对象。',
+  'Create a user for each person, so that access can be revoked individually.':
+    '请为每个人创建单独的用户，以便分别撤销访问权限。',
+  'Create an access key (service account) for each application. It inherits the permissions of its user.':
+    '请为每个应用创建访问密钥（服务账号），它继承所属用户的权限。',
+  'Dangling versions, which have too few shards to be read, are kept here until you restore or delete them.':
+    '因分片不足而无法读取的悬空版本会保留在此，直到您将其恢复或删除。',
+  'Delete access key {name}?': '删除访问密钥 {name}？',
+  'Delete bucket {name}?': '删除存储桶 {name}？',
+  'Delete group {name}?': '删除用户组 {name}？',
+  'Delete objects automatically when they reach a given age.': '对象达到指定天数后自动删除。',
+  'Delete policy {name}?': '删除策略 {name}？',
+  'Delete the selected items?': '删除所选项目？',
+  'Delete this version?': '删除此版本？',
+  'Delete user {name}?': '删除用户 {name}？',
+  'Delete {name}?': '删除 {name}？',
+  'Deleted bucket {name}.': '已删除存储桶 {name}。',
+  'Deleting a version is permanent and cannot be undone.': '删除版本是永久性的，无法撤销。',
+  'Disable default encryption?': '禁用默认加密？',
+  'Disable user {name}?': '禁用用户 {name}？',
+  'Drag files or folders here to upload them.': '将文件或文件夹拖到此处即可上传。',
+  'Empty the quarantine?': '清空隔离区？',
+  'Every line must start with {name}.': '每一行都必须以 {name} 开头。',
+  'Except the newest {count|noncurrent version|noncurrent versions}': '最新的 {count} 个非当前版本除外',
+  'Existing object versions keep their retention.': '现有对象版本的保留设置不变。',
+  'Existing versions are kept. Objects written from now on are lost permanently when overwritten or deleted.':
+    '现有版本将保留。此后写入的对象一旦被覆盖或删除，将永久丢失。',
+  'Filter by prefix, or press Enter to search subfolders': '按前缀筛选，或按回车键搜索子文件夹',
+  'Finished.': '已完成。',
+  'Governance mode: for {period}, only users with s3:BypassGovernanceRetention can delete a new object version or shorten its retention.':
+    '监管模式：在 {period}内，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除新的对象版本或缩短其保留期限。',
+  'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
+  'Healing {count|missed write|missed writes}.': '正在修复 {count} 次遗漏的写入。',
+  'Healing…': '正在修复…',
+  'in {objects|object|objects} across {buckets|bucket|buckets}': '共 {objects} 个对象，{buckets} 个存储桶',
+  'Invalid JSON on line {line}.': '第 {line} 行的 JSON 无效。',
+  'Invalid JSON.': 'JSON 无效。',
+  'It also applies to existing objects. Those that are already due are deleted during the next scan.':
+    '该规则同样适用于现有对象。已到期的对象将在下次扫描时删除。',
+  'Its actions are no longer applied to any object.': '其操作将不再应用于任何对象。',
+  'Keep previous versions of overwritten and deleted objects.': '保留被覆盖和删除的对象的历史版本。',
+  'Key-value pairs for organizing buckets.': '用于分类管理存储桶的键值对。',
+  'Leave empty for a key that never expires.': '留空表示永不过期。',
+  'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.':
+    '留空则保留当前私有密钥。设置新密钥后，旧密钥立即失效，该用户的控制台会话也将结束。',
+  'Lifecycle rules and policy conditions that refer to this tag will no longer match.':
+    '引用此标签的生命周期规则和策略条件将不再匹配。',
+  'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.':
+    'mts 可以在此位置使用该磁盘，但 MinIO 会拒绝。启动 MinIO 前请恢复原有的磁盘顺序。',
+  'New object versions are not locked by default.': '新的对象版本默认不锁定。',
+  'New objects are no longer encrypted by default. Existing objects stay encrypted.':
+    '新对象将不再默认加密。现有对象保持加密。',
+  'No access keys.': '暂无访问密钥。',
+  'No buckets.': '暂无存储桶。',
+  'No changes.': '没有更改。',
+  'No groups.': '暂无用户组。',
+  'No log entries.': '暂无日志。',
+  'No matching objects.': '没有匹配的对象。',
+  'No notification target is configured. Add one under Cluster, Configuration.':
+    '尚未配置通知目标。请在“集群”的“配置”中添加。',
+  'No rules.': '暂无规则。',
+  'No syntax errors. The server validates the policy when you save it.': '没有语法错误。保存时服务器会验证策略。',
+  'No users other than root.': '除 root 外暂无其他用户。',
+  'None. Replaced and reconnected drives are healed automatically.': '无。更换或重新连接的磁盘会自动修复。',
+  'Object Lock protects new object versions from deletion for this period.':
+    '对象锁定可在此期限内防止新的对象版本被删除。',
+  'Objects matching {prefixes} are excluded from versioning. Their deletion is permanent.':
+    '匹配 {prefixes} 的对象不受版本控制保护，删除后无法恢复。',
+  'Once enabled, versioning can only be suspended.': '版本控制启用后只能暂停，无法关闭。',
+  'One line per target: {example}. Delete a line to remove its target. Stored secrets are not shown.':
+    '每个目标一行：{example}。删除某一行即可移除对应目标。已保存的密钥不会显示。',
+  'Optional. Identifies the application that uses the key.': '可选，用于标识使用该密钥的应用。',
+  'Overwrite the unversioned copy?': '覆盖未受版本控制的副本？',
+  'Overwriting is permanent unless versioning is enabled for the object.':
+    '除非对象已启用版本控制，否则覆盖后无法恢复。',
+  'Permanently delete all versions of deleted objects {when}': '{when}永久删除已删除对象的所有版本',
+  'Permanently delete the bucket and its contents.': '永久删除存储桶及其内容。',
+  'Policies attached to a group apply to all of its members.': '附加到用户组的策略适用于其所有成员。',
+  'Remove tag {name}?': '移除标签 {name}？',
+  'Remove the quota?': '移除配额？',
+  'Remove this rule?': '移除此规则？',
+  'Remove {count|target|targets}?': '移除 {count} 个目标？',
+  'Requests from this user and their service accounts are denied until you enable the user again.':
+    '在重新启用之前，该用户及其服务账号的请求都将被拒绝。',
+  'Restored.': '已恢复。',
+  'Saved, but mts does not use these settings: {names}': '已保存，但 mts 不使用以下设置：{names}',
+  'Saved.': '已保存。',
+  'Saved. Restart the servers to apply the change.': '已保存。请重启服务器以应用更改。',
+  'Saved. The change is in effect.': '已保存，更改已生效。',
+  'Select a page from the menu.': '请从菜单中选择页面。',
+  'Send object events to a webhook, message queue or database.': '将对象事件发送到 Webhook、消息队列或数据库。',
+  'Session expires: {time}. Server version: {version}.': '会话过期时间：{time}。服务器版本：{version}。',
+  'Set the quota to {size}?': '将配额设为 {size}？',
+  'Some objects are unreadable until {count|more drive is|more drives are} online.':
+    '还需 {count} 块磁盘上线，部分对象才能读取。',
+  'Still counting…': '仍在统计…',
+  'Stopped.': '已停止。',
+  'Suspend versioning?': '暂停版本控制？',
+  'The bucket already holds {size}, so all uploads will be rejected.': '存储桶已使用 {size}，因此所有上传都将被拒绝。',
+  'The bucket can then grow without limit.': '存储桶的容量将不再受限。',
+  'The bucket has no policy. Anonymous requests are denied.': '存储桶没有策略，匿名请求将被拒绝。',
+  'The bucket is empty.': '存储桶是空的。',
+  'The bucket policy controls what clients can do without credentials.':
+    '存储桶策略决定没有凭证的客户端可以执行哪些操作。',
+  'The bucket policy determines access, including access without credentials.':
+    '访问权限（包括匿名访问）由存储桶策略决定。',
+  'The bucket {name} does not exist, or you do not have access to it.': '存储桶 {name} 不存在，或您无权访问。',
+  'The connection was lost before the server responded. Check whether the change was applied.':
+    '服务器响应前连接已断开。请检查更改是否已生效。',
+  'The current custom policy is discarded, including its Deny statements.':
+    '当前的自定义策略（包括其中的 Deny 语句）将被清除。',
+  'The directory is empty and has no format.json. If the drive should contain data, mount it; otherwise the server formats it automatically.':
+    '该目录为空且没有 format.json。如果磁盘上应有数据，请挂载磁盘；否则服务器会自动格式化。',
+  'The drive belongs to another deployment and receives no writes. Mount the correct drive.':
+    '该磁盘属于其他部署，不会被写入。请挂载正确的磁盘。',
+  'The drive has no free space. Delete objects or add a pool.': '该磁盘没有可用空间。请删除对象或添加存储池。',
+  'The drive is being rebuilt from the rest of its erasure set. No action is needed.':
+    '正在根据纠删集中的其他磁盘重建该磁盘，无需操作。',
+  'The drive is much slower than the rest of its erasure set. Check its SMART data and replace it before it fails.':
+    '该磁盘明显慢于纠删集中的其他磁盘。请检查 SMART 数据，并在故障前更换。',
+  'The drive is unreachable. Check that it is mounted and its server is running. If it has failed, mount an empty drive at the same path; healing starts automatically.':
+    '无法访问该磁盘。请检查磁盘是否已挂载、所在服务器是否在运行。如果磁盘已损坏，请在同一路径挂载空磁盘，修复将自动开始。',
+  'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.':
+    '该磁盘返回错误或已 30 秒无响应。请在同一路径更换为空磁盘。',
+  'The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.':
+    '文件系统以只读方式挂载，这通常表示磁盘即将故障。请检查内核日志。',
+  'The folder is empty.': '文件夹是空的。',
+  'The folder {name} already exists.': '文件夹 {name} 已存在。',
+  'The format.json on this drive is corrupted. The server restores it if enough other drives are online.':
+    '该磁盘的 format.json 已损坏。在线磁盘足够时，服务器会自动恢复。',
+  'The group is disabled. Deleting it restores the access of its members.':
+    '该用户组已禁用。删除后，其成员将恢复访问权限。',
+  'The identity provider did not complete the login.': '身份提供商未完成登录。',
+  'The last scan counted {count|object|objects}.': '上次扫描统计到 {count} 个对象。',
+  'The list of excluded prefixes is discarded.': '排除的前缀列表将被清除。',
+  'The maximum size of the bucket. Uploads that would exceed it are rejected.':
+    '存储桶的容量上限。超出上限的上传将被拒绝。',
+  'The policies of this group no longer apply to its {count|member|members}. The users are kept.':
+    '该用户组的策略将不再适用于其 {count} 名成员。用户本身会保留。',
+  'The policy is permanently deleted. OpenID users whose claims or role name it lose its permissions.':
+    '该策略将被永久删除。通过声明或角色引用它的 OpenID 用户将失去相应权限。',
+  'The preview could not be loaded. Download the object to view it.': '无法加载预览。请下载对象后查看。',
+  'The preview is truncated.': '预览内容已截断。',
+  'The previous version becomes the current version.': '上一个版本将成为当前版本。',
+  'The quarantine is empty.': '隔离区为空。',
+  'The request failed with HTTP status {status}.': '请求失败，HTTP 状态码 {status}。',
+  'The rule has no prefix, so it applies to every object in {bucket}.':
+    '该规则没有前缀，因此适用于 {bucket} 中的所有对象。',
+  'The scanner heals objects in the background. Start healing here to check all objects now.':
+    '扫描器会在后台修复对象。也可以在此立即检查所有对象。',
+  'The selection contains no objects.': '所选项目中没有对象。',
+  'The server cannot write to some files on this drive. Change their owner to the user that runs the server.':
+    '服务器无法写入该磁盘上的部分文件。请将其所有者改为运行服务器的用户。',
+  'The server is starting.': '服务器正在启动。',
+  'The server is unreachable. Check that it is running and that the network is up.':
+    '无法连接该服务器。请检查服务器是否在运行、网络是否正常。',
+  'The server is unreachable. Reconnecting…': '无法连接服务器，正在重新连接…',
+  'The server stops using them. Their settings, including secrets, are deleted.':
+    '服务器将停止使用这些目标，其设置（包括密钥）将被删除。',
+  'The tag {name} already exists. Remove it first to change its value.':
+    '标签 {name} 已存在。如需修改其值，请先移除该标签。',
+  'The target no longer receives these events, and they cannot be sent later.':
+    '目标将不再收到这些事件，之后也无法补发。',
+  'The target {name} already exists.': '目标 {name} 已存在。',
+  'The user name, at least 3 characters.': '即用户名，至少 3 个字符。',
+  'The user, their service accounts and their sessions are permanently deleted. Their objects are kept.':
+    '该用户及其服务账号和会话将被永久删除，其对象会保留。',
+  'The versioning configuration has changed. Nothing was deleted. Review and confirm again.':
+    '版本控制配置已更改，未删除任何内容。请核对后再次确认。',
+  'These environment variables override the values below:': '以下环境变量会覆盖下方的值：',
+  'This bucket has Object Lock, so it can only be deleted when it is empty.':
+    '此存储桶启用了对象锁定，只有为空时才能删除。',
+  'This deletes {count|object|objects} ({size}).': '将删除 {count} 个对象（{size}）。',
+  'This object has no current version.': '该对象没有当前版本。',
+  'This object or version does not exist.': '该对象或版本不存在。',
+  'This page failed to load. Reload to try again.': '页面加载失败，请刷新后重试。',
+  'This permanently deletes {count|entry|entries} and cannot be undone.': '将永久删除 {count} 个条目，无法撤销。',
+  'This was changed after the page loaded, so nothing was applied. Reload the page and try again.':
+    '该内容在页面加载后已被修改，因此未应用任何更改。请刷新页面后重试。',
+  'Transition current versions to tier {tier} {when}': '{when}将当前版本转换到存储层 {tier}',
+  'Transition noncurrent versions to tier {tier} {when}': '{when}将非当前版本转换到存储层 {tier}',
+  'unknown field "{name}".': '未知字段 "{name}"。',
+  'Unless versioning is enabled for this object, restoring permanently overwrites this copy.':
+    '除非该对象已启用版本控制，否则恢复操作将永久覆盖此副本。',
+  'Versioning cannot be suspended on a bucket with Object Lock.': '启用了对象锁定的存储桶无法暂停版本控制。',
+  'Versioning is enabled. A delete marker is added, and the data can be restored until its version is deleted or expires.':
+    '已启用版本控制。系统将添加删除标记；在相应版本被删除或过期之前，数据可以恢复。',
+  'Versioning is not enabled. Deletion is permanent and cannot be undone.':
+    '未启用版本控制。删除是永久性的，无法撤销。',
+  'Versioning is suspended. Data written while versioning was not enabled is permanently deleted. This cannot be undone.':
+    '版本控制已暂停。在未启用版本控制期间写入的数据将被永久删除，无法撤销。',
+  'Versioning is suspended. Existing versions are kept.': '版本控制已暂停。现有版本仍会保留。',
+  'Waiting for requests…': '正在等待请求…',
+  'Writes fail until {count|more drive is|more drives are} online. Reads still work.':
+    '还需 {count} 块磁盘上线才能写入。读取不受影响。',
+  'Writes tolerate {writes|more drive failure|more drive failures}; reads tolerate {reads}.':
+    '写入还可容忍 {writes} 块磁盘故障，读取还可容忍 {reads} 块。',
+  'You are not allowed to read the versioning configuration. Deletion may be permanent.':
+    '您无权读取版本控制配置。删除可能是永久性的。',
+  '{action} is not a valid action. Use a name such as s3:GetObject or admin:*.':
+    '{action} 不是有效的操作。请使用 s3:GetObject 或 admin:* 等名称。',
+  '{count|match|matches} in this folder and its subfolders': '此文件夹及其子文件夹中有 {count} 个匹配项',
+  '{count|object already exists|objects already exist}.': '已存在 {count} 个同名对象。',
+  '{count|version|versions} healed, {failed} failed': '已修复 {count} 个版本，{failed} 个失败',
+  '{count} found, {looked|object|objects} searched…': '已找到 {count} 项，已搜索 {looked} 个对象…',
+  '{data} data + {parity} parity. Drive failures tolerated: {reads} for reads, {writes} for writes':
+    '{data} 数据 + {parity} 校验。可容忍的磁盘故障数：读取 {reads}，写入 {writes}',
+  '{items|object|objects} ({size}) healed since server start, {queued} queued, {failed} failed.':
+    '服务器启动以来已修复 {items} 个对象（{size}），{queued} 个排队中，{failed} 个失败。',
+  '{looked} checked, {healed} healed, {failed} still degraded.':
+    '已检查 {looked} 项，已修复 {healed} 项，{failed} 项仍处于降级状态。',
+  '{name} is still defined by environment variables. Remove it there.':
+    '{name} 仍由环境变量定义。请在环境变量中将其移除。',
+} as const;

@@ -1,0 +1,166 @@
+/** A bucket's lifecycle rules, each with its whole filter and all of its actions. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { useDocument } from '../base/documents.js';
+import { size } from '../base/format.js';
+import { useAction } from '../base/load.js';
+import { escapeXml, parse, pathOf } from '../base/s3.js';
+import { t } from '../base/text.js';
+import { deletionConsequence, readVersioning } from '../base/versioning.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Pending, Problem } from '../ui/notes.js';
+import { addRule, Filter, Rules, textIn, type Condition, type RuleDocument } from './rules.js';
+
+function conditionsOf(rule: Element): readonly Condition[] {
+  const bytes = (name: string): string => (Number(textIn(rule, name)) > 0 ? size(Number(textIn(rule, name))) : '');
+  return [
+    [t('Prefix'), textIn(rule, 'Prefix')],
+    ...[...rule.querySelectorAll('Tag')].map((tag): Condition => [
+      t('Tag'),
+      `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`,
+    ]),
+    [t('Larger than'), bytes('ObjectSizeGreaterThan')],
+    [t('Smaller than'), bytes('ObjectSizeLessThan')],
+  ];
+}
+
+/** Describes one child element of a rule; nothing for those that are not actions. */
+function describe(action: Element): readonly (string | false)[] {
+  const date = textIn(action, 'Date').slice(0, 10);
+  const days = textIn(action, 'Days, NoncurrentDays, DaysAfterInitiation');
+  const when = date === '' ? t('after {count|day|days}', { count: Number(days) }) : t('on {date}', { date });
+  const tier = textIn(action, 'StorageClass');
+  const newer = Number(textIn(action, 'NewerNoncurrentVersions'));
+  const kept = newer > 0 && t('Except the newest {count|noncurrent version|noncurrent versions}', { count: newer });
+  switch (action.tagName) {
+    case 'Expiration':
+      return [
+        days + date !== '' &&
+          (textIn(action, 'ExpiredObjectAllVersions') === 'true'
+            ? t('Permanently delete all versions {when}', { when })
+            : t('Expire current versions {when}', { when })),
+        textIn(action, 'ExpiredObjectDeleteMarker') === 'true' && t('Remove expired delete markers'),
+      ];
+    case 'NoncurrentVersionExpiration':
+      return [t('Permanently delete noncurrent versions {when}', { when }), kept];
+    case 'DelMarkerExpiration':
+      return [t('Permanently delete all versions of deleted objects {when}', { when })];
+    case 'AbortIncompleteMultipartUpload':
+      return [t('Abort incomplete multipart uploads {when}', { when })];
+    case 'Transition':
+      return [t('Transition current versions to tier {tier} {when}', { tier, when })];
+    case 'NoncurrentVersionTransition':
+      return [t('Transition noncurrent versions to tier {tier} {when}', { tier, when }), kept];
+    default:
+      return [];
+  }
+}
+
+function Rule({ rule }: { readonly rule: Element }): JSX.Element {
+  const id = textIn(rule, 'ID');
+  return (
+    <>
+      <Filter conditions={conditionsOf(rule)} />
+      {textIn(rule, 'Status') === 'Disabled' && <span class="badge">{t('Disabled')}</span>}
+      {[...rule.children].flatMap(describe).map((text) => text !== false && <p key={text}>{text}</p>)}
+      {id !== '' && <p class="hint">ID: {id}</p>}
+    </>
+  );
+}
+
+interface Draft {
+  readonly prefix: string;
+  readonly days: string;
+  readonly isNoncurrent: boolean;
+}
+
+const EMPTY: Draft = { prefix: '', days: '', isNoncurrent: false };
+
+/** Without an ID: the server assigns a unique one. */
+function ruleFrom({ prefix, days, isNoncurrent }: Draft): string {
+  const action = isNoncurrent
+    ? `<NoncurrentVersionExpiration><NoncurrentDays>${Number(days)}</NoncurrentDays></NoncurrentVersionExpiration>`
+    : `<Expiration><Days>${Number(days)}</Days></Expiration>`;
+  return `<Rule><Status>Enabled</Status><Filter><Prefix>${escapeXml(prefix)}</Prefix></Filter>${action}</Rule>`;
+}
+
+export function Lifecycle({
+  bucket,
+  onChange,
+}: {
+  readonly bucket: string;
+  readonly onChange: () => void;
+}): JSX.Element {
+  const path = pathOf(bucket, '', { lifecycle: '' });
+  const loaded = useDocument(path);
+  const [draft, setDraft] = useState<Draft>(EMPTY);
+  const action = useAction();
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const document: RuleDocument = {
+    path,
+    wrap: (rules) => (rules === '' ? '' : `<LifecycleConfiguration>${rules}</LifecycleConfiguration>`),
+    onChange: () => loaded.reload().then(onChange),
+  };
+  const add = (event: Event): void => {
+    event.preventDefault();
+    action.run(async () => {
+      const rule = ruleFrom(draft);
+      const versioning = await readVersioning(bucket);
+      confirmAction({
+        title: t('Add this lifecycle rule?'),
+        action: t('Add rule'),
+        subject: <Rule rule={parse(rule).documentElement} />,
+        consequences: [
+          draft.prefix === '' && t('The rule has no prefix, so it applies to every object in {bucket}.', { bucket }),
+          t('It also applies to existing objects. Those that are already due are deleted during the next scan.'),
+          draft.isNoncurrent
+            ? t('Deleting a version is permanent and cannot be undone.')
+            : deletionConsequence(versioning, [{ key: draft.prefix, isFolder: true }]),
+        ],
+        run: () => addRule(document, rule).then(() => setDraft(EMPTY)),
+      });
+    });
+  };
+  return (
+    <>
+      <Rules
+        document={document}
+        text={loaded.value}
+        consequence={t('Its actions are no longer applied to any object.')}
+      >
+        {(rule) => <Rule rule={rule} />}
+      </Rules>
+      <form class="joined" onSubmit={add}>
+        <select
+          aria-label={t('Versions to expire')}
+          value={draft.isNoncurrent ? 'noncurrent' : 'current'}
+          onChange={(event) => setDraft({ ...draft, isNoncurrent: event.currentTarget.value === 'noncurrent' })}
+        >
+          <option value="current">{t('Current versions')}</option>
+          <option value="noncurrent">{t('Noncurrent versions')}</option>
+        </select>
+        <input
+          aria-label={t('Prefix')}
+          placeholder={t('Prefix, such as logs/')}
+          value={draft.prefix}
+          onInput={(event) => setDraft({ ...draft, prefix: event.currentTarget.value })}
+        />
+        <span class="joined">
+          <input
+            type="number"
+            min="1"
+            class="short"
+            aria-label={t('Days')}
+            value={draft.days}
+            onInput={(event) => setDraft({ ...draft, days: event.currentTarget.value })}
+          />
+          <span class="unit">{t('days')}</span>
+        </span>
+        <button type="submit" disabled={action.isBusy || !(Number(draft.days) >= 1)}>
+          {t('Add rule')}
+        </button>
+      </form>
+      {action.error !== undefined && <Problem error={action.error} />}
+    </>
+  );
+}
