@@ -50,6 +50,8 @@ export interface AdminRoom {
   readonly changes: Changes;
   /** Takes over what lies on the drives under keys that the root user had before. */
   readonly adoptRoot: (former: RootUser) => Promise<{ readonly documents: number; readonly accessKeys: number }>;
+  /** What the drives are configured for and this server does not do, where that puts data or access at risk. */
+  readonly warnings: () => Promise<readonly string[]>;
   readonly settings: StoredDocument;
   /** What counts more than those. */
   readonly environment: Readonly<Record<string, string | undefined>>;

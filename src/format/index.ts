@@ -55,7 +55,8 @@ export { decodePoolBin, encodePoolBin, isLeaving, type PoolState } from './pool-
 export { decodeUploadsJson, type OldUpload } from './uploads-json.js';
 export { decodeUsageJson, encodeUsageJson, sizeRange, versionRange, type BucketUsage } from './usage-json.js';
 export { isUuid, uuidBytes, uuidText, versionIdBytes, versionIdText } from './uuid.js';
-export { msToNs, nsToMs, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
+export { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from './site-replication.js';
+export { msToNs, nsToMs, nsToRfc3339, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
 export * from './model.js';
 export { parseTierConfig, type Tier } from './tier-config.js';
 export { decodeXlJson, type XlJson } from './xl-json.js';

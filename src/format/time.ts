@@ -23,3 +23,12 @@ export function rfc3339ToNs(text: string): bigint | undefined {
   const ms = Date.parse(seconds + zone);
   return Number.isNaN(ms) ? undefined : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'));
 }
+
+/** A time since 1970 as Go writes it: UTC, with up to nine fraction digits and no trailing zeros. */
+export function nsToRfc3339(ns: bigint): string {
+  const seconds = new Date(nsToMs(ns)).toISOString().slice(0, 19);
+  const fraction = String(ns % NS_PER_SECOND)
+    .padStart(9, '0')
+    .replace(/0+$/, '');
+  return fraction === '' ? `${seconds}Z` : `${seconds}.${fraction}Z`;
+}

@@ -236,9 +236,8 @@ async function openServices(
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
   const documents = new SystemDocuments(store, keysOf(s3, kms));
-  const { oldConfig } = config;
   const own = { ...tools, documents, served, peers, workers, locker, isReadOnly };
-  const settings = await openNodeSettings({ ...own, oldConfig });
+  const settings = await openNodeSettings({ ...own, oldConfig: config.oldConfig });
   const eventTargets = new NodeEventTargets();
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
   const endpoint = `${scheme}://${self}`;
@@ -271,6 +270,7 @@ async function openServices(
     store,
     locker,
     ...identities,
+    documents,
     settings,
     region,
     version: VERSION,
@@ -299,7 +299,7 @@ async function openServices(
     notice: fsDrive && fsNotice(fsDrive),
     ...web,
     sayWhatIsUnserved: async (options) => {
-      if (!fsDrive) await sayWhatIsUnserved(store, documents, log, { ...options, targets: targets.names, onPolicy });
+      if (!fsDrive) await sayWhatIsUnserved(store, documents, log, { ...options, targets, onPolicy, deployment });
     },
   };
 }

@@ -7,10 +7,12 @@ import { wireDrive, wireTime } from '../wire.js';
 import { kmsServers } from './kms.js';
 
 export async function serverInfo(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const [reports, buckets, kmsStatus] = await Promise.all([
+  const [reports, buckets, kmsStatus, warnings] = await Promise.all([
     room.nodes.reports(),
     room.store.listBuckets().catch(() => undefined),
     kmsServers(room),
+    // Without a quorum the state of the drives must still be reported.
+    room.warnings().catch(() => []),
   ]);
   const counted = room.healing.usage();
   const usage = totalUsage(counted);
@@ -45,6 +47,7 @@ export async function serverInfo(room: AdminRoom, request: AdminRequest): Promis
       },
       servers: reports.map((report) => server(room, request, report, reports)),
       pools: pools(room, drives, usage),
+      ...(warnings.length > 0 && { mts: { warnings } }),
     },
   };
 }

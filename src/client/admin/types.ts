@@ -115,6 +115,8 @@ export interface ServerInfo {
   readonly mode: string;
   readonly deploymentID?: string;
   readonly region?: string;
+  /** Only from an mts server. */
+  readonly mts?: { readonly warnings?: readonly string[] };
   readonly buckets?: { readonly count?: number };
   /** With an error where they were not counted. */
   readonly objects?: { readonly count?: number; readonly error?: string };

@@ -118,6 +118,8 @@ export interface ClusterState {
   readonly usedByObjectsBytes: number | undefined;
   readonly rawTotalBytes: number;
   readonly rawUsedBytes: number;
+  /** About the configuration; they do not affect `health`. Absent where there are none. */
+  readonly warnings?: readonly string[];
 }
 
 export interface ClusterFacts {
@@ -162,6 +164,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterFacts)
     buckets: info.buckets?.count,
     objects: isCounted ? info.objects?.count : undefined,
     usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
+    ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
   });
 }
 
@@ -169,7 +172,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterFacts)
 export function summarize(
   parts: Pick<
     ClusterState,
-    'deploymentId' | 'nodes' | 'sets' | 'strays' | 'parity' | 'buckets' | 'objects' | 'usedByObjectsBytes'
+    'deploymentId' | 'nodes' | 'sets' | 'strays' | 'parity' | 'buckets' | 'objects' | 'usedByObjectsBytes' | 'warnings'
   >,
 ): ClusterState {
   const slots = parts.sets.flatMap(({ drives }) => drives);

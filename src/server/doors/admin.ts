@@ -22,6 +22,8 @@ import type { Peer, PeerService } from '../../net/index.js';
 import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
+import type { SystemDocuments } from '../node/system-documents.js';
+import { standingWarnings } from '../upkeep/unserved.js';
 import type { Gate } from './gate.js';
 
 interface AdminOptions {
@@ -36,6 +38,7 @@ interface AdminOptions {
   readonly authority: Authority;
   readonly changes: Changes;
   readonly adoptRoot: AdminRoom['adoptRoot'];
+  readonly documents: SystemDocuments;
   readonly settings: SettingsDocument;
   readonly authorities: readonly string[];
   readonly region: string;
@@ -113,6 +116,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       authority: options.authority,
       changes: options.changes,
       adoptRoot: options.adoptRoot,
+      warnings: () => standingWarnings(options.documents, opened.deployment.id),
       settings: options.settings,
       environment,
       authorities: options.authorities,

@@ -2,6 +2,7 @@
 import type { Log } from '../../base/index.js';
 import { notificationRules, UNSERVED_RULES, unservedRules, type BucketSettings } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
+import { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from '../../format/index.js';
 import type { Store } from '../../store/index.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
@@ -22,19 +23,23 @@ const UNHEARD = 'events for targets that are not set up: nobody hears them';
 
 type Asked = Pick<Store, 'listBuckets' | 'bucketSettings'>;
 
+interface UnservedOptions {
+  readonly isWhole: boolean;
+  readonly targets: { readonly names: readonly string[] };
+  readonly onPolicy?: PolicyListener | undefined;
+  readonly deployment: { readonly id: string };
+}
+
 /** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
 export async function sayWhatIsUnserved(
   store: Asked,
   documents: SystemDocuments,
   log: Log,
-  {
-    isWhole,
-    targets,
-    onPolicy,
-  }: { readonly isWhole: boolean; readonly targets: readonly string[]; readonly onPolicy?: PolicyListener | undefined },
+  { isWhole, targets, onPolicy, deployment }: UnservedOptions,
 ): Promise<void> {
   try {
-    const asking = await bucketsByRule(store, targets, onPolicy);
+    for (const warning of await standingWarnings(documents, deployment.id)) log.warn(warning);
+    const asking = await bucketsByRule(store, targets.names, onPolicy);
     for (const meaning of [...UNSERVED_RULES.map((rule) => rule.meaning), UNHEARD]) {
       const buckets = asking.get(meaning) ?? [];
       if (buckets.length === 0) continue;
@@ -54,6 +59,13 @@ export async function sayWhatIsUnserved(
       reason: error instanceof Error ? error.message : String(error),
     });
   }
+}
+
+/** Warnings that stay true for as long as the server runs, for its log and for `mts cluster status`. Throws read-quorum. */
+export async function standingWarnings(documents: SystemDocuments, deploymentId: string): Promise<string[]> {
+  const document = await documents.read(SITE_REPLICATION_PATH);
+  const peerSites = document && decodePeerSites(document, deploymentId);
+  return peerSites === undefined ? [] : [siteReplicationWarning(peerSites)];
 }
 
 async function settingsOf(documents: SystemDocuments): Promise<readonly string[]> {

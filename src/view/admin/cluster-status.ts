@@ -15,6 +15,11 @@ const WIDE_COLUMNS = 120;
 export function clusterText(state: ClusterState, width: number, paint: Palette): string {
   return [
     headLines(state, paint).join('\n'),
+    ...(state.warnings ?? []).map((warning) =>
+      wrap(`Warning: ${warning}.`.split(' '), width, ' ')
+        .map((line) => paint.bad(line))
+        .join('\n'),
+    ),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
     ...state.sets.map((set) => setLines(set, width, paint).join('\n')),
     ...(state.strays.length === 0 ? [] : [['Unassigned drives', ...driveLines(state.strays, width, paint)].join('\n')]),
