@@ -124,6 +124,8 @@ export interface StorageErrorDetails {
   readonly partNumber?: number | undefined;
   /** When the delete marker was written that stands where an object was asked for. */
   readonly modTimeNs?: bigint | undefined;
+  /** The replication status of that delete marker, or of a version's deletion that is still being replicated. */
+  readonly replication?: { readonly ofMarker: string | undefined; readonly ofDeletion: string | undefined } | undefined;
   /** The drive as people know it: its path or URL. */
   readonly drive?: string | undefined;
   /** What lies below: one error, or each drive's own where a quorum failed. */
@@ -139,6 +141,7 @@ export class StorageError extends Error {
   readonly uploadId?: string | undefined;
   readonly partNumber?: number | undefined;
   readonly modTimeNs?: bigint | undefined;
+  readonly replication?: StorageErrorDetails['replication'];
   readonly drive?: string | undefined;
 
   constructor(
@@ -147,8 +150,8 @@ export class StorageError extends Error {
     details: StorageErrorDetails = {},
   ) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
-    const { bucket, key, versionId, uploadId, partNumber, modTimeNs, drive } = details;
-    Object.assign(this, { bucket, key, versionId, uploadId, partNumber, modTimeNs, drive });
+    const { bucket, key, versionId, uploadId, partNumber, modTimeNs, replication, drive } = details;
+    Object.assign(this, { bucket, key, versionId, uploadId, partNumber, modTimeNs, replication, drive });
   }
 }
 

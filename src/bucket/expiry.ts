@@ -1,6 +1,8 @@
 /** What of an object is due by the rules of its bucket. */
 import { findName, nsToMs, type Version } from '../format/index.js';
+import { bucketLifecycle } from './lifecycle-xml.js';
 import type { LifecycleFilter, LifecycleRule } from './lifecycle.js';
+import type { BucketSettings } from './settings.js';
 
 /** How long a day of the rules lasts. Trials of rules have shorter ones. */
 const DAY_MS = 24 * 3_600_000;
@@ -11,6 +13,28 @@ export interface DatedVersion {
   /** This and the tags are looked at only where the time has come. */
   readonly size: number;
   readonly tags: ReadonlyMap<string, string>;
+  /** True while a replication target lacks the version: it does not expire until then. */
+  readonly awaitsReplication?: boolean;
+}
+
+/**
+ * The lifecycle rules that are in effect. In a bucket with object lock, actions that delete all versions of a key do
+ * nothing, as with MinIO, even if they were configured before the lock. Throws what `bucketLifecycle` throws.
+ */
+export function expiryRules(
+  settings: Pick<BucketSettings, 'documents' | 'objectLockEnabled'>,
+): readonly LifecycleRule[] {
+  const rules = bucketLifecycle(settings)?.rules ?? [];
+  if (!settings.objectLockEnabled) return rules;
+  return rules.map((rule) =>
+    rule.deleteMarkerDays === undefined && rule.expiration?.allVersions !== true
+      ? rule
+      : {
+          ...rule,
+          deleteMarkerDays: undefined,
+          expiration: rule.expiration?.allVersions === true ? undefined : rule.expiration,
+        },
+  );
 }
 
 /** A version as its metadata tells of it. */
@@ -48,8 +72,9 @@ export function expiries<V extends DatedVersion>(
     for (const rule of ofKey) {
       const plan =
         index === 0 ? planOfCurrent(rule, versions, dayMs) : planOfOlder(rule, versions, { index, newerCount, dayMs });
-      if (plan !== undefined && plan.dueMs < (nowMs ?? Infinity) && fits(rule.filter, version))
-        found.push({ version, ruleId: rule.id, ...plan });
+      if (plan === undefined || plan.dueMs >= (nowMs ?? Infinity) || !fits(rule.filter, version)) continue;
+      const affected = plan.takes === 'all versions' ? versions : [version];
+      if (!affected.some((one) => one.awaitsReplication === true)) found.push({ version, ruleId: rule.id, ...plan });
     }
     // What goes with the same walk is none of the newer versions that are to stay.
     if (index > 0 && (nowMs === undefined || found.length === before)) newerCount++;
@@ -68,10 +93,11 @@ export function dueNow<V extends DatedVersion>(
   const due = expiries(rules, key, versions, nowMs, dayMs);
   if (due.length === 0) return due;
   const whole = due.find(({ takes }) => takes === 'all versions');
+  const soonest = new Map(due.toReversed().map((expiry) => [expiry.version, expiry]));
   return versions
     .flatMap((version): Expiry<V>[] => {
       if (whole !== undefined) return [{ ...whole, version }];
-      const first = due.find((one) => one.version === version);
+      const first = soonest.get(version);
       return first === undefined ? [] : [first];
     })
     .reverse();

@@ -4,7 +4,7 @@
  */
 export { defaultEncryption, encryptionDocument, parseEncryption, type DefaultEncryption } from './encryption.js';
 export { bucketCors, corsDocument, corsRuleFor, parseCors, type CorsRule } from './cors.js';
-export { datedVersion, dueNow, expiries, uploadDueMs, type DatedVersion, type Expiry } from './expiry.js';
+export { datedVersion, dueNow, expiries, expiryRules, uploadDueMs, type DatedVersion, type Expiry } from './expiry.js';
 export { lifecycleDocument, storedLifecycle, type Lifecycle, type LifecycleRule } from './lifecycle.js';
 export { checkLifecycle } from './lifecycle-check.js';
 export { lifecycleFromJson, lifecycleJson } from './lifecycle-json.js';
@@ -46,6 +46,18 @@ export {
   type PublicAccessBlock,
 } from './public-access.js';
 export { bucketQuota, quotaBytes, type Quota } from './quota.js';
+export { updatedReplica, type ReplicaUpdate } from './replica-update.js';
+export {
+  afterLocalChange,
+  awaitsReplication,
+  isReplica,
+  markedAsReplica,
+  purgeStatus,
+  replicationStatus,
+  withChangeTime,
+  withReplicaStatus,
+  type ReplicatedProperty,
+} from './replication-state.js';
 export {
   isRetentionMode,
   parseRetention,

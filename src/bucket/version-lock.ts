@@ -54,13 +54,18 @@ export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypa
 }
 
 /** The lock with what is said anew of it. Throws retention-past, and object-locked where that would shorten a retention that holds. */
-export function changedLock(
+export function changedLock(current: VersionLock, change: VersionLock, asking: Asking): VersionLock {
+  if (change.retention !== undefined && !holds(change.retention, asking.nowMs))
+    throw new StorageError('retention-past', 'The time until which an object is to be retained must be in the future.');
+  return replicatedLock(current, change, asking);
+}
+
+/** As `changedLock`, for a change that was made on a replication source: its retention may have ended since. */
+export function replicatedLock(
   current: VersionLock,
   change: VersionLock,
   { nowMs, mayBypass = false }: Asking,
 ): VersionLock {
-  if (change.retention !== undefined && !holds(change.retention, nowMs))
-    throw new StorageError('retention-past', 'The time until which an object is to be retained must be in the future.');
   const before = current.retention;
   if ('retention' in change && before !== undefined && holds(before, nowMs) && !isBypassed(before, mayBypass)) {
     const after = change.retention;

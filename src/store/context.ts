@@ -15,7 +15,7 @@ import type { LockTime } from './lock-time.js';
 import type { DriveLanes } from './write/drive-lanes.js';
 import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
 import type { Latency } from './read/latency.js';
-import { SYSTEM_VOLUME, encodeObjectPath, isPurged, type XlVersionEntry } from '../format/index.js';
+import { SYSTEM_VOLUME, encodeObjectPath, isPurged } from '../format/index.js';
 import { checkObjectName } from './object-name.js';
 import { notFoundError } from './quorum.js';
 import { findVersion, type FoundVersion } from './read/read-version.js';
@@ -150,12 +150,6 @@ export async function requireLocated(
   const found = await locate(context, ref, options);
   if (found === undefined) throw notFoundError(ref);
   return found;
-}
-
-/** All versions of a key, newest first, as a drive has them that has the latest. Throws read-quorum. */
-export async function agreedVersions(context: StoreContext, ref: ObjectRef): Promise<readonly XlVersionEntry[]> {
-  const found = await locate(context, ref, { inline: false });
-  return found?.slots.map((slot) => found.metas[slot]).find((meta) => meta !== undefined)?.versions ?? [];
 }
 
 /**

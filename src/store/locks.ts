@@ -14,17 +14,19 @@ import type { LockTime } from './lock-time.js';
 import type { FoundVersion } from './read/read-version.js';
 import type { ObjectInfo, PutOptions } from './types.js';
 
-export type NewObject = Pick<PutOptions, 'metaUser' | 'lock'>;
+type NewObject = Pick<PutOptions, 'metaUser' | 'lock' | 'origin'>;
 
 /** A new object's metadata, with the lock that is asked for and the retention that its bucket gives. Throws lock-unavailable, retention-past. */
 export function newMetadata(
   bucket: string,
   settings: BucketSettings,
-  { metaUser, lock }: NewObject,
+  { metaUser, lock, origin }: NewObject,
   time: LockTime,
 ): NewObject['metaUser'] {
   if (lock !== undefined) requireLocks(bucket, settings);
   if (!settings.objectLockEnabled) return metaUser;
+  // A replica has exactly the lock of its source, even one that has ended.
+  if (origin?.isReplica === true) return withLock(metaUser, lock ?? {});
   const wanted = changedLock({}, lock ?? {}, { nowMs: time.earliestMs() });
   return withLock(metaUser, { ...wanted, retention: wanted.retention ?? defaultRetention(settings, time.latestMs()) });
 }

@@ -1,5 +1,6 @@
 /** Versions as the doors see them. */
 import { StorageError } from '../base/index.js';
+import { purgeStatus, replicationStatus } from '../bucket/index.js';
 import { isPurged } from '../format/index.js';
 import type { FoundVersion } from './read/read-version.js';
 import type { ObjectRef } from './context.js';
@@ -27,5 +28,9 @@ export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
     key,
     versionId: info.versionId,
     modTimeNs: info.modTimeNs,
+    replication: {
+      ofDeletion: purgeStatus(info),
+      ofMarker: info.kind === 'object' ? undefined : replicationStatus(info),
+    },
   });
 }

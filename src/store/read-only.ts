@@ -11,6 +11,7 @@ type Changes = Pick<
   | 'put'
   | 'updateMetadata'
   | 'setLock'
+  | 'updateReplica'
   | 'delete'
   | 'createUpload'
   | 'putPart'
@@ -39,6 +40,7 @@ export function refusedChanges(why: string): Changes {
     put: refuse,
     updateMetadata: refuse,
     setLock: refuse,
+    updateReplica: refuse,
     delete: refuse,
     createUpload: refuse,
     putPart: refuse,

@@ -1,6 +1,6 @@
 /** The store as the doors see it: every operation, each in a file of its own, over one context. */
 import type { Clock, Log, Random } from '../base/index.js';
-import { isLeftOut, keyVersioning, type BucketSettings, type Versioning } from '../bucket/index.js';
+import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME, type DeleteMarker, type ObjectVersion } from '../format/index.js';
 import { Activity } from './activity.js';
@@ -14,12 +14,9 @@ import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing } from './heal/healing.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
-import { abortUpload } from './multipart/abort.js';
 import { partsAfter } from './multipart/carry-on.js';
-import { completeUpload } from './multipart/complete.js';
 import { expireUploads, listUploads } from './multipart/list-uploads.js';
-import { putPart } from './multipart/put-part.js';
-import { completedUpload, createUpload, findUpload } from './multipart/upload.js';
+import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
 import { keepingLock, requireLocks } from './locks.js';
 import { leavingPools, rememberPools } from './pool-list.js';
@@ -29,13 +26,12 @@ import { expiryIn } from './scan/bucket-expiry.js';
 import { systemObjects } from './system-objects.js';
 import { scheduleByTimers, type Schedule } from './timers.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
-import { deleteObject } from './write/delete.js';
 import { DriveLanes } from './write/drive-lanes.js';
 import { importVersion, type ReadStored } from './write/import-version.js';
-import { putObject } from './write/put.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 import { setLock } from './write/set-lock.js';
 import { updateMetadata } from './write/update-metadata.js';
+import { updateReplica } from './write/update-replica.js';
 
 export interface StoreOptions {
   readonly deployment: Deployment;
@@ -102,21 +98,15 @@ export function createStore(options: StoreOptions): Store {
   const exclusively = <T>(bucket: string, work: () => Promise<T>): Promise<T> =>
     withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
-  const versioningOf = async (bucket: string, key: string): Promise<Versioning> =>
-    bucket === SYSTEM_VOLUME ? 'unversioned' : keyVersioning(await settings.read(bucket), key);
-  const remove: ObjectStore['delete'] = async (bucket, key, wanted) => {
-    const versioning = await versioningOf(bucket, key);
-    const isOutside = versioning === 'suspended' && isLeftOut(await settings.read(bucket), key);
-    return deleteObject(context, bucket, key, { ...wanted, versioning, isLeftOut: isOutside });
-  };
+  const quotas = new Quotas({ objects, clock });
+  const admission = new Admission(context, settings, quotas);
   const expire: ObjectStore['delete'] = async (bucket, key, wanted) => {
-    const result = await remove(bucket, key, wanted);
+    const result = await admission.delete(bucket, key, wanted);
     await options.onExpired?.({ bucket, key, asked: wanted.versionId, result });
     return result;
   };
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
-  const admission = new Admission(settings, new Quotas({ objects, clock }), context.lockTime);
   const healing = new StoreHealing({
     context,
     notices,
@@ -142,13 +132,11 @@ export function createStore(options: StoreOptions): Store {
     deleteBucket: activity.changing(async (bucket, remove) => {
       checked.forget(bucket);
       await buckets.remove(bucket, remove);
+      quotas.bucketDeleted(bucket);
       checked.forget(bucket);
     }),
 
-    put: activity.changing(async (bucket, key, body, put) => {
-      const metaUser = await admission.ofObject(bucket, put, body.clientSize ?? body.size);
-      return putObject(context, bucket, key, body, { ...put, metaUser, versioning: await versioningOf(bucket, key) });
-    }),
+    put: activity.changing(admission.put),
     stat: activity.reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
     open: activity.reading((bucket, key, open) => openObject(context, bucket, key, open)),
     updateMetadata: activity.changing((bucket, key, version, change) =>
@@ -158,7 +146,12 @@ export function createStore(options: StoreOptions): Store {
       requireLocks(bucket, await settings.read(bucket));
       return setLock(context, bucket, key, options, lock);
     }),
-    delete: activity.changing(remove),
+    updateReplica: activity.changing(async (bucket, key, options, update) => {
+      const { retention, legalHold } = update.lock;
+      if (retention !== undefined || legalHold !== undefined) requireLocks(bucket, await settings.read(bucket));
+      return updateReplica(context, bucket, key, options, update);
+    }),
+    delete: activity.changing(admission.delete),
 
     async list(bucket, list) {
       const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
@@ -166,31 +159,17 @@ export function createStore(options: StoreOptions): Store {
     },
     listVersions: activity.reading((bucket, list) => listObjectVersions(deployment, bucket, list)),
 
-    async createUpload(bucket, key, create) {
-      const metaUser = await admission.ofObject(bucket, create);
-      return createUpload(context, bucket, key, { ...create, metaUser, versioning: await versioningOf(bucket, key) });
-    },
+    createUpload: admission.createUpload,
     uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,
-    putPart: activity.reading(async (bucket, key, uploadId, partNumber, body, put) => {
-      await admission.ofPart(bucket, body.clientSize ?? body.size);
-      return putPart(context, bucket, key, uploadId, partNumber, body, {
-        ...put,
-        versioning: () => versioningOf(bucket, key),
-      });
-    }),
+    putPart: activity.reading(admission.putPart),
     async listParts(bucket, key, uploadId, page = { after: 0, limit: Infinity }) {
       const upload = await findUpload(context, bucket, key, uploadId);
       return { upload: upload.info, parts: await partsAfter(context, upload, page) };
     },
     listUploads: (bucket, list) => listUploads(context, bucket, list),
-    completeUpload: activity.changing((bucket, key, uploadId, parts, complete) =>
-      completeUpload(context, bucket, key, uploadId, parts, {
-        ...complete,
-        versioning: () => versioningOf(bucket, key),
-      }),
-    ),
+    completeUpload: activity.changing(admission.completeUpload),
     completedUpload: (bucket, key, uploadId) => completedUpload(context, bucket, key, uploadId),
-    abortUpload: (bucket, key, uploadId) => abortUpload(context, bucket, key, uploadId),
+    abortUpload: admission.abortUpload,
 
     rememberPools: () => rememberPools(context),
     healing,
@@ -209,7 +188,7 @@ export function createStore(options: StoreOptions): Store {
     },
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.changing(async (bucket, key, version, read) =>
-      importVersion(context, bucket, key, version, { read, versioning: await versioningOf(bucket, key) }),
+      importVersion(context, bucket, key, version, { read, versioning: await admission.versioningOf(bucket, key) }),
     ),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     async idle() {

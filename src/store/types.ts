@@ -1,7 +1,7 @@
 /**
  * What the store offers to the doors. Object codes of StorageError are all that it throws.
  */
-import type { BucketSettings, VersionLock, Versioning } from '../bucket/index.js';
+import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../bucket/index.js';
 import type { DigestName } from '../hash/index.js';
 import type { BriefObject, DeleteMarker, ObjectVersion, PlaceOnTier } from '../format/index.js';
 
@@ -61,6 +61,8 @@ export interface Origin {
   readonly versionId?: string;
   /** It may be older than versions that are there. */
   readonly modTimeNs?: bigint;
+  /** True where a replication source sends it: the bucket's default retention does not apply. */
+  readonly isReplica?: boolean;
 }
 
 /** How a bucket keeps versions the store knows by itself, here and with deletions. */
@@ -106,9 +108,19 @@ export interface DeleteOptions {
   /** Also a version under governance, where who asks may bypass that. */
   readonly mayBypass?: boolean;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
-  readonly marker?: Origin;
+  readonly marker?: Origin & { readonly metaSys?: ReadonlyMap<string, Uint8Array> };
+  /** Called under the object's lock with the version that has the given id, or the marker's; without one, the latest. */
   readonly precondition?: (current: VersionInfo | undefined) => void | Promise<void>;
 }
+
+export interface ReplicaUpdateOptions {
+  readonly versionId: string;
+  /** Whether a retention in governance mode may be shortened or removed. */
+  readonly mayBypass?: boolean;
+  /** Called under the object's lock; throws to refuse. */
+  readonly precondition?: (current: ObjectInfo) => void;
+}
+
 export interface DeleteResult {
   /** True where a delete marker was written, or a delete marker was the version removed. */
   readonly isDeleteMarker: boolean;
@@ -210,6 +222,11 @@ export interface ObjectStore {
     options: Pick<DeleteOptions, 'versionId' | 'mayBypass'>,
     lock: VersionLock,
   ): Promise<ObjectInfo>;
+  /**
+   * Applies a metadata-only change from a replication source in place: the version keeps its id, time and data.
+   * Throws as `stat` does, lock-unavailable and object-locked.
+   */
+  updateReplica(bucket: string, key: string, options: ReplicaUpdateOptions, update: ReplicaUpdate): Promise<ObjectInfo>;
   /** A marker hides locked versions; to remove one throws object-locked. */
   delete(bucket: string, key: string, options: DeleteOptions): Promise<DeleteResult>;
 

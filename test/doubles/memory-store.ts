@@ -14,8 +14,10 @@ import {
   keyVersioning,
   lockOf,
   checkObjectLock,
+  updatedReplica,
   withLock,
   type BucketSettings,
+  type ReplicaUpdate,
   type VersionLock,
   type Versioning,
 } from '../../src/bucket/index.js';
@@ -198,12 +200,32 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
-  #newMetadata(bucket: string, { metaUser, lock }: Pick<store.PutOptions, 'metaUser' | 'lock'>) {
+  updateReplica(
+    bucket: string,
+    key: string,
+    options: store.ReplicaUpdateOptions,
+    update: ReplicaUpdate,
+  ): Promise<ObjectInfo> {
+    return attempt(() => {
+      if ((update.lock.retention ?? update.lock.legalHold) !== undefined && !this.#bucket(bucket).objectLock)
+        throw new StorageError('lock-unavailable', 'no locks', { bucket });
+      const kept = this.#find(bucket, key, options.versionId);
+      const current = kept.info as ObjectInfo;
+      options.precondition?.(current);
+      const asking = { nowMs: this.nowMs(), mayBypass: options.mayBypass };
+      const info = { ...current, ...updatedReplica(current, update, asking, this.#now()) };
+      kept.info = info;
+      return info;
+    });
+  }
+
+  #newMetadata(bucket: string, { metaUser, lock, origin }: Pick<store.PutOptions, 'metaUser' | 'lock' | 'origin'>) {
     const settings = this.#settings(bucket);
     if (!settings.objectLockEnabled) {
       if (lock !== undefined) throw new StorageError('lock-unavailable', 'no locks', { bucket });
       return metaUser;
     }
+    if (origin?.isReplica === true) return withLock(metaUser, lock ?? {});
     const wanted = changedLock({}, lock ?? {}, { nowMs: this.nowMs() });
     return withLock(metaUser, { ...wanted, retention: wanted.retention ?? defaultRetention(settings, this.nowMs()) });
   }
@@ -217,12 +239,10 @@ export class MemoryStore implements store.ObjectStore {
     return this.#write(async () => {
       const keys = this.#bucket(bucket).keys;
       const versions = keys.get(key) ?? [];
-      const target =
-        options.versionId === undefined
-          ? versions[0]
-          : versions.find(({ info }) => info.versionId === options.versionId);
+      const named = options.marker?.versionId ?? options.versionId;
+      const target = named === undefined ? versions[0] : versions.find(({ info }) => info.versionId === named);
       await options.precondition?.(target?.info);
-      if (options.versionId !== undefined) this.#refuseLocked(target?.info, options.mayBypass);
+      if (named !== undefined) this.#refuseLocked(target?.info, options.mayBypass);
       const versioning = keyVersioning(this.#settings(bucket), key);
       const { marker: origin } = options;
       const isLeft = isLeftOut(this.#settings(bucket), key);
@@ -239,7 +259,7 @@ export class MemoryStore implements store.ObjectStore {
           key,
           versionId,
           modTimeNs: origin?.modTimeNs ?? this.#now(),
-          metaSys: new Map(),
+          metaSys: origin?.metaSys ?? new Map(),
           isFree: false,
           isLatest: true,
         };

@@ -1,6 +1,6 @@
 /** `x-amz-expiration`: when a version goes by itself, and by which rule of its bucket. */
 import { isStorageError } from '../../base/index.js';
-import { bucketLifecycle, datedVersion, expiries } from '../../bucket/index.js';
+import { datedVersion, expiries, expiryRules } from '../../bucket/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import type { S3Context } from '../handler.js';
 import { encodeHeaderText } from '../request/headers.js';
@@ -11,12 +11,13 @@ export async function expirationHeader(
   info: ObjectInfo,
 ): Promise<Record<string, string>> {
   try {
-    const lifecycle = bucketLifecycle(await store.bucketSettings(bucket));
-    if (lifecycle === undefined) return {};
+    const settings = await store.bucketSettings(bucket);
+    const rules = expiryRules(settings);
+    if (rules.length === 0) return {};
     const version = datedVersion(info);
     const newer =
       info.replacedNs === undefined ? [] : [{ ...version, modTimeMs: Number(info.replacedNs / 1_000_000n) }];
-    const next = expiries(lifecycle.rules, info.key, [...newer, version]).find((expiry) => expiry.version === version);
+    const next = expiries(rules, info.key, [...newer, version]).find((expiry) => expiry.version === version);
     if (next === undefined) return {};
     const date = new Date(next.dueMs).toUTCString();
     return { 'x-amz-expiration': `expiry-date="${date}", rule-id="${encodeHeaderText(next.ruleId)}"` };

@@ -1,55 +1,127 @@
-/** Hard quotas of buckets, by what the scanner counted last and what this process has written since. */
+/** Hard quotas of buckets, checked against the scanner's last count and what this process has changed since. */
 import { quotaBytes, type BucketSettings } from '../../bucket/index.js';
 import { StorageError, isStorageError, type Clock } from '../../base/index.js';
-import { decodeUsageJson, type BucketUsage } from '../../format/index.js';
+import { readLastCount, type LastCount } from '../scan/last-count.js';
 import type { SystemObjects } from '../system-objects.js';
 
-/** How old the known count may be. */
+/** How long the scanner's count is cached. */
 const COUNT_AGE_MAX_MS = 10_000;
 
-interface Count {
-  readonly buckets: ReadonlyMap<string, BucketUsage>;
-  readonly lastUpdateMs: number;
+/** The usage of one bucket that has a quota. */
+export class QuotaLedger {
+  #quota = 0;
+  #countedAtMs: number | undefined;
+  /** The last count, plus what was stored and minus what was deleted since. */
+  #storedBytes = 0;
+  /** Of writes in progress. */
+  #reservedBytes = 0;
+  /** Sizes of the parts that were uploaded since the last count, by upload id and part number. */
+  readonly #uploads = new Map<string, Map<number, number>>();
+  #partBytes = 0;
+
+  constructor(private readonly bucket: string) {}
+
+  /** A new count replaces everything that was recorded before it. */
+  refresh(quota: number, { buckets, finishedMs }: LastCount): void {
+    this.#quota = quota;
+    if (finishedMs === this.#countedAtMs) return;
+    this.#countedAtMs = finishedMs;
+    this.reset(buckets.get(this.bucket)?.size ?? 0);
+  }
+
+  reset(storedBytes: number): void {
+    this.#storedBytes = storedBytes;
+    this.#uploads.clear();
+    this.#partBytes = 0;
+  }
+
+  /**
+   * Holds `bytes` of the quota while `write` runs. Throws quota-exceeded.
+   * @param creditBytes will be freed by this write, and are available to it alone
+   */
+  async reserve<T>(bytes: number, creditBytes: number, write: () => Promise<T>): Promise<T> {
+    const { bucket } = this;
+    if (this.#storedBytes + this.#partBytes + this.#reservedBytes + bytes - creditBytes > this.#quota)
+      throw new StorageError(
+        'quota-exceeded',
+        `The write would exceed the quota of the bucket ${bucket}, which is ${this.#quota} bytes`,
+        { bucket },
+      );
+    this.#reservedBytes += bytes;
+    try {
+      return await write();
+    } finally {
+      this.#reservedBytes -= bytes;
+    }
+  }
+
+  readonly added = (bytes: number): void => {
+    this.#storedBytes += bytes;
+  };
+
+  /** Another process may have stored the version, and no count may have seen it. */
+  readonly removed = (bytes: number): void => {
+    this.#storedBytes = Math.max(0, this.#storedBytes - bytes);
+  };
+
+  partSize(uploadId: string, number: number): number {
+    return this.#uploads.get(uploadId)?.get(number) ?? 0;
+  }
+
+  partAdded(uploadId: string, number: number, bytes: number): void {
+    this.#partBytes += bytes - this.partSize(uploadId, number);
+    this.#uploads.set(uploadId, (this.#uploads.get(uploadId) ?? new Map<number, number>()).set(number, bytes));
+  }
+
+  uploadEnded(uploadId: string): void {
+    for (const bytes of this.#uploads.get(uploadId)?.values() ?? []) this.#partBytes -= bytes;
+    this.#uploads.delete(uploadId);
+  }
 }
 
 export class Quotas {
-  #count: { readonly value: Promise<Count>; readonly readMs: number } | undefined;
-  #countedMs = 0;
-  /** Bytes by bucket since the last count. */
-  readonly #written = new Map<string, number>();
+  #count: { readonly value: Promise<LastCount>; readonly readMs: number } | undefined;
+  readonly #ledgers = new Map<string, QuotaLedger>();
 
   constructor(private readonly options: { readonly objects: SystemObjects; readonly clock: Clock }) {}
 
-  /** Throws quota-exceeded where `size` more bytes are too many; else they count as written. */
-  async take(bucket: string, { documents }: BucketSettings, size: number): Promise<void> {
+  /** Undefined for a bucket without a quota. Throws read-quorum. */
+  async ledger(bucket: string, { documents }: BucketSettings): Promise<QuotaLedger | undefined> {
     const quota = quotaBytes(documents.get('QuotaConfigJSON'));
-    if (quota === 0) return;
-    const { buckets, lastUpdateMs } = await this.#known();
-    if (lastUpdateMs !== this.#countedMs) this.#written.clear();
-    this.#countedMs = lastUpdateMs;
-    const written = (this.#written.get(bucket) ?? 0) + size;
-    if ((buckets.get(bucket)?.size ?? 0) + written > quota)
-      throw new StorageError('quota-exceeded', `The bucket ${bucket} may hold ${quota} bytes, and this would be more`, {
-        bucket,
-      });
-    this.#written.set(bucket, written);
+    if (quota === 0) {
+      this.#ledgers.delete(bucket);
+      return undefined;
+    }
+    const count = await this.#lastCount();
+    const ledger = this.#ledgers.get(bucket) ?? new QuotaLedger(bucket);
+    this.#ledgers.set(bucket, ledger);
+    ledger.refresh(quota, count);
+    return ledger;
   }
 
-  #known(): Promise<Count> {
-    const nowMs = this.options.clock.monotonicMs();
-    if (this.#count === undefined || nowMs - this.#count.readMs > COUNT_AGE_MAX_MS)
-      this.#count = { value: this.#read(), readMs: nowMs };
-    return this.#count.value;
-  }
-
-  async #read(): Promise<Count> {
+  /** As `ledger`, for deletions: they go ahead even if the count cannot be read. */
+  async ledgerIfReadable(bucket: string, settings: BucketSettings): Promise<QuotaLedger | undefined> {
     try {
-      return decodeUsageJson(await this.options.objects.read('buckets/.usage.json'));
+      return await this.ledger(bucket, settings);
     } catch (error) {
-      // Nobody has counted yet.
-      if (isStorageError(error, 'object-not-found', 'metadata-corrupt')) return { buckets: new Map(), lastUpdateMs: 0 };
-      this.#count = undefined;
+      if (isStorageError(error)) return undefined;
       throw error;
     }
+  }
+
+  bucketDeleted(bucket: string): void {
+    this.#ledgers.get(bucket)?.reset(0);
+  }
+
+  #lastCount(): Promise<LastCount> {
+    const nowMs = this.options.clock.monotonicMs();
+    if (this.#count === undefined || nowMs - this.#count.readMs > COUNT_AGE_MAX_MS) {
+      const value = readLastCount(this.options.objects).catch((error: unknown) => {
+        this.#count = undefined;
+        throw error;
+      });
+      this.#count = { value, readMs: nowMs };
+    }
+    return this.#count.value;
   }
 }

@@ -1,12 +1,14 @@
 /** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
 import { PART_SIZE_MIN, StorageError } from '../../base/index.js';
+import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
-import { encodeVersion, withShardIndex, type ObjectVersion } from '../../format/index.js';
+import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
 import { checkPrecondition, lockName, withLock, type StoreContext } from '../context.js';
 import { refuseReplacing } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
+import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
 import { runTransaction, type DriveChange } from '../write/transaction.js';
 import type { BodyVerdict, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWhole } from './abort.js';
@@ -26,7 +28,8 @@ import { UPLOAD_TARGET_KEY, findUpload, notFound, removeUpload, uploadLock, type
 const UPLOAD_ONLY_META = new Set(['x-minio-multipart-checksum', 'x-minio-multipart-checksum-type']);
 const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 
-type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4];
+type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
+  RemovalObserver & { readonly versioning: ReadVersioning };
 
 /** Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what `judge` and the precondition throw. */
 export async function completeUpload(
@@ -35,7 +38,7 @@ export async function completeUpload(
   key: string,
   uploadId: string,
   parts: readonly CompletePart[],
-  options: CompleteOptions & { readonly versioning: ReadVersioning },
+  options: CompleteOptions,
 ): Promise<ObjectInfo> {
   const known = await findUpload(context, bucket, key, uploadId);
   if (!isOldUpload(known))
@@ -80,7 +83,7 @@ async function successorWith(
   context: StoreContext,
   old: Upload,
   parts: readonly CompletePart[],
-  options: CompleteOptions & { readonly versioning: ReadVersioning },
+  options: CompleteOptions,
 ): Promise<Upload> {
   const chosen = choose(old, parts, await asClientsKnow(old, await partsOf(context, old), options));
   // Whoever refuses the upload does so before anything is written.
@@ -194,8 +197,10 @@ async function commit(
   const { ref, set, folder } = upload;
   const { bucket, key, path } = ref;
   if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
-  await refuseReplacing(context, ref, upload.version.versionId);
-  let version = finalVersion(upload, chosen, verdict, options.origin?.modTimeNs ?? context.clock.nextModTimeNs());
+  const versionId = await versionIdOf(context, upload, options);
+  await refuseReplacing(context, ref, versionId);
+  const modTimeNs = options.origin?.modTimeNs ?? context.clock.nextModTimeNs();
+  let version = { ...finalVersion(upload, chosen, verdict, modTimeNs), versionId };
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const whole = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
@@ -227,7 +232,7 @@ async function commit(
     lock,
     incomplete,
   };
-  await writeOnlyCopy(context, { ref, set, lock, versionId: version.versionId }, () =>
+  const write = (): Promise<unknown> =>
     runTransaction(
       context.lanes,
       {
@@ -237,9 +242,17 @@ async function commit(
         what: `Completing the upload of ${key}`,
       },
       context.log,
-    ),
-  );
+    );
+  const copy = { ref, set, lock, versionId };
+  await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
   return { ...version, key, isLatest: true };
+}
+
+/** An upload that began before versioning was enabled becomes a new version; it must not overwrite the null version. */
+async function versionIdOf(context: StoreContext, { version }: Upload, options: CompleteOptions): Promise<string> {
+  if (version.versionId !== NULL_VERSION_ID || options.origin !== undefined || isReplica(version))
+    return version.versionId;
+  return (await options.versioning()) === 'enabled' ? context.random.uuid() : NULL_VERSION_ID;
 }
 
 function finalVersion(

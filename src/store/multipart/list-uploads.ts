@@ -116,13 +116,18 @@ export async function expireUploads(
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
     if (startedNs === undefined) continue;
     const startedMs = nsToMs(startedNs);
-    if (nowMs - startedMs <= olderThanMs && !(await isDueByRule(version, startedMs))) continue;
+    const isDue = async (): Promise<boolean> => nowMs - startedMs > olderThanMs || isDueByRule(version, startedMs);
+    if (!(await isDue())) continue;
     const ref = { bucket: SYSTEM_VOLUME, key: folder, path: folder };
     const removed = await outcomeOf(
-      withLock(context, `${SYSTEM_VOLUME}/${folder}`, () => removeUpload(context, { set, folder, ref })),
+      withLock(context, `${SYSTEM_VOLUME}/${folder}`, async () => {
+        // The rule may have been removed while this waited for the lock.
+        if (!(await isDue())) return;
+        await removeUpload(context, { set, folder, ref });
+        count++;
+      }),
     );
-    if (removed.ok) count++;
-    else context.log.warn('an upload that expired could not be removed', { upload: folder });
+    if (!removed.ok) context.log.warn('an upload that expired could not be removed', { upload: folder });
   }
   return count;
 }

@@ -1,44 +1,49 @@
 /**
- * Removes what the rules of a bucket let go, as clients remove it. A version goes only if it is still what was judged: the precondition
- * looks again under the object's lock.
+ * Lifecycle expiration. The scan only nominates versions. Each deletion is decided again under the object's lock, from
+ * the bucket's current settings and the versions that a quorum of drives holds at that moment.
  */
 import { isStorageError, StorageError } from '../../base/index.js';
 import {
-  bucketLifecycle,
+  awaitsReplication,
   datedVersion,
   dueNow,
+  expiryRules,
+  type BucketSettings,
   type DatedVersion,
   type Expiry,
-  type Lifecycle,
 } from '../../bucket/index.js';
-import { decodeVersion, isHidden, nsToMs, type XlVersionEntry } from '../../format/index.js';
+import { decodeVersion, isHidden, nsToMs, type Version, type XlVersionEntry } from '../../format/index.js';
 import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
-import { agreedVersions, objectRef, type StoreContext } from '../context.js';
+import { objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
-import type { DeleteOptions, ObjectStore } from '../types.js';
+import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
+import { keyVersions } from '../write/key-versions.js';
 import type { ScannerOptions } from './scanner.js';
 import type { Visitor } from './walk.js';
 
-/** Keys whose versions are removed at once. */
+/** Keys whose versions are deleted concurrently. */
 const AT_ONCE = 8;
 
 interface BucketExpiryOptions {
   readonly bucket: string;
+  /** When the scan of the bucket began. */
   readonly nowMs: number;
   readonly remove: ObjectStore['delete'];
+  readonly settings: Pick<BucketSettingsFile, 'read'>;
   readonly context: StoreContext;
 }
 
-/** Who removes what is due in a bucket; undefined where it has no rules. */
+/** The visitor that expires a bucket's objects; undefined where the bucket has no lifecycle rules. */
 export function expiryIn(
   context: StoreContext,
-  settings: Pick<BucketSettingsFile, 'read'>,
+  settings: BucketExpiryOptions['settings'],
   remove: ObjectStore['delete'],
 ): ScannerOptions['expiryOf'] {
   return async (bucket, nowMs) => {
     try {
-      const lifecycle = bucketLifecycle(await settings.read(bucket));
-      return lifecycle && new BucketExpiry(lifecycle.rules, { context, bucket, nowMs, remove });
+      const current = await settings.read(bucket);
+      if (expiryRules(current).length === 0) return undefined;
+      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings });
     } catch (error) {
       if (!isStorageError(error)) throw error;
       const { message: reason } = error;
@@ -50,26 +55,30 @@ export function expiryIn(
 
 export class BucketExpiry implements Visitor {
   readonly #underWay = new Set<Promise<void>>();
+  /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
+  #settings: BucketSettings;
   #removed = 0;
   #failed = 0;
   #reason = '';
 
   constructor(
-    private readonly rules: Lifecycle['rules'],
+    settings: BucketSettings,
     private readonly options: BucketExpiryOptions,
-  ) {}
+  ) {
+    this.#settings = settings;
+  }
 
   visit({ key, versions, isSame }: SetKey): Promise<void> | undefined {
-    const due = this.#judge(key, versions);
+    const due = this.#due(key, this.#listed(versions));
     if (due.length === 0) return undefined;
-    // Another pool may have newer versions of it.
+    // Another pool may have more versions of the key.
     const isWhole = isSame && this.options.context.deployment.pools.length === 1;
-    const work = this.#remove(key, isWhole ? due : undefined).finally(() => this.#underWay.delete(work));
+    const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#underWay.delete(work));
     this.#underWay.add(work);
     return this.#underWay.size < AT_ONCE ? undefined : Promise.race(this.#underWay);
   }
 
-  /** Waits for what is under way, and says what was done. */
+  /** Waits for the deletions in progress and logs the totals. */
   async end(): Promise<void> {
     await Promise.all(this.#underWay);
     const { bucket, context } = this.options;
@@ -77,78 +86,118 @@ export class BucketExpiry implements Visitor {
     if (this.#removed > 0)
       log.info('objects expired by the rules of their bucket', { bucket, versions: this.#removed });
     if (this.#failed > 0)
-      log.warn('what expired could not all be removed; it is tried again with the next walk', {
+      log.warn('some expired versions could not be deleted; the next scan cycle retries', {
         bucket,
         versions: this.#failed,
         reason: this.#reason,
       });
   }
 
-  #judge(key: string, versions: readonly XlVersionEntry[]): Expiry<ListedVersion>[] {
-    const { nowMs, context } = this.options;
-    const listed = versions.filter((entry) => !isHidden(entry));
-    return dueNow(
-      this.rules,
-      key,
-      listed.map((entry, index) => new ListedVersion(entry, index === 0)),
-      nowMs,
-      context.lifecycleDayMs,
-    );
+  #listed(versions: readonly XlVersionEntry[]): ListedVersion[] {
+    return versions
+      .filter((entry) => !isHidden(entry))
+      .map((entry, index) => new ListedVersion(entry, index === 0, this.#settings));
   }
 
-  /** @param known what is due, where the walk shows all that there is */
-  async #remove(key: string, known: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
-    const { bucket, context } = this.options;
+  #due(key: string, versions: readonly ListedVersion[]): Expiry<ListedVersion>[] {
+    const { nowMs, context } = this.options;
+    // The clock may have been set back since the scan began.
+    const earliestMs = Math.min(nowMs, context.clock.now());
+    return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);
+  }
+
+  /** Reads the bucket's settings and the key's versions again. */
+  async #currentVersions(key: string): Promise<ListedVersion[]> {
+    const { bucket, context, settings } = this.options;
+    const versions = await keyVersions(context, objectRef(bucket, key));
+    const current = await settings.read(bucket);
+    // Throws for rules that cannot be parsed, which must not reach `visit`.
+    expiryRules(current);
+    this.#settings = current;
+    return this.#listed(versions);
+  }
+
+  /** @param nominated what is due, where the scan saw all versions of the key */
+  async #expireKey(key: string, nominated: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
     try {
-      for (const { version, takes } of known ?? this.#judge(key, await agreedVersions(context, objectRef(bucket, key))))
-        await this.#removeVersion(key, version, takes === 'object');
+      for (const expiry of nominated ?? this.#due(key, await this.#currentVersions(key)))
+        await this.#expireVersion(key, expiry);
     } catch (error) {
+      // The next cycle evaluates the key again.
       if (isStorageError(error, 'precondition-failed')) return;
       this.#failed++;
       this.#reason = error instanceof Error ? error.message : String(error);
     }
   }
 
-  async #removeVersion(key: string, { entry, isLatest }: ListedVersion, isAsObject: boolean): Promise<void> {
+  async #expireVersion(key: string, expiry: Expiry<ListedVersion>): Promise<void> {
     const { bucket, remove } = this.options;
-    const { versionId, modTimeNs } = entry.header;
-    const precondition: DeleteOptions['precondition'] = (current) => {
-      if (current?.modTimeNs !== modTimeNs || current.isLatest !== isLatest)
-        throw new StorageError('precondition-failed', `${bucket}/${key} changed before it expired`);
+    const { versionId } = expiry.version.entry.header;
+    const precondition: DeleteOptions['precondition'] = async (current) => {
+      if (!(await this.#isStillDue(key, expiry, current)))
+        throw new StorageError('precondition-failed', `${bucket}/${key} is no longer due to expire`);
     };
     try {
-      await remove(bucket, key, isAsObject ? { precondition } : { versionId, precondition });
+      await remove(bucket, key, expiry.takes === 'object' ? { precondition } : { versionId, precondition });
       this.#removed++;
     } catch (error) {
-      // It is due until its lock ends.
+      // The version stays due until its object lock ends.
       if (!isStorageError(error, 'object-locked')) throw error;
     }
   }
+
+  /** The caller holds the object's lock. `target` is the version that the deletion would affect. */
+  async #isStillDue(key: string, nominated: Expiry<ListedVersion>, target: VersionInfo | undefined): Promise<boolean> {
+    if (target === undefined || !nominated.version.is(target)) return false;
+    const versions = await this.#currentVersions(key);
+    versions.find((version) => version.is(target))?.useRecord(target);
+    const expiry = this.#due(key, versions).find(({ version }) => version.is(target));
+    if (expiry === undefined || (expiry.takes === 'object') !== (nominated.takes === 'object')) return false;
+    // Permanently deleting the latest version while an older one remains would make that one current again.
+    return expiry.takes === 'object' || !target.isLatest || versions.length === 1;
+  }
 }
 
-/** What the walk shows of a version. Its record is read only where a rule asks for more than its age. */
+/** A version as a scan sees it. Its record is decoded only once it is old enough for a rule. */
 class ListedVersion implements DatedVersion {
   readonly modTimeMs: number;
   readonly isDeleteMarker: boolean;
-  #facts: DatedVersion | undefined;
+  #decoded: Version | undefined;
+  #dated: DatedVersion | undefined;
 
   constructor(
     readonly entry: XlVersionEntry,
-    readonly isLatest: boolean,
+    private readonly isLatest: boolean,
+    private readonly settings: BucketSettings,
   ) {
     this.modTimeMs = nsToMs(entry.header.modTimeNs);
     this.isDeleteMarker = entry.header.type === 'delete-marker';
   }
 
+  /** True for the same version in the same role, current or noncurrent. */
+  is({ versionId, modTimeNs, isLatest }: VersionInfo): boolean {
+    const { header } = this.entry;
+    return versionId === header.versionId && modTimeNs === header.modTimeNs && isLatest === this.isLatest;
+  }
+
+  /** Takes tags and replication state from the record that reads of this version return. */
+  useRecord(version: Version): void {
+    this.#decoded = version;
+  }
+
   get size(): number {
-    return this.#read().size;
+    return (this.#dated ??= datedVersion(this.#version)).size;
   }
 
   get tags(): ReadonlyMap<string, string> {
-    return this.#read().tags;
+    return (this.#dated ??= datedVersion(this.#version)).tags;
   }
 
-  #read(): DatedVersion {
-    return (this.#facts ??= datedVersion(decodeVersion(this.entry)));
+  get awaitsReplication(): boolean {
+    return this.settings.documents.has('ReplicationConfigXML') && awaitsReplication(this.#version, this.settings);
+  }
+
+  get #version(): Version {
+    return (this.#decoded ??= decodeVersion(this.entry));
   }
 }

@@ -14,6 +14,7 @@ import type { SystemObjects } from '../system-objects.js';
 import { BucketCount } from './bucket-count.js';
 import type { BucketExpiry } from './bucket-expiry.js';
 import { DEEP_STEPS, DriveCheck, type CyclePlan, type DriveCheckOptions } from './drive-check.js';
+import { STATE_PATH, USAGE_PATH } from './last-count.js';
 import { walkKeys, type Pace, type Visitor } from './walk.js';
 
 export interface ScannerOptions extends DriveCheckOptions, Pace {
@@ -31,8 +32,6 @@ export interface ScannerOptions extends DriveCheckOptions, Pace {
   readonly cycleMs?: (() => number | undefined) | undefined;
 }
 
-const USAGE_PATH = 'buckets/.usage.json';
-const STATE_PATH = 'mts/scanner.json';
 const LEADER_LOCK = `${SYSTEM_VOLUME}/leader.lock`;
 const LOCK_WAIT_MS = 1000;
 /** Every bitrot hash is checked in steps of an hour. */

@@ -1,10 +1,8 @@
 /** DeleteObject: a marker, one version, or the object, as the bucket's versioning says. */
-import type { Versioning } from '../../bucket/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
 import { NULL_VERSION_ID, encodeVersion, type DeleteMarker } from '../../format/index.js';
 import {
-  agreedVersions,
   locate,
   lockName,
   objectRef,
@@ -17,46 +15,69 @@ import {
 import { refuseLocked, refuseReplacing } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
+import { keyVersions } from './key-versions.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { changeOnAll, removeFrom } from './remove-from.js';
+import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
+import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { DeleteOptions, DeleteResult } from '../types.js';
 
-/** Deleting what is not there succeeds, as S3 wants it. Throws write-quorum, read-quorum, bucket-not-found object-locked, and what the precondition throws. */
+interface VersionedDelete extends DeleteOptions, RemovalObserver {
+  readonly versioning: KeyVersioning;
+  /** True for a key that is excluded from versioning: it needs a marker only where older versions must be hidden. */
+  readonly isLeftOut?: () => Promise<boolean>;
+}
+
+/**
+ * Deleting what does not exist succeeds, as in S3. Throws write-quorum, read-quorum, bucket-not-found, object-locked,
+ * and what the precondition throws.
+ */
 export async function deleteObject(
   context: StoreContext,
   bucket: string,
   key: string,
-  options: DeleteOptions & {
-    readonly versioning: Versioning;
-    /** The key has no versions where others have: it needs a marker only where older ones must be hidden. */
-    readonly isLeftOut?: boolean;
-  },
+  options: VersionedDelete,
 ): Promise<DeleteResult> {
+  const { precondition, marker } = options;
   const ref = objectRef(bucket, key, options.versionId);
+  const removing = (versionId: string, change: () => Promise<DeleteResult>): Promise<DeleteResult> =>
+    reportingRemoval(context, { ref, versionId }, options, change);
   return withLock(context, lockName(ref), async (lock) => {
-    const { precondition, versioning } = options;
     if (precondition !== undefined) {
-      const current = await locate(context, ref, { inline: false });
+      const current = await locate(
+        context,
+        { ...ref, versionId: marker?.versionId ?? ref.versionId },
+        { inline: false },
+      );
       await precondition(current && versionInfo(ref, current));
     }
-    if (options.marker !== undefined) {
-      const { versionId = context.random.uuid(), modTimeNs } = options.marker;
+    if (marker !== undefined) {
+      const { versionId = context.random.uuid() } = marker;
       await refuseReplacing(context, ref, versionId);
-      return putMarker(context, ref, versionId, lock, modTimeNs);
+      return removing(versionId, () => putMarker(context, ref, versionId, lock, marker));
     }
-    if (ref.versionId !== undefined) return removeVersion(context, ref, ref.versionId, lock, options.mayBypass);
+    const { versionId } = ref;
+    if (versionId !== undefined)
+      return removing(versionId, () => removeVersion(context, ref, versionId, lock, options.mayBypass));
+    const versioning = await currentVersioning(options.versioning);
+    if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock);
     const hasOlder = async (): Promise<boolean> =>
-      (await agreedVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
-    if (versioning !== 'unversioned' && (options.isLeftOut !== true || (await hasOlder())))
-      return putMarker(context, ref, versioning === 'enabled' ? context.random.uuid() : NULL_VERSION_ID, lock);
-    // A copy in another pool that lost a race long ago must not come back.
-    let wasThere = false;
-    for (const set of setsOf(context, ref)) {
-      const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
-      wasThere ||= changed;
-    }
-    return { isDeleteMarker: false, ...(!wasThere && WAS_MISSING) };
+      (await keyVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
+    const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
+    return removing(NULL_VERSION_ID, () =>
+      needsMarker ? putMarker(context, ref, NULL_VERSION_ID, lock) : removeUnversioned(context, ref, lock),
+    );
   });
+}
+
+/** From every pool: a copy that lost a race long ago must not come back. */
+async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: LockHandle): Promise<DeleteResult> {
+  let wasThere = false;
+  for (const set of setsOf(context, ref)) {
+    const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
+    wasThere ||= changed;
+  }
+  return { isDeleteMarker: false, ...(!wasThere && WAS_MISSING) };
 }
 
 async function removeVersion(
@@ -87,21 +108,22 @@ const WAS_MISSING = { wasMissing: true } as const;
 
 /**
  * What was never there needs no marker, nor what another hides already.
- * @param sourceNs its time elsewhere, which it keeps
+ * @param source the marker on another server, whose time it keeps
  */
 async function putMarker(
   context: StoreContext,
   ref: ObjectRef,
   versionId: string,
   lock: LockHandle,
-  sourceNs?: bigint,
+  source?: DeleteOptions['marker'],
 ): Promise<DeleteResult> {
+  const sourceNs = source?.modTimeNs;
   const set = await setForMarker(context, ref);
   let marker: DeleteMarker = {
     kind: 'delete-marker',
     versionId,
     modTimeNs: sourceNs ?? context.clock.nextModTimeNs(),
-    metaSys: new Map(),
+    metaSys: source?.metaSys ?? new Map(),
     isFree: false,
   };
   const change = (newestModTimeNs: bigint | undefined): VersionChange => {

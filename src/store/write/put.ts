@@ -1,6 +1,5 @@
 /** PutObject: small objects go into xl.meta, larger ones stripe by stripe into part files; both become visible by a transaction. */
 import { StorageError } from '../../base/index.js';
-import type { Versioning } from '../../bucket/index.js';
 import { writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import {
   INLINE_DATA_KEY,
@@ -23,13 +22,15 @@ import {
 import { encodeInline } from './inline-shards.js';
 import { refuseReplacing } from '../locks.js';
 import { writeOnlyCopy } from './only-copy.js';
+import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { isInlineSize, shapeFor, storageClassMeta, type Shape } from './shape.js';
 import { ShardWriters } from './shard-writers.js';
 import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from './stripe-writer.js';
 import { runTransaction, type DriveChange } from './transaction.js';
+import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { Body, BodyVerdict, ObjectInfo, PutOptions } from '../types.js';
 
-type VersionedPut = PutOptions & { readonly versioning: Versioning };
+type VersionedPut = PutOptions & RemovalObserver & { readonly versioning: KeyVersioning };
 
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
 
@@ -52,7 +53,7 @@ export async function putObject(
     const set = await setForWrite(context, ref, size);
     const shape = shapeFor(set, ref, options.storageClass);
     const put = { context, ref, set, shape, options };
-    return isInlineSize(size, shape.erasure, options.versioning)
+    return isInlineSize(size, shape.erasure, await currentVersioning(options.versioning))
       ? await putInline(put, reader, body)
       : await putStriped(put, reader, body);
   } finally {
@@ -140,7 +141,10 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
       throw new StorageError('aborted', `The client went away while it sent ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
     if (options.origin?.versionId !== undefined) await refuseReplacing(context, ref, options.origin.versionId);
-    let version = newVersion(put, written);
+    const isNew =
+      options.origin?.versionId === undefined && (await currentVersioning(options.versioning)) === 'enabled';
+    const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);
+    let version = newVersion(put, written, versionId);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
       // What came from elsewhere keeps its time, and takes its place among the others by it.
@@ -159,11 +163,9 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
         );
       });
     };
-    written.onStaging?.();
-    const isNew = options.versioning === 'enabled' && options.origin?.versionId === undefined;
-    const copy = { ref, set, lock, versionId: isNew ? undefined : version.versionId };
-    await writeOnlyCopy(context, copy, () =>
-      runTransaction(
+    const write = (): Promise<unknown> => {
+      written.onStaging?.();
+      return runTransaction(
         context.lanes,
         {
           bucket,
@@ -179,20 +181,21 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
           what: `Writing ${key}`,
         },
         context.log,
-      ),
-    );
+      );
+    };
+    const copy = { ref, set, lock, versionId: isNew ? undefined : versionId };
+    await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
     return { ...version, key, isLatest: true };
   };
   return withLock(context, lockName(ref), work, options.signal);
 }
 
-function newVersion(put: Put, written: Written): ObjectVersion {
+function newVersion(put: Put, written: Written, versionId: string): ObjectVersion {
   const { context, shape, options } = put;
   const { size, dataDir, verdict, inline } = written;
   return {
     kind: 'object',
-    versionId:
-      options.origin?.versionId ?? (options.versioning === 'enabled' ? context.random.uuid() : NULL_VERSION_ID),
+    versionId,
     modTimeNs: options.origin?.modTimeNs ?? context.clock.nextModTimeNs(),
     size,
     dataDir,

@@ -1,5 +1,6 @@
 /** PutObjectRetention and PutObjectLegalHold: a change of metadata that the lock which is there must allow. */
-import { changedLock, lockOf, withLock, type VersionLock } from '../../bucket/index.js';
+import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } from '../../bucket/index.js';
+import { msToNs } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import type { DeleteOptions, ObjectInfo } from '../types.js';
 import { updateMetadata } from './update-metadata.js';
@@ -12,8 +13,13 @@ export function setLock(
   { versionId, mayBypass }: Pick<DeleteOptions, 'versionId' | 'mayBypass'>,
   change: VersionLock,
 ): Promise<ObjectInfo> {
-  return updateMetadata(context, bucket, key, versionId === undefined ? {} : { versionId }, ({ metaUser, metaSys }) => {
+  return updateMetadata(context, bucket, key, versionId === undefined ? {} : { versionId }, (current) => {
+    const { metaUser } = current;
     const lock = changedLock(lockOf(metaUser), change, { nowMs: context.lockTime.earliestMs(), mayBypass });
+    let { metaSys } = current;
+    for (const property of ['retention', 'legalHold'] as const)
+      if (property in change)
+        metaSys = afterLocalChange({ ...current, metaSys }, property, msToNs(context.clock.now()));
     return { metaUser: withLock(metaUser, lock), metaSys };
   });
 }

@@ -1,0 +1,67 @@
+/** A metadata-only change that a replication source sends for a version that the target already has. */
+import type { ObjectVersion } from '../format/index.js';
+import type { LegalHold } from './legal-hold.js';
+import {
+  changeTimeNs,
+  markedAsReplica,
+  withChangeTime,
+  withReplicaStatus,
+  type ReplicatedProperty,
+} from './replication-state.js';
+import type { Retention } from './retention.js';
+import { lockOf, replicatedLock, withLock, type Asking, type VersionLock } from './version-lock.js';
+
+export interface ReplicaUpdate {
+  /** Content headers and user metadata, without tags and lock. */
+  readonly metaUser: ReadonlyMap<string, string>;
+  /** Form-encoded and empty for no tags; undefined where the source does not mention them. */
+  readonly tags: string | undefined;
+  /** Only the members that the source mentions. A `retention` that is present and undefined was removed. */
+  readonly lock: { readonly retention?: Retention | undefined; readonly legalHold?: LegalHold };
+  /** When each property changed on the source; without a time, it is as old as the version. */
+  readonly changeTimesNs: Readonly<Partial<Record<ReplicatedProperty, bigint>>>;
+}
+
+type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
+
+const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
+
+/**
+ * The metadata of the version after the update. Tags, retention and legal hold each keep their value if it changed here
+ * later than on the source. An equal time is accepted: MinIO sends the removal of tags with the time they were set.
+ * Throws object-locked where the update would weaken a retention that cannot be bypassed.
+ */
+export function updatedReplica(
+  current: Metadata & Pick<ObjectVersion, 'modTimeNs'>,
+  update: ReplicaUpdate,
+  asking: Asking,
+  nowNs: bigint,
+): Metadata {
+  let metaSys = markedAsReplica(current.metaSys, nowNs);
+  const accept = (property: ReplicatedProperty): boolean => {
+    const sentNs = update.changeTimesNs[property] ?? current.modTimeNs;
+    if (sentNs < changeTimeNs(current, property)) return false;
+    metaSys = withChangeTime(metaSys, property, sentNs);
+    return true;
+  };
+  const sent = new Map(update.metaUser);
+  if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
+  const { retention, legalHold } = update.lock;
+  const change: VersionLock = {
+    ...('retention' in update.lock && accept('retention') && { retention }),
+    ...(legalHold !== undefined && accept('legalHold') && { legalHold }),
+  };
+  const lock = replicatedLock(lockOf(current.metaUser), change, asking);
+  return { metaUser: withReplicaStatus(withLock(overlaid(current.metaUser, sent), lock)), metaSys };
+}
+
+/** User metadata is replaced as a whole where any is sent. Other entries stay unless sent: MinIO omits `Expires`. */
+function overlaid(stored: Metadata['metaUser'], sent: Metadata['metaUser']): Map<string, string> {
+  const names = new Set([...sent.keys()].map((name) => name.toLowerCase()));
+  const replacesUserMetadata = [...names].some((name) => USER_METADATA.test(name));
+  const isKept = (name: string): boolean =>
+    !names.has(name.toLowerCase()) && !(replacesUserMetadata && USER_METADATA.test(name));
+  const merged = new Map([...[...stored].filter(([name]) => isKept(name)), ...sent]);
+  if (merged.get('X-Amz-Tagging') === '') merged.delete('X-Amz-Tagging');
+  return merged;
+}

@@ -1,0 +1,199 @@
+/** A deletion or an overwrite is decided by the state at that moment, not by the state when it was planned. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+import { OBJECT_LOCK_DOCUMENT } from '../../../src/bucket/index.js';
+import { allSets } from '../../../src/cluster/index.js';
+import type { BucketDocumentName } from '../../../src/format/index.js';
+import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../src/store/index.js';
+import { keysOfSet, type SetKey } from '../../../src/store/list/set-keys.js';
+import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
+import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
+
+const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
+const VERSIONING = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
+const ARN = 'arn:minio:replication::a:bkt';
+const REPLICATION = `<ReplicationConfiguration><Rule><Destination><Bucket>${ARN}</Bucket></Destination></Rule></ReplicationConfiguration>`;
+
+const lifecycle = (action: string, filter = '<Prefix></Prefix>'): string =>
+  `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter>${filter}</Filter>${action}</Rule></LifecycleConfiguration>`;
+const CURRENT = '<Expiration><Days>1</Days></Expiration>';
+const ALL_VERSIONS = '<Expiration><Days>1</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>';
+const AFTER_MARKER = '<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>';
+const LONE_MARKER = '<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>';
+const noncurrent = (more = ''): string =>
+  `<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>${more}</NoncurrentVersionExpiration>`;
+
+class Bucket {
+  #age = 0n;
+
+  private constructor(
+    readonly life: Life,
+    readonly store: Store,
+  ) {}
+
+  static async open(documents: Partial<Record<BucketDocumentName, string>>): Promise<Bucket> {
+    const life = await Life.begin(4);
+    onTestFinished(() => life[Symbol.asyncDispose]());
+    const { deployment, locker, clock, random, log } = life.context;
+    const bucket = new Bucket(life, createStore({ deployment, locker, clock, random, log }));
+    await bucket.configure(documents);
+    return bucket;
+  }
+
+  configure(documents: Partial<Record<BucketDocumentName, string>>): Promise<void> {
+    const entries = Object.entries(documents).map(
+      ([name, xml]) => [name as BucketDocumentName, Buffer.from(xml)] as const,
+    );
+    return this.store.updateBucket(BUCKET, new Map(entries));
+  }
+
+  /** An old version, newer than those before it. */
+  put(options: Partial<PutOptions> = {}): Promise<ObjectInfo> {
+    const origin = { modTimeNs: LONG_AGO_NS + this.#age++ };
+    return this.store.put(BUCKET, 'key', body(content(10)), {
+      metaUser: new Map(),
+      judge: judgeByMd5,
+      origin,
+      ...options,
+    });
+  }
+
+  /** Oldest first: `o` for an object, `d` for a delete marker, upper case where it awaits replication. */
+  async write(history: string): Promise<void> {
+    for (const letter of history) {
+      const status = letter === letter.toUpperCase() ? 'PENDING' : 'COMPLETED';
+      const metaSys = new Map([['x-minio-internal-replication-status', Buffer.from(`${ARN}=${status};`)]]);
+      if (letter.toLowerCase() === 'o') await this.put({ metaSys });
+      else await this.store.delete(BUCKET, 'key', { marker: { modTimeNs: LONG_AGO_NS + this.#age++, metaSys } });
+    }
+  }
+
+  async history(): Promise<string> {
+    const { versions } = await this.store.listVersions(BUCKET, { prefix: '', delimiter: '', after: '', limit: 100 });
+    return versions
+      .map(({ kind }) => kind[0])
+      .reverse()
+      .join('');
+  }
+
+  /** One scan, with a change between reading the keys and deleting what is due. */
+  async scan(meanwhile: () => Promise<unknown> = () => Promise.resolve()): Promise<void> {
+    const { store, life } = this;
+    await store.idle();
+    const settings = { read: (name: string) => store.bucketSettings(name) };
+    const expiry = await expiryIn(life.context, settings, (...call) => store.delete(...call))(BUCKET, Date.now());
+    const keys: SetKey[] = [];
+    for await (const key of keysOfSet(allSets(life.context.deployment)[0]!, BUCKET, { prefix: '', from: '' }))
+      keys.push(key);
+    await meanwhile();
+    for (const key of keys) await expiry?.visit(key);
+    await expiry?.end();
+    expect(life.warnings).toEqual([]);
+  }
+}
+
+describe.each([
+  ['the current version', CURRENT, 'o', 'od', 'O'],
+  ['noncurrent versions', noncurrent(), 'oo', 'o', 'Oo'],
+  ['all versions', ALL_VERSIONS, 'oo', '', 'Oo'],
+  ['all versions below a marker', AFTER_MARKER, 'ood', '', 'oOd'],
+  ['a lone marker', LONE_MARKER, 'd', '', 'D'],
+])('expiration of %s', (_, action, before, after, pending) => {
+  const documents = { VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(action) };
+
+  it('stops when its rule is removed or disabled during the scan', async () => {
+    const bucket = await Bucket.open(documents);
+    await bucket.write(before);
+    for (const LifecycleConfigXML of ['', lifecycle(action).replace('Enabled', 'Disabled')]) {
+      await bucket.scan(() => bucket.configure({ LifecycleConfigXML }));
+      expect(await bucket.history()).toBe(before);
+      await bucket.configure(documents);
+    }
+    await bucket.scan();
+    expect(await bucket.history()).toBe(after);
+  });
+
+  it('waits for replication while the bucket replicates', async () => {
+    const bucket = await Bucket.open({ ...documents, ReplicationConfigXML: REPLICATION });
+    await bucket.write(pending);
+    await bucket.scan();
+    expect(await bucket.history()).toBe(pending.toLowerCase());
+    await bucket.configure({ ReplicationConfigXML: '' });
+    await bucket.scan();
+    expect(await bucket.history()).toBe(after);
+  });
+});
+
+it('an object whose tag is removed during the scan does not expire', async () => {
+  const bucket = await Bucket.open({
+    LifecycleConfigXML: lifecycle(CURRENT, '<Tag><Key>k</Key><Value>v</Value></Tag>'),
+  });
+  await bucket.put({ metaUser: new Map([['X-Amz-Tagging', 'k=v']]) });
+  await bucket.scan(() =>
+    bucket.store.updateMetadata(BUCKET, 'key', {}, ({ metaSys }) => ({ metaUser: new Map(), metaSys })),
+  );
+  expect(await bucket.history()).toBe('o');
+});
+
+it('a version that becomes one of the newer noncurrent versions during the scan does not expire', async () => {
+  const rule = lifecycle(noncurrent('<NewerNoncurrentVersions>1</NewerNoncurrentVersions>'));
+  const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: rule });
+  const [, { versionId }] = [await bucket.put(), await bucket.put(), await bucket.put()];
+  await bucket.scan(() => bucket.store.delete(BUCKET, 'key', { versionId }));
+  expect(await bucket.history()).toBe('oo');
+});
+
+it('a marker stays when an older version arrives below it during the scan', async () => {
+  const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(AFTER_MARKER) });
+  await bucket.write('od');
+  await bucket.scan(() => bucket.put({ origin: { modTimeNs: LONG_AGO_NS - 1n } }));
+  expect(await bucket.history()).toBe('od');
+});
+
+it.each([
+  [ALL_VERSIONS, 'oo'],
+  [AFTER_MARKER, 'od'],
+])('%s does nothing once the bucket has object lock', async (action, history) => {
+  const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(action) });
+  await bucket.write(history);
+  await bucket.scan(() => bucket.configure({ ObjectLockConfigXML: OBJECT_LOCK_DOCUMENT }));
+  await bucket.scan();
+  expect(await bucket.history()).toBe(history);
+});
+
+describe('a request that began before versioning was enabled keeps the null version:', () => {
+  const options = { metaUser: new Map<string, string>(), judge: judgeByMd5 };
+
+  it('a PUT', async () => {
+    const bucket = await Bucket.open({});
+    await bucket.put();
+    async function* stream(): AsyncGenerator<Uint8Array> {
+      await bucket.configure({ VersioningConfigXML: VERSIONING });
+      yield content(10);
+    }
+    await bucket.store.put(BUCKET, 'key', { size: 10, stream: stream(), digests: ['md5'] }, options);
+    expect(await bucket.history()).toBe('oo');
+  });
+
+  it('a multipart upload', async () => {
+    const bucket = await Bucket.open({});
+    const { store } = bucket;
+    await bucket.put();
+    const { uploadId } = await store.createUpload(BUCKET, 'key', options);
+    const part = await store.putPart(BUCKET, 'key', uploadId, 1, body(content(10)), options);
+    await bucket.configure({ VersioningConfigXML: VERSIONING });
+    await store.completeUpload(BUCKET, 'key', uploadId, [{ number: 1, etag: part.etag }], {
+      judge: () => ({ etag: 'a-1' }),
+    });
+    expect(await bucket.history()).toBe('oo');
+  });
+
+  it('a DELETE', async () => {
+    const bucket = await Bucket.open({});
+    await bucket.put();
+    await bucket.store.delete(BUCKET, 'key', {
+      precondition: () => bucket.configure({ VersioningConfigXML: VERSIONING }),
+    });
+    expect(await bucket.history()).toBe('od');
+  });
+});
