@@ -130,6 +130,10 @@ export const S3_ERRORS = {
     status: 404,
     message: 'The replication configuration was not found',
   },
+  ReplicationPermissionCheck: {
+    status: 400,
+    message: 'The request only checks the permissions for replication; nothing was changed.',
+  },
   RequestTimeout: {
     status: 400,
     message: 'Your socket connection to the server was not read from or written to within the timeout period.',
@@ -419,8 +423,12 @@ function fieldsOf(error: StorageError): Record<string, string> {
 /** A delete marker in the way is told apart from a key that never was. */
 export function headersOf(error: StorageError): Record<string, string> {
   if (error.code !== 'delete-marker') return {};
+  const { ofMarker, ofDeletion } = error.replication ?? {};
   return {
     'x-amz-delete-marker': 'true',
+    ...(ofDeletion === undefined
+      ? ofMarker !== undefined && { 'x-minio-replication-deletemarker-status': ofMarker }
+      : { 'x-minio-replication-delete-status': ofDeletion }),
     ...(error.versionId === undefined ? {} : { 'x-amz-version-id': error.versionId }),
     ...(error.modTimeNs === undefined
       ? {}

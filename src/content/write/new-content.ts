@@ -2,9 +2,10 @@
  * What becomes of a client's bytes before they are stored: the counterpart of `../read/content.ts`. A new object is kept as it comes, or
  * compressed, encrypted, or first the one and then the other. Its ETag and its checksum are the client's bytes', and sealed with it.
  */
+import { StorageError } from '../../base/index.js';
 import type { DigestValues } from '../../hash/index.js';
 import { CHECKSUM_RECORD_KEY } from '../../format/index.js';
-import { sealedSize } from '../dare.js';
+import { openedSize, sealedSize } from '../dare.js';
 import { isCompressed, S2 } from '../facts.js';
 import type { Kms } from '../kms/kms.js';
 import {
@@ -29,6 +30,8 @@ export interface Keeping {
 /** What is kept with an object or a part beside its bytes. */
 interface Verdict {
   readonly etag: string;
+  /** True for the ETag that the object has on another server: clients must see the same one here. */
+  readonly isEtagForeign?: boolean;
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -54,7 +57,13 @@ export class NewContent {
   private constructor(
     readonly metaSys: Metadata,
     private readonly objectKey: Uint8Array | undefined,
+    private readonly isCiphertext = false,
   ) {}
+
+  /** Of bytes that another server encrypted with the sealed key in `metaSys`. They are stored unchanged. */
+  static ofCiphertext(metaSys: Metadata): NewContent {
+    return new NewContent(metaSys, undefined, true);
+  }
 
   /** Of a new object. Throws kms-key-missing, kms-key-unknown. */
   static async ofObject(keeping: Keeping, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
@@ -80,6 +89,7 @@ export class NewContent {
 
   /** @param partNumber where the bytes are a part of an upload */
   keep<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber?: number): Kept<V> {
+    if (this.isCiphertext) return this.#keepCiphertext(bytes, judge, partNumber);
     const { objectKey } = this;
     const compressed = isCompressed(this)
       ? new CompressedStream(bytes, { isPadded: objectKey !== undefined })
@@ -103,7 +113,7 @@ export class NewContent {
         return {
           ...verdict,
           clientSize: size,
-          etag: objectKey === undefined ? verdict.etag : sealEtag(objectKey, verdict.etag),
+          etag: this.#storedEtag(verdict),
           ...(index && { index: objectKey === undefined ? index : sealValue(objectKey, 'compression-index', index) }),
           ...(partNumber === undefined && {
             metaSys: new Map([
@@ -117,6 +127,25 @@ export class NewContent {
     };
   }
 
+  #keepCiphertext<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber: number | undefined): Kept<V> {
+    return {
+      body: bytes,
+      judge: (digests, size) => ({
+        ...judge(digests, size),
+        clientSize: plaintextSize(size),
+        // A checksum of the ciphertext says nothing about the object.
+        ...(partNumber === undefined && { metaSys: this.metaSys }),
+      }),
+    };
+  }
+
+  /** Clients see a sealed ETag as it was only with SSE-S3, so other kinds of encryption leave a foreign one unsealed. */
+  #storedEtag({ etag, isEtagForeign }: Verdict): string {
+    const { objectKey, metaSys } = this;
+    const staysOpen = objectKey === undefined || (isEtagForeign === true && encryptionKind(metaSys) !== 'SSE-S3');
+    return staysOpen ? etag : sealEtag(objectKey, etag);
+  }
+
   #keyOf(objectKey: Uint8Array, partNumber: number | undefined): Uint8Array {
     return partNumber !== undefined && isEncryptedInParts(this.metaSys) ? partKey(objectKey, partNumber) : objectKey;
   }
@@ -127,6 +156,17 @@ export class NewContent {
     const record = metaSys.get(CHECKSUM_RECORD_KEY);
     if (objectKey === undefined || record === undefined) return metaSys;
     return new Map([...metaSys, [CHECKSUM_RECORD_KEY, sealValue(objectKey, 'object-checksum', record)]]);
+  }
+}
+
+/** Throws size-mismatch. */
+function plaintextSize(ciphertextSize: number): number {
+  try {
+    return openedSize(ciphertextSize);
+  } catch (cause) {
+    throw new StorageError('size-mismatch', `${ciphertextSize} bytes is not a valid size of encrypted content`, {
+      cause,
+    });
   }
 }
 

@@ -17,6 +17,7 @@ import type { ObjectStore } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
 import { namesLegalHold, namesRetention } from '../parameters/lock.js';
+import { hasOriginHeaders } from '../parameters/origin.js';
 import { parseTags } from '../parameters/tag-text.js';
 import { trimKey } from '../parameters/values.js';
 import { actionsOf, type OperationName } from '../operations.js';
@@ -110,8 +111,6 @@ export class Access {
 /** Actions on buckets say so in their name; some can be asked for by a key's address, as access control lists are. */
 const ofBucket = (action: string): boolean => action.includes('Bucket');
 
-const ORIGIN_HEADERS = ['x-minio-source-mtime', 'x-minio-source-etag', 'x-minio-source-deletemarker'];
-
 const NEW_OBJECTS: ReadonlySet<OperationName> = new Set([
   'PutObject',
   'PostObject',
@@ -144,9 +143,7 @@ function actionsFor({ target }: RawRequest, operation: OperationName): readonly 
 export function neededFor(request: RawRequest, operation: OperationName): readonly string[] {
   const named = [...actionsFor(request, operation), ...locksIn(request, operation)];
   const isWrite = operation === 'PutObject' || operation === 'CreateMultipartUpload';
-  const claimsOrigin =
-    ORIGIN_HEADERS.some((name) => header(request, name) !== undefined) ||
-    (isWrite && request.target.query.has('versionId'));
+  const claimsOrigin = hasOriginHeaders(request) || (isWrite && request.target.query.has('versionId'));
   if (!claimsOrigin) return named;
   return [...named, operation === 'DeleteObject' ? 'ReplicateDelete' : 'ReplicateObject'];
 }

@@ -1,6 +1,7 @@
 /** CompleteMultipartUpload. */
 import { createHash } from 'node:crypto';
 import { isStorageError, PART_NUMBER_MAX } from '../../base/index.js';
+import { isReplica } from '../../bucket/index.js';
 import { encryptionKind, etagOpener, NewContent } from '../../content/index.js';
 import type { BodyVerdict, CompletePart, ObjectInfo, PartInfo, UploadInfo } from '../../store/index.js';
 import {
@@ -37,25 +38,34 @@ import { originOf } from '../parameters/origin.js';
 import { continued, refuseForeignUpload } from '../request/new-content.js';
 import { uploadChecksum } from './multipart.js';
 import { versionHeader } from './put-object.js';
+import { authorizeUpload } from './replica.js';
 
 /** 10,000 parts with an etag and a SHA-256 each, generously indented. */
 const COMPLETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 
 export const completeMultipartUpload: Handler<CompleteParameters> = async (context, request, parameters) => {
   const { bucket, key } = request;
-  const { uploadId, claims } = parameters;
+  const { uploadId, claims, origin: claim } = parameters;
   // Not readDocument: checksum headers describe the object here, not the document.
   const parts = parseComplete(await request.body.readAll(COMPLETE_DOCUMENT_BYTES_MAX));
   const precondition = writePrecondition(context, bucket, parameters.conditions);
-  const origin = originOf(parameters.origin, await context.store.bucketSettings(bucket), key);
+  const origin = originOf(claim, await context.store.bucketSettings(bucket), key);
   let checksum: ObjectChecksum | undefined;
   const judge = async (chosen: readonly PartInfo[], upload: UploadInfo): Promise<BodyVerdict> => {
     refuseForeignUpload(upload);
-    checkSize(parameters.objectSize, chosen);
+    await authorizeUpload(request, upload, claim);
+    checkSize('x-amz-mp-object-size', parameters.objectSize, chosen);
+    // The ciphertext of an object that was also compressed is not readable as what the source says it is.
+    if (isReplica(upload) && encryptionKind(upload.metaSys) === 'SSE-C')
+      checkSize('x-minio-replication-actual-object-size', parameters.sourceSize, chosen);
     checksum = objectChecksum(chosen, upload);
     checkChecksum(claims, checksum);
     const metaSys = checksumMetadata(checksum);
-    return { etag: multipartEtag(chosen), metaSys: metaSys.size === 0 ? metaSys : await sealed(upload, metaSys) };
+    const sourceEtag = claim?.etag ?? (isReplica(upload) ? upload.metaUser.get('etag') : undefined);
+    return {
+      etag: sourceEtag ?? multipartEtag(chosen),
+      metaSys: metaSys.size === 0 ? metaSys : await sealed(upload, metaSys),
+    };
   };
   const sealed = async (
     { metaSys }: UploadInfo,
@@ -74,10 +84,10 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
       ...(precondition === undefined ? {} : { precondition }),
       ...(origin === undefined ? {} : { origin }),
     });
-    await request.tell('s3:ObjectCreated:CompleteMultipartUpload', info);
+    if (claim?.isReplication !== true) await request.tell('s3:ObjectCreated:CompleteMultipartUpload', info);
   } catch (error) {
     if (!isStorageError(error, 'upload-not-found')) throw error;
-    info = await completedBefore(context, request, uploadId, parts, error);
+    info = await completedBefore(context, request, uploadId, claim?.etag ?? multipartEtag(parts), error);
     checksum = storedChecksum(info);
   }
   const body =
@@ -107,11 +117,11 @@ async function completedBefore(
   context: S3Context,
   request: S3Request,
   uploadId: string,
-  parts: readonly CompletePart[],
+  etag: string,
   notFound: unknown,
 ): Promise<ObjectInfo> {
   const info = await context.store.completedUpload(request.bucket, request.key, uploadId);
-  if (etagOf(info) !== multipartEtag(parts)) throw notFound;
+  if (etagOf(info) !== etag) throw notFound;
   return info;
 }
 
@@ -192,13 +202,13 @@ function checkChecksum({ checksums }: BodyClaims, checksum: ObjectChecksum | und
   }
 }
 
-function checkSize(given: string | undefined, parts: readonly PartInfo[]): void {
+function checkSize(name: string, given: string | undefined, parts: readonly PartInfo[]): void {
   if (given === undefined) return;
   const size = parts.reduce((sum, part) => sum + part.actualSize, 0);
   if (given !== String(size)) {
     throw new S3Error(
       'InvalidRequest',
-      `The provided 'x-amz-mp-object-size' header value ${given.slice(0, 20)} does not match what was computed: ${size}.`,
+      `The provided '${name}' header value ${given.slice(0, 20)} does not match what was computed: ${size}.`,
     );
   }
 }

@@ -22,6 +22,7 @@ import { isoTime } from './listing-entries.js';
 import { uploadChecksum } from './multipart.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { versionHeader } from './put-object.js';
+import { authorizeUpload } from './replica.js';
 
 const XML = { 'Content-Type': 'application/xml' };
 
@@ -226,6 +227,7 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
   const { uploadId, number } = parameters;
   const { bucket, key } = request;
   const begun = await context.store.uploadInfo(bucket, key, uploadId);
+  await authorizeUpload(request, begun, undefined);
   const newContent = await begunContent(context, bucket, begun, parameters.encryption);
   const wanted = uploadChecksum(begun);
   const { object, info, content } = await openSource(context, request, parameters);

@@ -1,7 +1,7 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
 import { isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
-import { removalEvent, type BucketSettings } from '../../bucket/index.js';
+import { removalEvent } from '../../bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../store/index.js';
 import {
   child,
@@ -16,15 +16,16 @@ import {
 import { refuseVersionDeletion } from '../access/access.js';
 import { presentedVersion } from '../answer/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
-import type { Deletion, Handler, S3Context, S3Request, S3Response } from '../handler.js';
+import type { Deletion, Handler, S3Context, S3Request } from '../handler.js';
 import { claimedMd5, type BodyClaims } from '../parameters/checksums.js';
 import { checkDelete, isConditional, stripEtag, type DeleteConditions } from '../parameters/conditions.js';
 import type { DeleteObjectsParameters, DeleteParameters } from '../parameters/delete.js';
-import { originOf, refuseExisting, type OriginClaim } from '../parameters/origin.js';
+import { requireSigned } from '../parameters/origin.js';
 import { checkKey, trimKey } from '../parameters/values.js';
 import type { RequestBody } from '../request/body.js';
 import { verifyDocument } from '../request/document-body.js';
 import { forceDelete } from './force-delete.js';
+import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
 /** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
@@ -38,12 +39,15 @@ interface Target {
 }
 
 export const deleteObject: Handler<DeleteParameters> = async (context, request, parameters) => {
-  if (parameters.force) return forceDelete(context, request);
   const { versionId, conditions, origin, bypass } = parameters;
   const { bucket, key } = request;
+  await context.store.bucketSettings(bucket);
+  if (origin !== undefined) requireSigned(origin);
+  if (parameters.force) return forceDelete(context, request);
+  if (origin?.isMarker === true) return receiveMarker(context, request, origin);
+  if (origin?.isReplica === true && versionId !== undefined)
+    return receiveVersionDeletion(context, request, origin, versionId);
   if (versionId !== undefined) await refuseVersionDeletion(request.permission, bucket, key, versionId);
-  const settings = await context.store.bucketSettings(bucket);
-  if (origin?.isMarker === true) return importMarker(context, request, origin, settings);
   const deleted = await deleteOne(context, request, { key, versionId, conditions }, bypass);
   const shownVersion = versionId ?? (deleted.isDeleteMarker ? deleted.versionId : undefined);
   return {
@@ -77,27 +81,6 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
     deletions: results.map(({ deletion }) => deletion),
   };
 };
-
-/** A delete marker as it was elsewhere. */
-async function importMarker(
-  context: S3Context,
-  request: S3Request,
-  claim: OriginClaim,
-  settings: BucketSettings,
-): Promise<S3Response> {
-  const { bucket, key } = request;
-  checkKey(key);
-  const origin = originOf(claim, settings, key);
-  if (origin?.versionId === undefined || settings.versioning === 'unversioned')
-    throw new S3Error(
-      'InvalidArgument',
-      'A delete marker from elsewhere needs its version id, and a bucket with versioning.',
-    );
-  await refuseExisting(context, request, origin);
-  await context.store.delete(bucket, key, { marker: origin });
-  await request.tell('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId: origin.versionId });
-  return { status: 204, headers: { 'x-amz-delete-marker': 'true', 'x-amz-version-id': origin.versionId } };
-}
 
 interface Result {
   /** For the answer; empty where that is to tell of failures only. */

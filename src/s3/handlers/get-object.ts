@@ -5,6 +5,7 @@ import { expirationHeader } from '../answer/expiration.js';
 import { checksumHeaders, storedChecksum } from '../answer/object-checksum.js';
 import { hideLock } from '../access/seen-lock.js';
 import { readable, readBytes, visible } from '../answer/presented.js';
+import { tagsHeader, withReadiness } from '../answer/replication.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
@@ -29,6 +30,7 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
     const { info, content } = await readable(context, bucket, object.info, customer?.key);
     const answer = describe(parameters, info);
     if (answer.status !== 304) Object.assign(answer.headers, await expirationHeader(context, bucket, info));
+    if (parameters.wantsTags) Object.assign(answer.headers, await tagsHeader(request, info));
     await hideLock(permission, answer.headers);
     if (answer.status !== 304) await request.tell('s3:ObjectAccessed:Get', object.info);
     if (answer.range.length === 0 || answer.status === 304) {
@@ -55,9 +57,14 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
   const { customer, versionId } = parameters;
   const info = await context.store
     .stat(bucket, key, versionId === undefined ? {} : { versionId })
-    .catch(asMethodNotAllowed(versionId));
+    .catch(asMethodNotAllowed(versionId))
+    .catch((error: unknown) => {
+      if (!parameters.checksReadiness) throw error;
+      return withReadiness(context, request, error);
+    });
   const { status, headers } = describe(parameters, await visible(context, bucket, info, customer?.key));
   if (status !== 304) Object.assign(headers, await expirationHeader(context, bucket, info));
+  if (parameters.wantsTags) Object.assign(headers, await tagsHeader(request, info));
   await hideLock(permission, headers);
   if (status !== 304) await request.tell('s3:ObjectAccessed:Head', info);
   return { status, headers };

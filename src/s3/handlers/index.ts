@@ -7,7 +7,9 @@ import { deleteObjectsParameters, deleteParameters } from '../parameters/delete.
 import * as ofListing from '../parameters/list.js';
 import * as ofUpload from '../parameters/multipart.js';
 import { listenParameters } from '../parameters/notification.js';
+import { isReplicationRequest } from '../parameters/origin.js';
 import { attributesParameters, readParameters, selectParameters, versionParameters } from '../parameters/read.js';
+import { replicaUpdateParameters } from '../parameters/replica-update.js';
 import { checkKey } from '../parameters/values.js';
 import { putParameters } from '../parameters/write.js';
 import type { RawRequest } from '../request/request.js';
@@ -37,6 +39,7 @@ import * as objectLock from './object-lock.js';
 import * as policy from './policy.js';
 import { refuseSignedPost } from './post-object.js';
 import { putObject } from './put-object.js';
+import { updateReplica } from './replica-update.js';
 import { selectObjectContent } from './select.js';
 import * as tagging from './tagging.js';
 import { getBucketVersioning } from './versioning.js';
@@ -58,6 +61,9 @@ function onObject<P>(read: (request: RawRequest) => P, handle: Handler<P>): Oper
 
 const document = (name: keyof typeof TAKE_DOCUMENT, status?: number): Operation =>
   operation(ofBucket.documentParameters, putDocument(TAKE_DOCUMENT[name], status));
+
+const clientCopy = onObject(copyParameters, copyObject);
+const replicaCopy = onObject(replicaUpdateParameters, updateReplica);
 
 export const handlers: Readonly<Record<OperationName, Operation>> = {
   ListBuckets: operation(ofListing.bucketsParameters, listBuckets),
@@ -81,7 +87,7 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
       : extractArchive(context, request, parameters, parameters.archive),
   ),
   PostObject: refuseSignedPost,
-  CopyObject: onObject(copyParameters, copyObject),
+  CopyObject: (context, request) => (isReplicationRequest(request) ? replicaCopy : clientCopy)(context, request),
   DeleteObject: operation(deleteParameters, deleteObject),
   DeleteObjects: operation(deleteObjectsParameters, deleteObjects),
   CreateMultipartUpload: onObject(ofUpload.createParameters, createMultipartUpload),

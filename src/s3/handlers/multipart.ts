@@ -1,11 +1,12 @@
 /** CreateMultipartUpload, UploadPart, AbortMultipartUpload, ListParts, ListMultipartUploads. */
 import { isStorageError } from '../../base/index.js';
-import { etagOpener, NewContent } from '../../content/index.js';
+import { isReplica } from '../../bucket/index.js';
+import { encryptionKind, etagOpener, NewContent } from '../../content/index.js';
 import type { BodyVerdict, UploadInfo } from '../../store/index.js';
 import { element, etagElement, wrap, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
-import { ALGORITHMS, checksumScope, parseChecksumName } from '../parameters/checksums.js';
+import { ALGORITHMS, checksumScope, digestBase64, parseChecksumName } from '../parameters/checksums.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
 import type { UploadsParameters } from '../parameters/list.js';
 import type {
@@ -15,11 +16,12 @@ import type {
   UploadChecksum,
   UploadParameters,
 } from '../parameters/multipart.js';
-import { refuseExisting, originOf } from '../parameters/origin.js';
+import { originOf } from '../parameters/origin.js';
 import { begunContent, wantedEncryption, wantedKeeping } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-entries.js';
 import { refuseForbiddenAcl } from './public-access.js';
+import { authorizeUpload, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
 const XML = { 'Content-Type': 'application/xml' };
 /** Where an upload in progress keeps which checksum was asked for, as MinIO names it. */
@@ -39,13 +41,15 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   const settings = await context.store.bucketSettings(bucket);
   refuseForbiddenAcl(settings, acl);
   const origin = originOf(claim, settings, key);
-  await refuseExisting(context, request, origin);
+  await refuseExisting(context, request, claim, origin);
+  // Older sources send the ETag only with this request.
+  if (claim?.isReplica === true && claim.etag !== undefined) metaUser.set('etag', claim.etag);
   const wanted = wantedEncryption(context, settings, encryption);
   const keeping = wantedKeeping(context, wanted, { key, metaUser, size: undefined });
-  const { metaSys } = await NewContent.ofUpload(keeping, { bucket, key }, context.kms);
+  const { metaSys } =
+    sealedContent(claim, encryption) ?? (await NewContent.ofUpload(keeping, { bucket, key }, context.kms));
   const upload = await context.store.createUpload(bucket, key, {
-    metaUser,
-    metaSys,
+    ...withReplicaState(context, claim, { metaUser, metaSys }),
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
     ...(origin === undefined ? {} : { origin }),
@@ -70,14 +74,21 @@ export function uploadChecksum(upload: UploadInfo): UploadChecksum | undefined {
 export const uploadPart: Handler<PartParameters> = async (
   context,
   request,
-  { uploadId, number, encryption, claims },
+  { uploadId, number, encryption, claims, origin },
 ) => {
   const { bucket, key } = request;
   const begun = await context.store.uploadInfo(bucket, key, uploadId);
-  const content = await begunContent(context, bucket, begun, encryption);
+  await authorizeUpload(request, begun, origin);
+  const isOfReplica = isReplica(begun);
+  const content =
+    isOfReplica && encryption === undefined && encryptionKind(begun.metaSys) === 'SSE-C'
+      ? NewContent.ofCiphertext(begun.metaSys)
+      : await begunContent(context, bucket, begun, encryption);
   const wanted = uploadChecksum(begun);
   const upload = receiveUpload(request.body, claims);
-  if (wanted && upload.checksumName !== wanted.name) {
+  // A source may have kept only the checksum of the whole object; completing the upload verifies that one.
+  const computed = isOfReplica && upload.checksumName === undefined ? wanted?.name : undefined;
+  if (wanted && (upload.checksumName ?? computed) !== wanted.name) {
     const given = upload.checksumName?.toLowerCase() ?? 'null';
     throw new S3Error(
       'InvalidRequest',
@@ -86,9 +97,13 @@ export const uploadPart: Handler<PartParameters> = async (
   }
   const answer: Record<string, string> = {};
   const { body, judge } = content.keep(
-    upload.body,
+    computed === undefined
+      ? upload.body
+      : { ...upload.body, digests: [...new Set([...upload.body.digests, ALGORITHMS[computed].digest])] },
     (digests): BodyVerdict => {
-      const { etag, checksum } = upload.verify(digests);
+      const { etag, checksum: sent } = upload.verify(digests);
+      const checksum =
+        computed === undefined ? sent : { name: computed, base64: digestBase64(digests, ALGORITHMS[computed].digest) };
       if (!checksum) return { etag };
       answer[ALGORITHMS[checksum.name].header] = checksum.base64;
       return { etag, partChecksums: new Map([[checksum.name, checksum.base64]]) };

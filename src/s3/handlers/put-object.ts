@@ -3,7 +3,7 @@ import { isStorageError } from '../../base/index.js';
 import type { EventName } from '../../bucket/index.js';
 import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
-import type { BodyVerdict, ObjectInfo } from '../../store/index.js';
+import type { ObjectInfo } from '../../store/index.js';
 import { expirationHeader } from '../answer/expiration.js';
 import { checksumHeaders, checksumMetadata, type ObjectChecksum } from '../answer/object-checksum.js';
 import { presented } from '../answer/presented.js';
@@ -11,12 +11,13 @@ import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { writePrecondition } from '../parameters/conditions.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
 import { etagOf } from '../parameters/metadata.js';
-import { originOf, refuseExisting, sourceEtag } from '../parameters/origin.js';
+import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
 import { wantedEncryption, wantedKeeping } from '../request/new-content.js';
 import { receiveUpload, type Received } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
+import { refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
 export async function putObject(
   context: S3Context,
@@ -29,22 +30,23 @@ export async function putObject(
   const settings = await context.store.bucketSettings(bucket);
   refuseForbiddenAcl(settings, acl);
   const origin = originOf(claim, settings, key);
-  const etag = sourceEtag(claim);
-  await refuseExisting(context, request, origin);
+  const etag = claim?.etag;
+  await refuseExisting(context, request, claim, origin);
   // The store asks again under its lock; asking now spares the client a body that is refused anyway.
   await precondition?.(await currentObject(context, request));
   const size = request.body.uploadSize();
   const keeping = wantedKeeping(context, wantedEncryption(context, settings, encryption), { key, metaUser, size });
-  const content = await NewContent.ofObject(keeping, { bucket, key }, context.kms);
+  const content =
+    sealedContent(claim, encryption) ?? (await NewContent.ofObject(keeping, { bucket, key }, context.kms));
   const upload = receiveUpload(request.body, claims);
   let checksum: ObjectChecksum | undefined;
-  const { body, judge } = content.keep(upload.body, (digests): BodyVerdict => {
+  const { body, judge } = content.keep(upload.body, (digests) => {
     const received = upload.verify(digests);
     checksum = fullChecksum(received);
-    return { etag: etag ?? received.etag, metaSys: checksumMetadata(checksum) };
+    return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(checksum) };
   });
   const info = await context.store.put(bucket, key, body, {
-    metaUser,
+    ...withReplicaState(context, claim, { metaUser, metaSys: new Map() }),
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
     ...(precondition === undefined ? {} : { precondition }),
@@ -52,7 +54,8 @@ export async function putObject(
     signal: request.signal,
     judge,
   });
-  await request.tell(event, info);
+  // As with MinIO, only the source of a replicated change sends notifications.
+  if (claim?.isReplication !== true) await request.tell(event, info);
   return {
     status: 200,
     headers: {

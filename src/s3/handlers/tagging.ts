@@ -1,5 +1,6 @@
 /** Tags of objects and of buckets. */
-import { parseTagging, taggingDocument } from '../../bucket/index.js';
+import { afterLocalChange, parseTagging, taggingDocument } from '../../bucket/index.js';
+import { msToNs } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
@@ -57,7 +58,7 @@ async function setTags(
       for (const [name, value] of current.metaUser)
         if (name.toLowerCase() !== 'x-amz-tagging') metaUser.set(name, value);
       if (tags !== '') metaUser.set(TAGGING_KEY, tags);
-      return { metaUser, metaSys: current.metaSys };
+      return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now())) };
     })
     .catch(asMethodNotAllowed(versionId));
 }

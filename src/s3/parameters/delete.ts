@@ -4,7 +4,7 @@ import { header, type RawRequest } from '../request/request.js';
 import { bodyClaims, type BodyClaims } from './checksums.js';
 import { deleteConditions, isConditional, type DeleteConditions } from './conditions.js';
 import { bypassesGovernance } from './lock.js';
-import { originClaim, type OriginClaim } from './origin.js';
+import { hasOriginHeaders, originClaim, type OriginClaim } from './origin.js';
 import { versionParameter } from './values.js';
 
 /** DeleteObject. */
@@ -27,7 +27,10 @@ export function deleteParameters(request: RawRequest): DeleteParameters {
       'InvalidArgument',
       'A forced deletion takes all versions: it has no version id and no conditions.',
     );
-  return { versionId, conditions, origin: originClaim(request), force, bypass: bypassesGovernance(request) };
+  const origin = hasOriginHeaders(request) ? originClaim(request) : undefined;
+  if (origin?.isReplica === true && isConditional(conditions))
+    throw new S3Error('InvalidArgument', 'A replicated deletion cannot have conditions.');
+  return { versionId, conditions, origin, force, bypass: bypassesGovernance(request) };
 }
 
 /** MinIO's header, in Go's words for true and false. @throws S3Error InvalidRequest */

@@ -9,6 +9,7 @@ import {
 } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
+import { isReplicationRequest } from './origin.js';
 
 const MODE = 'x-amz-object-lock-mode';
 const UNTIL = 'x-amz-object-lock-retain-until-date';
@@ -47,6 +48,8 @@ function requestRetention(request: RawRequest): Retention | undefined {
   if (!namesRetention(request)) return undefined;
   const mode = header(request, MODE)?.toUpperCase();
   const until = header(request, UNTIL);
+  // A replication source sends both headers empty for a retention that was removed.
+  if (mode === undefined && until === undefined && isReplicationRequest(request)) return undefined;
   if (mode === undefined || until === undefined)
     throw new S3Error('InvalidArgument', `${UNTIL} and ${MODE} must both be supplied.`);
   if (!isRetentionMode(mode)) throw new S3Error('InvalidArgument', `${MODE} must be GOVERNANCE or COMPLIANCE.`);

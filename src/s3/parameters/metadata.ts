@@ -5,7 +5,7 @@ import { encodeWords } from '../answer/encoded-words.js';
 import { S3Error } from '../errors.js';
 import { decodeHeaderText, encodeHeaderText, headerValue } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
-import type { VersionLock } from '../../bucket/index.js';
+import { replicationStatus, type VersionLock } from '../../bucket/index.js';
 import { askedEncryption, type AskedEncryption } from './encryption.js';
 import { requestLock } from './lock.js';
 import { checkTagText } from './tag-text.js';
@@ -148,6 +148,8 @@ export function objectHeaders(info: ObjectInfo): Record<string, string> {
   };
   if (info.versionId !== NULL_VERSION_ID) headers['x-amz-version-id'] = info.versionId;
   for (const [name, value] of info.metaUser) addKept(headers, name.toLowerCase(), value);
+  const replication = replicationStatus(info);
+  if (replication !== undefined) headers['x-amz-replication-status'] = replication;
   const tier = tierAloneOf(info);
   if (tier !== undefined) headers[STORAGE_CLASS_KEY] = encodeHeaderText(tier);
   return headers;

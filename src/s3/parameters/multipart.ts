@@ -3,6 +3,7 @@ import { objectLocation } from '../answer/location.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import {
+  ALGORITHMS,
   bodyClaims,
   checksumScope,
   parseChecksumName,
@@ -14,7 +15,7 @@ import { writeConditions, type WriteConditions } from './conditions.js';
 import { askedEncryption, customerKey, type AskedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
 import { requestMetadata, type RequestMetadata } from './metadata.js';
-import { originClaim, type OriginClaim } from './origin.js';
+import { hasOriginHeaders, isReplicationRequest, originClaim, type OriginClaim } from './origin.js';
 import { integerParameter, listLimit, partParameter, uploadIdParameter, wantsUrlEncoding } from './values.js';
 
 /** Which checksum the parts of an upload carry. */
@@ -46,7 +47,13 @@ function requestedChecksum(request: RawRequest): UploadChecksum | undefined {
     return undefined;
   }
   const name = parseChecksumName(algorithm);
-  return { name, scope: checksumScope(name, type) };
+  return { name, scope: checksumScope(name, type ?? replicatedScope(request, name)) };
+}
+
+/** A replication source names no type. It sends the object's checksum, which ends in a part count if it is composite. */
+function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope | undefined {
+  const value = isReplicationRequest(request) ? header(request, ALGORITHMS[name].header) : undefined;
+  return value === undefined || value.includes('-') || !name.startsWith('CRC') ? undefined : 'FULL_OBJECT';
 }
 
 /** AbortMultipartUpload, and what all requests to an upload say. */
@@ -64,6 +71,7 @@ export interface PartParameters extends UploadParameters {
   readonly number: number;
   readonly encryption: AskedEncryption | undefined;
   readonly claims: BodyClaims;
+  readonly origin: OriginClaim | undefined;
 }
 
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
@@ -74,6 +82,7 @@ export function partParameters(request: RawRequest): PartParameters {
     number: partParameter(query),
     encryption: askedEncryption(request),
     claims: bodyClaims(request),
+    origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
   };
 }
 
@@ -86,6 +95,8 @@ export interface CompleteParameters extends UploadParameters {
   readonly customer: CustomerKey | undefined;
   /** Bytes of the object, as sent. */
   readonly objectSize: string | undefined;
+  /** Plaintext bytes of the object on its replication source, as sent. */
+  readonly sourceSize: string | undefined;
   /** Of the new object. */
   readonly location: string;
 }
@@ -100,6 +111,7 @@ export function completeParameters(request: RawRequest): CompleteParameters {
     claims: bodyClaims(request),
     customer: customerKey(request),
     objectSize: header(request, 'x-amz-mp-object-size'),
+    sourceSize: header(request, 'x-minio-replication-actual-object-size'),
     location: objectLocation(request),
   };
 }

@@ -1,91 +1,140 @@
 /**
- * What a copy keeps of where it came from. Servers that replicate to each other, and `mts convert`, name the version id as `versionId` of a PUT
- * or POST ?uploads, and in headers:
+ * What a version keeps from the server it came from. Replication sources and `mts convert` give the version id as the
+ * `versionId` of a PUT, POST ?uploads or DELETE, and the rest in headers:
  *
- * | header                      | meaning                                                              |
+ * | header                               | meaning                                                          |
  * |---|---|
- * | `x-minio-source-mtime`      | time of the version, RFC 3339 with up to nine digits of fraction     |
- * | `x-minio-source-etag`       | ETag of a version that is sent in one piece                          |
- * | `x-minio-source-deletemarker` | `true` on a DELETE with a version id: a delete marker of that id   |
+ * | `x-minio-source-mtime`               | time of the version, RFC 3339 with up to nine fraction digits    |
+ * | `x-minio-source-etag`                | ETag of the version                                              |
+ * | `x-minio-source-deletemarker`        | `true` on a DELETE: the version id is that of a delete marker    |
+ * | `x-minio-source-replication-request` | another server sends this request, not an application            |
+ * | `x-amz-replication-status`           | `REPLICA`: the version is a replica                              |
+ * | `x-minio-source-replication-check`   | the source only tests its permissions; nothing may change        |
+ * | `x-minio-source-replication-*-timestamp` | when `tagging`, `retention` and `legalhold` last changed     |
+ * | `x-minio-replication-*`              | the sealed key of an SSE-C version, see `sealed-replica.ts`      |
  *
- * Whoever has the key of this server may say so; a presigned URL may not, for its holder could add headers that nobody signed.
+ * All of them need `s3:ReplicateObject`, or `s3:ReplicateDelete` on a DELETE, and a signature in the `Authorization`
+ * header: the holder of a presigned URL could add headers that nobody signed.
  */
-import { isStorageError } from '../../base/index.js';
-import { keyVersioning, type BucketSettings } from '../../bucket/index.js';
+import { keyVersioning, type BucketSettings, type ReplicaUpdate, type ReplicatedProperty } from '../../bucket/index.js';
 import { isUuid, NULL_VERSION_ID, rfc3339ToNs } from '../../format/index.js';
 import type { Origin } from '../../store/index.js';
 import { S3Error } from '../errors.js';
-import type { S3Context, S3Request } from '../handler.js';
 import { header, type RawRequest } from '../request/request.js';
+import { namesSealedKey, sealedReplica, type SealedReplica } from './sealed-replica.js';
 import { namedVersion } from './values.js';
 
-/** An MD5, and how many parts it is of. */
-const ETAG = /^[0-9a-f]{32}(?:-\d{1,5})?$/;
+const MOD_TIME = 'x-minio-source-mtime';
+const ETAG = 'x-minio-source-etag';
+const DELETE_MARKER = 'x-minio-source-deletemarker';
+const REPLICATION_REQUEST = 'x-minio-source-replication-request';
+const REPLICATION_CHECK = 'x-minio-source-replication-check';
+const CHANGE_TIMES: readonly (readonly [ReplicatedProperty, string])[] = [
+  ['tags', 'x-minio-source-replication-tagging-timestamp'],
+  ['retention', 'x-minio-source-replication-retention-timestamp'],
+  ['legalHold', 'x-minio-source-replication-legalhold-timestamp'],
+];
 
-/** What a request says of it, as sent. */
+/** An MD5 with an optional part count, the sealed ETag of an SSE-C object, or one that a gateway once stored. */
+const VALID_ETAG = /^[\w-]{1,256}$/;
+
+/** What a request claims about the origin of a version. Use it only after `originOf` or `requireSigned` accepted it. */
 export interface OriginClaim {
   readonly versionId: string | undefined;
-  readonly modTime: string | undefined;
+  readonly modTimeNs: bigint | undefined;
   readonly etag: string | undefined;
   readonly isMarker: boolean;
-  /** With a header, not with a presigned URL. */
+  /** Sent by another server; also true for the parts of a replica, and for MinIO's batch replication. */
+  readonly isReplication: boolean;
+  readonly isReplica: boolean;
+  readonly isPermissionCheck: boolean;
+  readonly changeTimesNs: ReplicaUpdate['changeTimesNs'];
+  readonly sealed: SealedReplica | undefined;
+  /** With the `Authorization` header, not with a presigned URL or a form. */
   readonly isSigned: boolean;
 }
 
-/** Undefined for an ordinary write. */
-export function originClaim(request: RawRequest): OriginClaim | undefined {
-  const versionId = request.target.query.get('versionId');
-  const modTime = header(request, 'x-minio-source-mtime');
-  const etag = header(request, 'x-minio-source-etag');
-  const marker = header(request, 'x-minio-source-deletemarker');
-  if (versionId === undefined && modTime === undefined && etag === undefined && marker === undefined) return undefined;
-  const isSigned = request.message.headers.authorization !== undefined;
-  return { versionId, modTime, etag, isMarker: marker === 'true', isSigned };
+function namesReplica(request: RawRequest): boolean {
+  return header(request, 'x-amz-replication-status') === 'REPLICA';
 }
 
-/** @throws S3Error AccessDenied, InvalidArgument */
-export function originOf(claim: OriginClaim | undefined, settings: BucketSettings, key: string): Origin | undefined {
-  if (claim === undefined) return undefined;
-  const versionId = namedVersion(claim.versionId);
+/** True for a request that a replication source sends. */
+export function isReplicationRequest(request: RawRequest): boolean {
+  return header(request, REPLICATION_REQUEST) !== undefined || namesReplica(request);
+}
+
+/** True where a header claims an origin, which takes the permission to replicate. */
+export function hasOriginHeaders(request: RawRequest): boolean {
+  return (
+    [MOD_TIME, ETAG, DELETE_MARKER, REPLICATION_CHECK].some((name) => header(request, name) !== undefined) ||
+    isReplicationRequest(request) ||
+    namesSealedKey(request)
+  );
+}
+
+/** Undefined for an ordinary write. @throws S3Error InvalidArgument */
+export function originClaim(request: RawRequest): OriginClaim | undefined {
+  const versionId = request.target.query.get('versionId');
+  if (versionId === undefined && !hasOriginHeaders(request)) return undefined;
+  const etag = header(request, ETAG);
+  if (etag !== undefined && !VALID_ETAG.test(etag))
+    throw new S3Error('InvalidArgument', `${ETAG} is not a valid ETag.`);
+  const changeTimesNs: Partial<Record<ReplicatedProperty, bigint>> = {};
+  for (const [property, name] of CHANGE_TIMES) {
+    const ns = timeHeader(request, name);
+    if (ns !== undefined) changeTimesNs[property] = ns;
+  }
+  return {
+    versionId,
+    modTimeNs: timeHeader(request, MOD_TIME),
+    etag,
+    isMarker: header(request, DELETE_MARKER) === 'true',
+    isReplication: isReplicationRequest(request),
+    isReplica: namesReplica(request),
+    isPermissionCheck: header(request, REPLICATION_CHECK) !== undefined,
+    changeTimesNs,
+    sealed: sealedReplica(request),
+    isSigned: request.message.headers.authorization !== undefined,
+  };
+}
+
+/** 64 bits of nanoseconds, as xl.meta stores times, end in 2262. */
+const TIME_MAX_NS = 2n ** 63n - 1n;
+
+function timeHeader(request: RawRequest, name: string): bigint | undefined {
+  const text = header(request, name);
+  if (text === undefined) return undefined;
+  const ns = rfc3339ToNs(text);
+  if (ns === undefined || ns <= 0n || ns > TIME_MAX_NS)
+    throw new S3Error('InvalidArgument', `${name} must be an RFC 3339 time between 1970 and 2262.`);
+  return ns;
+}
+
+/** Ends a permission check, which has passed once it gets here. @throws S3Error AccessDenied, ReplicationPermissionCheck */
+export function requireSigned(claim: OriginClaim): void {
   if (!claim.isSigned)
     throw new S3Error(
       'AccessDenied',
-      'What a version was elsewhere can be told only with a signed header, not with a presigned URL.',
+      'Replication requests must be signed with the Authorization header, not with a presigned URL or a form.',
     );
-  if (versionId !== undefined && versionId !== NULL_VERSION_ID && !isUuid(versionId))
-    throw new S3Error('InvalidArgument', 'The version id is not a UUID.');
-  if (versionId !== undefined && versionId !== NULL_VERSION_ID && !hasVersions(settings, key))
-    throw new S3Error('InvalidArgument', 'The bucket has no versioning: no version can be given an id.');
-  const modTimeNs = claim.modTime === undefined ? undefined : rfc3339ToNs(claim.modTime);
-  if (claim.modTime !== undefined && (modTimeNs === undefined || modTimeNs <= 0n))
-    throw new S3Error('InvalidArgument', 'x-minio-source-mtime is no time of RFC 3339.');
-  return { ...(versionId !== undefined && { versionId }), ...(modTimeNs !== undefined && { modTimeNs }) };
+  if (claim.isPermissionCheck) throw new S3Error('ReplicationPermissionCheck');
 }
 
-/** New folders have no versions, but those of other servers may have had some. */
+/** The origin of a version that is to be created. @throws S3Error InvalidArgument, and as `requireSigned` */
+export function originOf(claim: OriginClaim | undefined, settings: BucketSettings, key: string): Origin | undefined {
+  if (claim === undefined) return undefined;
+  const versionId = namedVersion(claim.versionId)?.toLowerCase();
+  requireSigned(claim);
+  if (versionId !== undefined && versionId !== NULL_VERSION_ID) {
+    if (!isUuid(versionId)) throw new S3Error('InvalidArgument', 'The version id is not a UUID.');
+    if (!hasVersions(settings, key))
+      throw new S3Error('InvalidArgument', 'Versioning is not enabled for this key: a version id cannot be given.');
+  }
+  const { modTimeNs, isReplica } = claim;
+  return { ...(versionId !== undefined && { versionId }), ...(modTimeNs !== undefined && { modTimeNs }), isReplica };
+}
+
+/** New folder objects have no versions, but those of other servers may. */
 function hasVersions(settings: BucketSettings, key: string): boolean {
   return keyVersioning(settings, key.replace(/\/$/, '')) === 'enabled';
-}
-
-/** The ETag that the version had elsewhere. @throws S3Error InvalidArgument */
-export function sourceEtag(claim: OriginClaim | undefined): string | undefined {
-  if (claim?.etag === undefined) return undefined;
-  if (!ETAG.test(claim.etag)) throw new S3Error('InvalidArgument', 'x-minio-source-etag is no ETag.');
-  return claim.etag;
-}
-
-/** Versions are never overwritten: one with the same id must not be there. @throws S3Error PreconditionFailed */
-export async function refuseExisting(
-  context: S3Context,
-  { bucket, key }: Pick<S3Request, 'bucket' | 'key'>,
-  origin: Origin | undefined,
-): Promise<void> {
-  if (origin?.versionId === undefined) return;
-  try {
-    await context.store.stat(bucket, key, { versionId: origin.versionId });
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
-    if (!isStorageError(error, 'delete-marker')) throw error;
-  }
-  throw new S3Error('PreconditionFailed', 'There is a version with this id already.');
 }

@@ -18,6 +18,10 @@ export interface ReadParameters {
   /** The number of a part, as sent. */
   readonly part: string | undefined;
   readonly wantsChecksum: boolean;
+  /** The tags themselves are wanted, not only their count. */
+  readonly wantsTags: boolean;
+  /** A replication source asks whether it may send a delete marker for this key. */
+  readonly checksReadiness: boolean;
   /** Headers of the answer that the client sets. */
   readonly overrides: Readonly<Record<string, string>> | undefined;
   /** The key leads into a zip archive. */
@@ -35,6 +39,8 @@ export function readParameters(request: RawRequest): ReadParameters {
     range: header(request, 'range'),
     part: query.get('partNumber') || undefined,
     wantsChecksum: header(request, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED',
+    wantsTags: header(request, 'x-amz-tagging-directive') === 'ACCESS',
+    checksReadiness: header(request, 'x-minio-check-replication-ready') === 'true',
     overrides: query.pairs.length === 0 ? undefined : overrides(query),
     isInArchive: wantsExtraction(request, request.target.key),
   };

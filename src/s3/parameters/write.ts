@@ -69,8 +69,11 @@ export interface FormParameters extends WriteParameters {
 export function formParameters(request: RawRequest): FormParameters {
   // S3 takes a URL that it cannot read for none.
   const redirect = decodeHeaderText(header(request, 'success_action_redirect') ?? header(request, 'redirect') ?? '');
+  const parameters = writeParameters(request);
   return {
-    ...writeParameters(request),
+    ...parameters,
+    // A field named Authorization is no signature.
+    origin: parameters.origin && { ...parameters.origin, isSigned: false },
     redirect: URL.canParse(redirect) ? new URL(redirect) : undefined,
     successStatus: header(request, 'success_action_status'),
     location: objectLocation(request),

@@ -1,0 +1,75 @@
+/** DeleteObject from another server: creates a delete marker with its id and time, or deletes a version or a marker. */
+import { markedAsReplica } from '../../bucket/index.js';
+import { msToNs, NULL_VERSION_ID } from '../../format/index.js';
+import type { VersionInfo } from '../../store/index.js';
+import { refuseVersionDeletion } from '../access/access.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request, S3Response } from '../handler.js';
+import { originOf, type OriginClaim } from '../parameters/origin.js';
+import { checkKey } from '../parameters/values.js';
+import { replicaMayBypass, versionExists } from './replica.js';
+
+/** Ends the write of a marker, under the object's lock, where the marker exists. */
+class MarkerExists extends Error {
+  constructor(readonly modTimeNs: bigint) {
+    super('The delete marker exists');
+  }
+}
+
+/**
+ * MinIO sends the same request for the creation of a marker and for its removal. For a marker that exists, the marker's
+ * own time means a repeated creation, and any other time a removal.
+ */
+export async function receiveMarker(context: S3Context, request: S3Request, claim: OriginClaim): Promise<S3Response> {
+  const { bucket, key } = request;
+  checkKey(key);
+  const settings = await context.store.bucketSettings(bucket);
+  const origin = originOf(claim, settings, key);
+  if (origin?.versionId === undefined || settings.versioning === 'unversioned')
+    throw new S3Error('InvalidArgument', 'A replicated delete marker needs its version id and a versioned bucket.');
+  const { versionId, modTimeNs } = origin;
+  const precondition = async (existing: VersionInfo | undefined): Promise<void> => {
+    if (existing === undefined) return;
+    if (!claim.isReplication) throw versionExists();
+    if (existing.kind === 'delete-marker') throw new MarkerExists(existing.modTimeNs);
+    if (versionId !== NULL_VERSION_ID)
+      throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
+    await refuseVersionDeletion(request.permission, bucket, key, versionId);
+  };
+  const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
+  try {
+    await context.store.delete(bucket, key, { marker: { ...origin, metaSys }, precondition });
+    if (!claim.isReplication) await request.tell('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
+  } catch (error) {
+    if (!(error instanceof MarkerExists)) throw error;
+    if (modTimeNs !== undefined && modTimeNs !== error.modTimeNs) await removeMarker(context, request, versionId);
+  }
+  return { status: 204, headers: { 'x-amz-delete-marker': 'true', 'x-amz-version-id': versionId } };
+}
+
+async function removeMarker({ store }: S3Context, request: S3Request, versionId: string): Promise<void> {
+  const { bucket, key, permission } = request;
+  await refuseVersionDeletion(permission, bucket, key, versionId);
+  const precondition = (current: VersionInfo | undefined): void => {
+    if (current?.kind === 'object')
+      throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
+  };
+  await store.delete(bucket, key, { versionId, precondition });
+}
+
+/** Succeeds also where the version is already gone. Compliance retention and legal holds still protect it. */
+export async function receiveVersionDeletion(
+  { store }: S3Context,
+  request: S3Request,
+  claim: OriginClaim,
+  versionId: string,
+): Promise<S3Response> {
+  const { bucket, key, permission } = request;
+  checkKey(key);
+  await refuseVersionDeletion(permission, bucket, key, versionId);
+  const deleted = await store.delete(bucket, key, { versionId, mayBypass: await replicaMayBypass(request, claim) });
+  return {
+    status: 204,
+    headers: { ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }), 'x-amz-version-id': versionId },
+  };
+}

@@ -1,0 +1,39 @@
+/** CopyObject from a replication source: changes tags, lock and metadata of a version without creating a new one. */
+import type { ObjectInfo } from '../../store/index.js';
+import { element, etagElement, xmlDocument } from '../../xml/index.js';
+import { presented } from '../answer/presented.js';
+import { S3Error } from '../errors.js';
+import type { Handler } from '../handler.js';
+import { etagOf, modTimeMs } from '../parameters/metadata.js';
+import { requireSigned } from '../parameters/origin.js';
+import type { ReplicaUpdateParameters } from '../parameters/replica-update.js';
+import { asMethodNotAllowed } from './delete-marker.js';
+import { isoTime } from './listing-entries.js';
+import { versionHeader } from './put-object.js';
+import { hasEtag, replicaMayBypass } from './replica.js';
+
+export const updateReplica: Handler<ReplicaUpdateParameters> = async (context, request, parameters) => {
+  const { bucket, key } = request;
+  const { versionId, origin, update } = parameters;
+  requireSigned(origin);
+  const differs = (): S3Error =>
+    new S3Error(
+      'InvalidRequest',
+      `The version ${versionId} of ${bucket}/${key} has other content here; replicate it again.`,
+    );
+  const compared = await context.store.stat(bucket, key, { versionId }).catch(asMethodNotAllowed(versionId));
+  if (origin.etag !== undefined && !(await hasEtag(context, bucket, compared, origin.etag))) throw differs();
+  const precondition = (current: ObjectInfo): void => {
+    if (etagOf(current) !== etagOf(compared)) throw differs();
+  };
+  const mayBypass = await replicaMayBypass(request, origin);
+  const updated = await context.store
+    .updateReplica(bucket, key, { versionId, mayBypass, precondition }, update)
+    .catch(asMethodNotAllowed(versionId));
+  const etag = etagOf(await presented(context, bucket, updated));
+  return {
+    status: 200,
+    headers: { 'Content-Type': 'application/xml', ETag: `"${etag}"`, ...versionHeader(updated.versionId) },
+    body: xmlDocument('CopyObjectResult', element('LastModified', isoTime(modTimeMs(updated))) + etagElement(etag)),
+  };
+};

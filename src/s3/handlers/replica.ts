@@ -1,0 +1,99 @@
+/** What PutObject and multipart uploads do differently for a version that comes from another server. */
+import { isStorageError } from '../../base/index.js';
+import {
+  isReplica,
+  markedAsReplica,
+  withChangeTime,
+  withReplicaStatus,
+  type ReplicatedProperty,
+} from '../../bucket/index.js';
+import { NewContent } from '../../content/index.js';
+import { msToNs } from '../../format/index.js';
+import type { ObjectInfo, Origin, UploadInfo } from '../../store/index.js';
+import { presented } from '../answer/presented.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request } from '../handler.js';
+import type { AskedEncryption } from '../parameters/encryption.js';
+import { etagOf } from '../parameters/metadata.js';
+import { requireSigned, type OriginClaim } from '../parameters/origin.js';
+
+interface Metadata {
+  readonly metaUser: ReadonlyMap<string, string>;
+  readonly metaSys: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The metadata of a new version, with the replication state where it is a replica. */
+export function withReplicaState({ clock }: S3Context, claim: OriginClaim | undefined, metadata: Metadata): Metadata {
+  if (claim?.isReplica !== true) return metadata;
+  let metaSys = markedAsReplica(metadata.metaSys, msToNs(clock.now()));
+  for (const [property, ns] of Object.entries(claim.changeTimesNs))
+    metaSys = withChangeTime(metaSys, property as ReplicatedProperty, ns);
+  return { metaUser: withReplicaStatus(metadata.metaUser), metaSys };
+}
+
+/** The content of an SSE-C replica, which arrives encrypted; undefined for any other write. @throws S3Error InvalidRequest */
+export function sealedContent(
+  claim: OriginClaim | undefined,
+  asked: AskedEncryption | undefined,
+): NewContent | undefined {
+  if (claim?.sealed === undefined) return undefined;
+  if (!claim.isReplica || asked !== undefined)
+    throw new S3Error(
+      'InvalidRequest',
+      'A sealed key is accepted only with a replica that requests no other encryption.',
+    );
+  return NewContent.ofCiphertext(claim.sealed);
+}
+
+/**
+ * An imported version never overwrites one with its id. A replication source, which takes PreconditionFailed for
+ * success, gets that answer only if this very version is here; anything else under the id is replaced.
+ *
+ * @throws S3Error PreconditionFailed
+ */
+export async function refuseExisting(
+  context: S3Context,
+  { bucket, key }: Pick<S3Request, 'bucket' | 'key'>,
+  claim: OriginClaim | undefined,
+  origin: Origin | undefined,
+): Promise<void> {
+  if (claim === undefined || origin?.versionId === undefined) return;
+  try {
+    const existing = await context.store.stat(bucket, key, { versionId: origin.versionId });
+    if (claim.isReplication) {
+      // The request that begins a multipart upload has no time. Only the null version's id is ever reused.
+      const isSameTime =
+        claim.modTimeNs === undefined ? origin.versionId !== 'null' : claim.modTimeNs === existing.modTimeNs;
+      if (!isSameTime || claim.etag === undefined || !(await hasEtag(context, bucket, existing, claim.etag))) return;
+    }
+  } catch (error) {
+    if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
+    if (!isStorageError(error, 'delete-marker')) throw error;
+    if (claim.isReplication) return;
+  }
+  throw versionExists();
+}
+
+export function versionExists(): S3Error {
+  return new S3Error('PreconditionFailed', 'A version with this id already exists.');
+}
+
+/** A source sends the ETag that clients see, or for SSE-C the stored one. */
+export async function hasEtag(context: S3Context, bucket: string, info: ObjectInfo, etag: string): Promise<boolean> {
+  return etagOf(info) === etag || etagOf(await presented(context, bucket, info)) === etag;
+}
+
+/** Only a replication source may add parts to the upload of a replica, or complete it. @throws S3Error AccessDenied */
+export async function authorizeUpload(
+  { permission }: S3Request,
+  upload: UploadInfo,
+  claim: OriginClaim | undefined,
+): Promise<void> {
+  if (claim !== undefined) requireSigned(claim);
+  if (isReplica(upload) && !(await permission.may('ReplicateObject'))) throw new S3Error('AccessDenied');
+}
+
+/** A source that could bypass governance already did; only an explicit Deny keeps it from doing the same here. */
+export async function replicaMayBypass({ permission, bucket, key }: S3Request, claim: OriginClaim): Promise<boolean> {
+  return claim.isReplica && !(await permission.isDenied('BypassGovernanceRetention', bucket, key));
+}
