@@ -9,6 +9,7 @@ import {
   PutObjectCommand,
   UploadPartCommand,
   type S3Client,
+  type StorageClass,
 } from '@aws-sdk/client-s3';
 import type { FixtureVersion } from '../fixtures/fixture.js';
 
@@ -43,11 +44,25 @@ function bytesOf(size: number, seed: string): Buffer {
   return Buffer.concat(blocks).subarray(0, size);
 }
 
-async function put(s3: S3Client, bucket: string, key: string, size: number, seed: string): Promise<FixtureVersion> {
+export async function put(
+  s3: S3Client,
+  bucket: string,
+  key: string,
+  size: number,
+  seed: string,
+  StorageClass?: StorageClass,
+): Promise<FixtureVersion> {
   const Body = bytesOf(size, `${seed} ${key}`);
   const [contentType, metadata] = ['text/x-test', { writer: seed }];
   const { VersionId } = await s3.send(
-    new PutObjectCommand({ Bucket: bucket, Key: key, Body, ContentType: contentType, Metadata: metadata }),
+    new PutObjectCommand({
+      Bucket: bucket,
+      Key: key,
+      Body,
+      ContentType: contentType,
+      Metadata: metadata,
+      StorageClass,
+    }),
   );
   return {
     size,
