@@ -12,7 +12,7 @@ export {
   type Certificate,
 } from './certificates.js';
 export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
-export type { ListenerLimits } from './limits.js';
+export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 export { listen, type Listener, type RequestHandler, type UpgradeHandler } from './listener.js';
 export { openAgent } from './outgoing.js';
 export { trusted } from './trusted.js';

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { isStorageError, type Clock, type Log, type Random } from '../base/index.js';
 import type { Authority, Changes, Requester, Sources } from '../iam/index.js';
-import type { RequestHandler } from '../net/index.js';
+import { LISTENER_LIMITS, type RequestHandler } from '../net/index.js';
 import {
   createAuthenticator,
   encodePath,
@@ -217,6 +217,11 @@ export class ConsoleDoor {
     const version = typeof versionId === 'string' ? `?versionId=${encodeURIComponent(versionId)}` : '';
     const path = `/${bucket}/${encodePath(key)}${version}`;
     const link = this.#own.link(message, path, credentials, { nowMs: clock.now(), seconds });
+    if (`GET ${link} HTTP/1.1`.length > LISTENER_LIMITS.requestLineSize)
+      throw new ConsoleError(
+        'CallMalformed',
+        'The session token has too many claims to fit in a URL. Use `mts share download` with an access key.',
+      );
     send(response, 200, {
       url: endpoint.origin + link,
       // Credentials of the session end with it.

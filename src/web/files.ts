@@ -1,4 +1,4 @@
-/** The console's own pages: files that the build made, read once, kept compressed. */
+/** The console's static files, read once and kept compressed. */
 import { readFile, readdir } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname } from 'node:path';

@@ -1,4 +1,4 @@
-/** Which requests are for the console. At the server's own address a browser is told from an S3 client by what it sends. */
+/** Which requests are for the console. On the S3 port, a browser is recognized by its headers. */
 import type { IncomingMessage } from 'node:http';
 
 export const ROOT = '/minio/console/';

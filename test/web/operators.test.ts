@@ -133,7 +133,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
   });
 
   it('is told that the server is gone, and goes on when it is back', { tags }, async () => {
-    await open('Object browser', 'papers');
+    await open('Objects', 'papers');
     await page.getByRole('grid').getByText('1.txt', { exact: true }).waitFor();
     await server.end('SIGKILL');
     await write(page.getByPlaceholder(/^Filter by prefix/), '12');
@@ -148,7 +148,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     const film = join(String(root), 'film.bin');
     writeFileSync(film, '');
     truncateSync(film, 200 * 1024 * 1024);
-    await open('Object browser', 'papers');
+    await open('Objects', 'papers');
     const chooser = page.waitForEvent('filechooser');
     await press(button('Upload files'));
     await (await chooser).setFiles(film);

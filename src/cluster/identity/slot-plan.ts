@@ -158,7 +158,7 @@ function judge(
       return {
         condition: 'unformatted',
         isToFormat: true,
-        remark: `the drive ${path} is empty; it takes the place of the drive that was there and must be healed`,
+        remark: `the drive ${path} is empty; it replaces the previous drive and must be healed`,
       };
     case 'missing':
       return out(

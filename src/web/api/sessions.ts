@@ -1,6 +1,6 @@
 /**
- * Sessions of browsers: temporary credentials, sealed in a cookie that no page can read. The server keeps nothing of them but those
- * credentials. The seal's key is made of the user's own secret: when that changes, or the user goes, the session is over on every node.
+ * Browser sessions: temporary credentials, encrypted in an HttpOnly cookie. The key is derived from the user's secret
+ * key, so changing that key or deleting the user ends the session on every node.
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';

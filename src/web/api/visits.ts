@@ -1,6 +1,6 @@
 /**
- * Log-ins at OpenID providers. The browser goes there and comes back with a code, which this server redeems: no token reaches a page. All
- * that ties the two together is made of one secret, which the browser keeps meanwhile, so that any node may take it back.
+ * OpenID logins. The browser returns with a code that this server redeems, so no token reaches a page. State, nonce and
+ * verifier are derived from one secret in a cookie, so any node can complete the login.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-/** Asks who somebody is. The keys go to the server once, and are kept nowhere. */
+/** The login form. Credentials are sent to the server once and are not stored. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { useCell } from './base/cell.js';

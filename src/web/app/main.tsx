@@ -1,4 +1,4 @@
-/** The console: who is logged in sees the view that the address names. */
+/** The console's entry point: the login form, or the view that the URL names. */
 import { render, type JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useCell } from './base/cell.js';

@@ -1,4 +1,4 @@
-/** The ways to all views that somebody may see, and what he chose for himself. */
+/** The main menu, and the dialog with the user's preferences. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useCell } from './base/cell.js';
@@ -26,7 +26,7 @@ export function Navigation(): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const user = useCell(session)?.name ?? '';
   const ways: readonly Way[] = [
-    { name: t('Object browser'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: true },
+    { name: t('Objects'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: true },
     {
       name: t('Cluster'),
       icon: 'cluster',

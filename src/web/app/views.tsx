@@ -1,4 +1,4 @@
-/** Which view an address shows. Those for operators are fetched when somebody opens one. */
+/** Maps URLs to views. Administration views are loaded on demand. */
 import type { ComponentType, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { usePlace } from './base/place.js';

@@ -1,4 +1,4 @@
-/** Who may do what: users, groups, policies, and the keys of applications. */
+/** Identity and access management: users, groups, policies and access keys. */
 import type { JSX } from 'preact';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';

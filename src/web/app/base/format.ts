@@ -1,4 +1,4 @@
-/** Numbers and times as people read them. */
+/** Formats sizes, counts and times for the user's locale. */
 import { locale } from './text.js';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];

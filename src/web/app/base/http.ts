@@ -1,4 +1,4 @@
-/** Calls of the server. One that went away is said and waited for: what was only read is asked again when it is back. */
+/** Requests to the server. Reads are retried when an unreachable server returns; writes are not. */
 import { Cell } from './cell.js';
 import { ROOT } from './place.js';
 import { t } from './text.js';
@@ -52,6 +52,8 @@ export async function call(path: string, { method = 'GET', headers = {}, body, s
   for (;;) {
     const answer = await fetch(API + path, {
       method,
+      // An object's own Cache-Control would otherwise let the browser show an outdated copy.
+      cache: 'no-store',
       headers: { 'x-mts-console': '1', ...headers },
       ...(body !== undefined && { body }),
       ...(signal !== undefined && { signal }),

@@ -1,4 +1,4 @@
-/** Values that views wait for. */
+/** Hooks for loading data and running actions. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
 export interface Loaded<T> {

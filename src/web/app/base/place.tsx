@@ -1,4 +1,4 @@
-/** Where in the console somebody is: each view has an address, and Back leads to the one before. */
+/** Client-side routing: each view has a URL and a history entry. */
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from './cell.js';
 

@@ -1,4 +1,4 @@
-/** Who is logged in. */
+/** The current session, login and logout. */
 import { Cell } from './cell.js';
 import { CallError, call, json, onSessionEnd } from './http.js';
 import { go, place, ROOT } from './place.js';

@@ -1,4 +1,4 @@
-/** Light or dark: as the system has it, or as somebody chose. */
+/** The light or dark theme, from the system or the user's choice. */
 import { Cell } from './cell.js';
 
 export type Theme = 'auto' | 'light' | 'dark';

@@ -1,4 +1,4 @@
-/** How a bucket behaves. Each part is saved by itself, and says what it means. */
+/** The bucket settings page. Each section is saved separately. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';

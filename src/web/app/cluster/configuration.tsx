@@ -83,7 +83,7 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
       title: t('Remove {count|target|targets}?', { count: removed.length }),
       action: t('Remove'),
       subject: removed.join(', '),
-      consequences: [t('The server stops using them. Their settings, including secrets, are deleted.')],
+      consequences: [t('The settings of each target, including its secrets, are permanently deleted.')],
       run: save,
     });
   };

@@ -1,4 +1,4 @@
-/** What is being healed, what could not be, and what lies in the quarantine. */
+/** Healing progress, manual healing and the quarantine. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { DriveView } from '../../../operations/cluster/cluster-state.js';

@@ -1,4 +1,4 @@
-/** The cluster at a glance: what it still bears, what wants somebody's hands, and every drive in its place. */
+/** The cluster overview: failure tolerance, problems, and the drives of each erasure set. */
 import type { JSX } from 'preact';
 import type { ClusterState, DriveView, NodeView, SetView } from '../../../operations/cluster/cluster-state.js';
 import { count, duration, latency, percent, size } from '../base/format.js';

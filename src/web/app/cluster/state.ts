@@ -1,4 +1,4 @@
-/** How the cluster is, by the same rules as `mts cluster status`. */
+/** The cluster status, computed by the same rules as `mts cluster status`. */
 import {
   clusterState,
   type ClusterState,

@@ -1,4 +1,4 @@
-/** What is asked of the cluster, while somebody looks: requests, errors, bytes and times to the first byte. */
+/** Charts of requests, errors, throughput and time to first byte, sampled while the view is open. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { trafficRates, type TrafficRates, type TrafficSample } from '../../../operations/cluster/prometheus.js';

@@ -1,4 +1,4 @@
-/** Has the browser save what was chosen: one file as it is, more as an archive. */
+/** Downloads the selection: one object directly, several as a zip file. */
 import { API } from '../base/http.js';
 import { addressOfObject, keysBelow } from '../base/s3.js';
 import { t } from '../base/text.js';

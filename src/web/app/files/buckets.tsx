@@ -1,4 +1,4 @@
-/** All buckets that somebody may see, and how much is in them. */
+/** The list of buckets that the user can access, with their usage. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { listBuckets, quotaOf, type Bucket } from '../base/admin.js';

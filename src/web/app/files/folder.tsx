@@ -1,4 +1,4 @@
-/** A folder of a bucket: what is in it, and all that can be done with it. */
+/** The object browser for one prefix of a bucket. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';
@@ -180,7 +180,7 @@ function FolderActions({
         <>
           <Chooser label={t('Upload files')} isMain onChange={take} />
           <Chooser label={t('Upload folder')} isFolder onChange={take} />
-          <button type="button" onClick={() => setNaming(true)}>
+          <button type="button" aria-label={t('Create folder')} onClick={() => setNaming(true)}>
             <Icon name="folder" /> <span class="wide-only">{t('Create folder')}</span>
           </button>
         </>

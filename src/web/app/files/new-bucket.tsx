@@ -1,4 +1,4 @@
-/** Makes a bucket. What cannot be changed later is asked here. */
+/** The dialog that creates a bucket. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction } from '../base/load.js';

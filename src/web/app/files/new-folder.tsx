@@ -1,4 +1,4 @@
-/** A folder without anything in it: an empty object whose key ends with a slash, as S3 consoles keep one. */
+/** The dialog that creates a folder: an empty object whose key ends with a slash. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { CallError } from '../base/http.js';

@@ -1,4 +1,4 @@
-/** One object, beside the list that it is in: what it looks like, what is known of it, and what can be done. */
+/** The details of one object: preview, metadata, tags and versions. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullTime, size } from '../base/format.js';
@@ -128,7 +128,8 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
   </section>
 );
 
-const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language', 'Cache-Control'];
+/** Not Cache-Control, which the console adds to its responses. */
+const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language'];
 
 function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey: string }): JSX.Element {
   const bytes = Number(head.get('content-length'));

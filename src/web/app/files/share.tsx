@@ -1,4 +1,4 @@
-/** A link for people without keys. */
+/** The dialog that creates a presigned URL. */
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { fullTime } from '../base/format.js';

@@ -1,4 +1,4 @@
-/** What is being uploaded, in every view. */
+/** The upload queue, shown in every view. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useCell } from '../base/cell.js';

@@ -1,4 +1,4 @@
-/** Files on their way to the server: some at a time, large ones in parts, which go on where they stopped. */
+/** Concurrent uploads. Large files use multipart upload and resume after an interruption. */
 import { Cell } from '../base/cell.js';
 import { API, call, CallError, isThere, refusalOf, serverBack, xml } from '../base/http.js';
 import { escapeXml, pathOf } from '../base/s3.js';

@@ -1,4 +1,4 @@
-/** What happens now: requests as they are answered, and the log. */
+/** Live request traces and server logs. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { LogLine, TraceLine } from '../../../client/admin/types.js';

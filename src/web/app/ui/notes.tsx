@@ -1,4 +1,4 @@
-/** What the console says by the way: problems where they happened, news at the edge. */
+/** Errors, empty states, loading indicators and notifications. */
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from '../base/cell.js';
 import type { Loaded } from '../base/load.js';

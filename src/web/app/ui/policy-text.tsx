@@ -1,4 +1,4 @@
-/** A policy as text, looked at while it is typed. The server has the last word. */
+/** A policy editor that checks syntax while the user types. The server does the full validation. */
 import type { JSX } from 'preact';
 import { useId } from 'preact/hooks';
 import { t } from '../base/text.js';

@@ -191,8 +191,8 @@ export const MESSAGES = {
   'The server is unreachable. Check that it is running and that the network is up.':
     '无法连接该服务器。请检查服务器是否在运行、网络是否正常。',
   'The server is unreachable. Reconnecting…': '无法连接服务器，正在重新连接…',
-  'The server stops using them. Their settings, including secrets, are deleted.':
-    '服务器将停止使用这些目标，其设置（包括密钥）将被删除。',
+  'The settings of each target, including its secrets, are permanently deleted.':
+    '每个目标的设置（包括密钥）都将被永久删除。',
   'The tag {name} already exists. Remove it first to change its value.':
     '标签 {name} 已存在。如需修改其值，请先移除该标签。',
   'The target no longer receives these events, and they cannot be sent later.':
