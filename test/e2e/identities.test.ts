@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as s3 from '@aws-sdk/client-s3';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { ServerProcess } from './server-process.js';
 
@@ -34,6 +34,9 @@ const folder = mkdtempSync(join(tmpdir(), 'mts-test-identities-'));
 execFileSync('tar', ['xzf', join(import.meta.dirname, '../fixtures/2025-service.tar.gz'), '-C', folder]);
 const manifest = JSON.parse(readFileSync(join(folder, 'service-open/manifest.json'), 'utf8')) as Manifest;
 
+/** The fixture's retention periods and lifecycle rules end on some day, so server and clients run on a fixed date. */
+const NOW_MS = Date.parse('2026-12-26T12:00:00Z');
+const SET_CLOCK = `const { now } = Date; Date.now = () => now() + ${NOW_MS - Date.now()};`;
 let server: ServerProcess;
 const clients = new Map<string, Promise<s3.S3Client>>();
 
@@ -44,15 +47,18 @@ beforeAll(async () => {
       MINIO_ROOT_USER: manifest.credentials.accessKey,
       MINIO_ROOT_PASSWORD: manifest.credentials.secretKey,
       ...manifest.env,
+      NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(SET_CLOCK)}`,
     },
   );
+  vi.setSystemTime(NOW_MS);
 });
 afterAll(async () => {
+  vi.useRealTimers();
   await server[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true });
 });
 
-const common = () => ({ endpoint: server.url, region: 'us-east-1', maxAttempts: 1 });
+const common = () => ({ endpoint: server.url, region: 'us-east-1', maxAttempts: 1, disableClockSkewCorrection: true });
 const keysOf = ([accessKeyId, secretAccessKey]: Key) => ({ accessKeyId, secretAccessKey });
 
 /** A client of somebody: with keys, with none (`anyone`), or with temporary ones (`sts:NAME`). */
@@ -131,7 +137,7 @@ const FACTS: Readonly<Record<string, (output: never) => unknown>> = {
   get_object_lock_configuration: (output: s3.GetObjectLockConfigurationOutput) => output.ObjectLockConfiguration,
   get_bucket_encryption: (output: s3.GetBucketEncryptionOutput) => output.ServerSideEncryptionConfiguration?.Rules,
   get_bucket_policy: ({ Policy = '' }: s3.GetBucketPolicyOutput) => JSON.parse(Policy) as unknown,
-  get_bucket_tagging: ({ TagSet = [] }: s3.GetBucketTaggingOutput) => TagSet.map(({ Key, Value }) => [Key, Value]),
+  get_bucket_tagging: ({ TagSet = [] }: s3.GetBucketTaggingOutput) => TagSet,
   get_bucket_versioning: ({ Status }: s3.GetBucketVersioningOutput) => Status,
   get_bucket_lifecycle_configuration: ({ Rules = [] }: s3.GetBucketLifecycleConfigurationOutput) => Rules,
   get_bucket_notification_configuration: ({ QueueConfigurations = [] }: s3.NotificationConfiguration) =>
@@ -157,8 +163,8 @@ function meaningOf(value: unknown): string {
     .join()}}`;
 }
 
-describe('whoever was served by a MinIO', () => {
-  it('is served on its drives as before, and refused what he was refused', async () => {
+describe('on the drives of a MinIO deployment', () => {
+  it('every identity gets the responses that MinIO gave', async () => {
     const faults: string[] = [];
     for (const [index, probe] of manifest.probes.entries()) {
       const { who, call, args } = probe;
