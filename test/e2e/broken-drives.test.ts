@@ -1,6 +1,7 @@
+// @module-tag system
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -13,6 +14,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { driveStates } from './drive-states.js';
+import { LoopDrive } from './loop-drive.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
 const BUCKET = 'broken-drives';
@@ -50,41 +52,6 @@ class MountedDrives implements Disposable {
         // Not mounted any more: the test took it away.
       }
     }
-  }
-}
-
-/** A file system on a loop device: it can be frozen, and where its backing file is cut short the kernel answers EIO. */
-class LoopDrive implements Disposable {
-  readonly path: string;
-  readonly #image: string;
-  readonly #device: string;
-
-  constructor(root: string) {
-    this.path = mkdtempSync(join(root, 'loop-'));
-    this.#image = `${this.path}.img`;
-    execFileSync('truncate', ['-s', '128M', this.#image]);
-    this.#device = execFileSync('losetup', ['-f', '--show', this.#image]).toString().trim();
-    execFileSync('mkfs.ext4', ['-q', '-F', this.#device]);
-    execFileSync('mount', [this.#device, this.path]);
-  }
-
-  fail(): void {
-    execFileSync('truncate', ['-s', '4096', this.#image]);
-    execFileSync('sh', ['-c', 'echo 3 > /proc/sys/vm/drop_caches']);
-  }
-
-  /** Whoever writes to it hangs in the kernel. */
-  freeze(): void {
-    execFileSync('fsfreeze', ['--freeze', this.path]);
-  }
-
-  thaw(): void {
-    execFileSync('fsfreeze', ['--unfreeze', this.path]);
-  }
-
-  [Symbol.dispose](): void {
-    execFileSync('umount', ['-l', this.path]);
-    execFileSync('losetup', ['-d', this.#device]);
   }
 }
 
