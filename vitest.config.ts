@@ -38,7 +38,14 @@ export default defineConfig({
     disableConsoleIntercept: true,
     server: { deps: { external: [/\/dist\/(src|commands)\//] } },
     sequence: { sequencer: LongestFirst },
-    tags: [{ name: 'long', description: 'Left out of `npm test`: `npm run test:all` has it.' }],
+    tags: [
+      { name: 'long', description: 'Too slow for `npm test`; runs in `npm run test:all`.' },
+      {
+        name: 'system',
+        description: 'Needs root, a service, a browser or another language; runs in `npm run test:all`.',
+      },
+      { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
+    ],
     reporters: process.env['CI'] ? ['default', './test/closing-line.ts'] : ['default'],
     projects: [
       {

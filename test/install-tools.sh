@@ -21,6 +21,8 @@ need redis-server redis-server
 [ -d /usr/lib/postgresql ] || missing+=(postgresql)
 need ssh-keygen openssh-client
 need openssl openssl
+[ -x /usr/sbin/mkfs.xfs ] || missing+=(xfsprogs)
+[ -x /usr/sbin/mkfs.ext4 ] || missing+=(e2fsprogs)
 [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || missing+=(rabbitmq-server)
 need nats-server nats-server
 [ -x /usr/sbin/mosquitto ] || missing+=(mosquitto)

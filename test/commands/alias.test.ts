@@ -62,7 +62,7 @@ test('a shared link works without keys, and is listed until it expires', async (
   );
 });
 
-test('a shared upload is a curl command that uploads without keys', async () => {
+test('a shared upload is a curl command that uploads without keys', { tags: ['system'] }, async () => {
   const { stdout } = await harness.run('share', 'upload', '-r', 'loc/bkt/in/');
   expect(stdout).toMatch(/\nShare: curl http\S+\/bkt\/ -F .* -F key=in\/<NAME> -F file=@<FILE>\n$/);
   expect((await harness.run('share', 'upload', 'loc/bkt/in/')).stderr).toContain('Use --recursive');

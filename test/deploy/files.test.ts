@@ -1,3 +1,4 @@
+// @module-tag system
 /** What deploy/ ships, judged by the tools that will read it. nginx itself judges nginx.conf: see e2e/cluster/balanced.test.ts. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

@@ -26,7 +26,7 @@ describe('what gives the server access to files that are refused to it', () => {
     );
   });
 
-  it.runIf(isRoot)('is another owner where it is somebody else’s', () => {
+  it.runIf(isRoot)('is another owner where it is somebody else’s', { tags: ['system'] }, () => {
     chownSync(folder, 1234, 1234);
     expect(accessAdvice(moved, root, refused)).toMatch(
       new RegExp(`: chown -R ${userInfo().username}: '${root}/bucket/it'.*s mine'$`),

@@ -1,3 +1,4 @@
+// @module-tag system
 /** The dashboard as an operator has it: in a terminal, on a cluster of three nodes that things happen to. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

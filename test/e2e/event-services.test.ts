@@ -1,3 +1,4 @@
+// @module-tag system
 /** A server that is set up by a `config.json` of 2017, and the eight services that it names, all of them real. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag system
 /** A directory that an administrator names while the server runs: its users are let in by every request worker after a restart. */
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';

@@ -9,6 +9,9 @@ import { promisify } from 'node:util';
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
 export const MTS = join(import.meta.dirname, '../../bin/run.js');
+/** A command prefix that subjects root to file permissions. */
+export const WITHOUT_ROOT_FILE_ACCESS: readonly string[] =
+  process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override,-dac_read_search'] : [];
 
 /** A port that was free a moment ago: a server that is killed and started again must keep its address. */
 export async function freePort(): Promise<number> {

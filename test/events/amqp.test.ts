@@ -1,3 +1,4 @@
+// @module-tag system
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';

@@ -1,3 +1,4 @@
+// @module-tag system
 /**
  * Databases take a while to make.
  *

@@ -1,3 +1,4 @@
+// @module-tag system
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import type { EventTargets } from '../../src/events/index.js';

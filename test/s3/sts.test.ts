@@ -1,3 +1,4 @@
+// @module-tag system
 /** Temporary credentials for users of a real OpenID provider and a real LDAP directory. */
 import { createHash } from 'node:crypto';
 import { CreateBucketCommand, GetObjectCommand, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';

@@ -1,3 +1,4 @@
+// @module-tag system
 /** Clients that sign in with a certificate. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @module-tag system
 /**
  * Bucket notification rules in the console.
  * @module-tag long

@@ -1,3 +1,4 @@
+// @module-tag system
 /** Files in the console, as people use them. */
 import { linkSync, mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+// @module-tag system
 /** Names, metadata and contents that want to be a program stay text in every view. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag system
 /** Browsers and S3 clients come to the same address, and each gets what is theirs. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

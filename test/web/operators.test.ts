@@ -1,3 +1,4 @@
+// @module-tag system
 /** The cluster and its users in the console, with servers that are processes of their own. */
 import { mkdirSync, readdirSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

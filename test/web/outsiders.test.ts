@@ -1,3 +1,4 @@
+// @module-tag system
 /** People whom others know log in to the console: those of an LDAP directory, and of an OpenID provider. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag system
 /** The console behind a reverse proxy that removes a path and rewrites the Host header, or terminates TLS. */
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';

@@ -1,3 +1,4 @@
+// @module-tag system
 /**
  * What the console changes about buckets, identities and the cluster is what other clients then see.
  * @module-tag long

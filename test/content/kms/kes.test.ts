@@ -144,49 +144,55 @@ it('a server that nobody stands behind is not asked', async () => {
   await kms.close();
 });
 
-it('the server shows the certificate of its files, and a new one soon after it was renewed', async () => {
-  using folder = temporaryFolder('kes');
-  const at = (name: string): string => join(folder.toString(), name);
-  const make = (): string => {
-    const key = [
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:P-256',
-      '-passout',
-      'pass:secret',
-      '-keyout',
-      at('key'),
-    ];
-    execFileSync('openssl', ['req', '-x509', ...key, '-subj', '/CN=mts', '-out', at('crt')], { stdio: 'pipe' });
-    const { publicKey } = new X509Certificate(readFileSync(at('crt')));
-    return createHash('sha256')
-      .update(publicKey.export({ type: 'spki', format: 'der' }))
-      .digest('hex');
-  };
-  const files = {
-    MINIO_KMS_KES_API_KEY: undefined,
-    MINIO_KMS_KES_CERT_FILE: at('crt'),
-    MINIO_KMS_KES_KEY_FILE: at('key'),
-    MINIO_KMS_KES_KEY_PASSWORD: 'secret',
-  };
-  await expect(client(files)).rejects.toThrow(/MINIO_KMS_KES_CERT_FILE .* cannot be used/);
-  const [first] = [make()];
-  await expect(client({ ...files, MINIO_KMS_KES_KEY_PASSWORD: 'wrong' })).rejects.toThrow(/cannot be used/);
-  writeFileSync(at('ca'), one.cert);
-  const kms = await client({ ...files, MINIO_KMS_KES_CAPATH: at('ca') });
-  await expect(client({ ...files, MINIO_KMS_KES_CAPATH: at('none') })).rejects.toThrow(/MINIO_KMS_KES_CAPATH/);
-  expect(await kms.check('my-key')).toMatchObject({ sealing: { message: expect.stringContaining(first) as string } });
-  kes.identities.add(first);
-  expect(await kms.check('my-key')).toEqual({});
+it(
+  'the server shows the certificate of its files, and a new one soon after it was renewed',
+  { tags: ['system'] },
+  async () => {
+    using folder = temporaryFolder('kes');
+    const at = (name: string): string => join(folder.toString(), name);
+    const make = (): string => {
+      const key = [
+        '-newkey',
+        'ec',
+        '-pkeyopt',
+        'ec_paramgen_curve:P-256',
+        '-passout',
+        'pass:secret',
+        '-keyout',
+        at('key'),
+      ];
+      execFileSync('openssl', ['req', '-x509', ...key, '-subj', '/CN=mts', '-out', at('crt')], { stdio: 'pipe' });
+      const { publicKey } = new X509Certificate(readFileSync(at('crt')));
+      return createHash('sha256')
+        .update(publicKey.export({ type: 'spki', format: 'der' }))
+        .digest('hex');
+    };
+    const files = {
+      MINIO_KMS_KES_API_KEY: undefined,
+      MINIO_KMS_KES_CERT_FILE: at('crt'),
+      MINIO_KMS_KES_KEY_FILE: at('key'),
+      MINIO_KMS_KES_KEY_PASSWORD: 'secret',
+    };
+    await expect(client(files)).rejects.toThrow(/MINIO_KMS_KES_CERT_FILE .* cannot be used/);
+    const [first] = [make()];
+    await expect(client({ ...files, MINIO_KMS_KES_KEY_PASSWORD: 'wrong' })).rejects.toThrow(/cannot be used/);
+    writeFileSync(at('ca'), one.cert);
+    const kms = await client({ ...files, MINIO_KMS_KES_CAPATH: at('ca') });
+    await expect(client({ ...files, MINIO_KMS_KES_CAPATH: at('none') })).rejects.toThrow(/MINIO_KMS_KES_CAPATH/);
+    expect(await kms.check('my-key')).toMatchObject({ sealing: { message: expect.stringContaining(first) as string } });
+    kes.identities.add(first);
+    expect(await kms.check('my-key')).toEqual({});
 
-  const second = make();
-  const now = performance.now();
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(now + 16 * 60_000);
-  expect(await kms.check('my-key')).toMatchObject({ sealing: { message: expect.stringContaining(second) as string } });
-  clock.mockRestore();
-  await kms.close();
-});
+    const second = make();
+    const now = performance.now();
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(now + 16 * 60_000);
+    expect(await kms.check('my-key')).toMatchObject({
+      sealing: { message: expect.stringContaining(second) as string },
+    });
+    clock.mockRestore();
+    await kms.close();
+  },
+);
 
 it.each<[Changes, RegExp]>([
   [{ MINIO_KMS_KES_ENDPOINT: 'http://kes:7373' }, /no https address/],

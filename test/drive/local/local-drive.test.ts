@@ -235,7 +235,7 @@ describe('LocalDrive', () => {
     });
   });
 
-  describe('and what a file system can do', () => {
+  describe('and what a file system can do', { tags: ['system'] }, () => {
     const canMount = process.getuid?.() === 0 && process.platform === 'linux' && tryMount();
 
     function tryMount(): boolean {

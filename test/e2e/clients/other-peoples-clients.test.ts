@@ -1,3 +1,4 @@
+// @module-tag system
 import { execFile } from 'node:child_process';
 import { rmSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag system
 /**
  * nginx in front of three nodes, as deploy/nginx.conf sets it up, while nodes are killed and come back.
  * @module-tag long

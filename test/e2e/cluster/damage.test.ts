@@ -23,7 +23,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, MTS, SECRET_KEY } from '../server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS } from '../server-process.js';
 import { TestCluster, timed, until, type TestNode } from './harness.js';
 import { LARGE, get, head, keys, makeBucket, put, remove } from './s3.js';
 
@@ -31,9 +31,6 @@ const PARITY = 4;
 const SMALL = Buffer.from('kept inside the metadata');
 const ANSWER_MS = 10_000;
 const HEALED_MS = 30_000;
-/** Words before a command: to root, too, a folder's mode then says what may be done. */
-const WITHOUT_ROOTS_RIGHTS =
-  process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override,-dac_read_search'] : [];
 
 let cluster: TestCluster;
 let folders: (key: string) => string[];
@@ -365,7 +362,7 @@ describe('a drive that is not what it should be', () => {
   it('one whose folder may not be entered any more is done without, and has what it missed when it may be', async () => {
     const drive = node(4).drive(1);
     await node(4).stop();
-    node(4).launch({ before: WITHOUT_ROOTS_RIGHTS });
+    node(4).launch({ before: WITHOUT_ROOT_FILE_ACCESS });
     await node(4).ready();
     const lines = node(4).output.length;
     chmodSync(drive, 0o000);

@@ -1,3 +1,4 @@
+// @module-tag system
 /**
  * Networks that break between machines: each machine is a network namespace, so this needs root, which CI has.
  * @module-tag long

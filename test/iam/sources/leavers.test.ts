@@ -1,3 +1,4 @@
+// @module-tag system
 /** People who leave a real directory, or change their groups, with access keys that would last for ever. */
 import { Client, Attribute, Change } from 'ldapts';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import {
   chmodSync,
@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -27,6 +28,7 @@ import { S3 } from '../../../src/client/s3.js';
 import { transferContext } from '../../../src/operations/transfer/index.js';
 import type { Place } from '../../../src/operations/transfer/place.js';
 import { startServer, type RunningServer } from '../../../src/server/index.js';
+import { MTS, WITHOUT_ROOT_FILE_ACCESS } from '../../e2e/server-process.js';
 
 const MIB = 1024 * 1024;
 const HOUR_S = 3600;
@@ -293,16 +295,26 @@ describe('removal', () => {
     expect(existsSync(path('down/g'))).toBe(true);
   });
 
-  it.skipIf(process.getuid?.() === 0)('stops for a folder that cannot be read', async () => {
+  it('removes nothing if a source directory cannot be read', async () => {
     file('src/locked/f', '1');
     file('src/g', '1');
     await mirror(folder('src'), remote());
     rmSync(path('src/g'));
     file('src/h', '1');
     chmodSync(path('src/locked'), 0);
-    const told = await mirror(folder('src'), remote(), { isRemoving: true });
+    const command = [
+      ...WITHOUT_ROOT_FILE_ACCESS,
+      process.execPath,
+      MTS,
+      'mirror',
+      '--remove',
+      path('src'),
+      `loc/${bucket}`,
+    ];
+    const host = server.url.replace('//', `//${server.accessKey}:${server.secretKey}@`);
+    const run = promisify(execFile)(command[0]!, command.slice(1), { env: { ...process.env, MC_HOST_loc: host } });
+    await expect(run).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('locked') as string });
     chmodSync(path('src/locked'), 0o755);
-    expect(told.removed).toEqual([]);
     expect(await keys()).toEqual(['g', 'h', 'locked/f']);
   });
 });
