@@ -3,7 +3,8 @@
  * Every method throws S3Error or ConnectionError; names in comments are those of the S3 API reference.
  */
 import { createHash } from 'node:crypto';
-import { isS3Error } from './errors.js';
+import { isXmlText } from '../xml/index.js';
+import { isS3Error, S3Error } from './errors.js';
 import { compositeEtag } from './etag.js';
 import { readableHeaders } from './header-text.js';
 import type { S3Answer, S3Body, S3Request } from './s3-connection.js';
@@ -167,6 +168,14 @@ export class S3 extends S3Listings {
 
   /** DeleteObjects: at most 1,000 items. Refused items come back with `error`. */
   async deleteMany(bucket: string, items: readonly DeleteItem[], options: WriteOptions = {}): Promise<DeleteOutcome[]> {
+    // One key that XML cannot carry would make the server refuse the whole request.
+    const batch = items.filter(({ key }) => isXmlText(key));
+    const others = items.filter(({ key }) => !isXmlText(key));
+    const outcomes = batch.length === 0 ? [] : await this.#deleteBatch(bucket, batch, options);
+    return [...outcomes, ...(await this.#deleteEach(bucket, others, options))];
+  }
+
+  async #deleteBatch(bucket: string, items: readonly DeleteItem[], options: WriteOptions): Promise<DeleteOutcome[]> {
     const rows = items.map(({ key, versionId }) => {
       const version = versionId === undefined ? '' : `<VersionId>${escapeXml(versionId)}</VersionId>`;
       return `<Object><Key>${escapeXml(key)}</Key>${version}</Object>`;
@@ -196,7 +205,7 @@ export class S3 extends S3Listings {
     return [...done.map(({ key, versionId }) => removed(key, versionId)), ...told];
   }
 
-  /** For servers without DeleteObjects. */
+  /** For servers without DeleteObjects, and for keys that it cannot carry. */
   async #deleteEach(bucket: string, items: readonly DeleteItem[], options: WriteOptions): Promise<DeleteOutcome[]> {
     return Promise.all(
       items.map(async ({ key, versionId }) => {
@@ -269,18 +278,17 @@ export class S3 extends S3Listings {
   }
 
   /**
-   * CompleteMultipartUpload; parts in ascending order. Where the answer to a completion was lost there is no upload any more: then the
-   * object is looked at.
+   * CompleteMultipartUpload; parts in ascending order. If the response to an earlier attempt was lost, the upload no longer
+   * exists, and the object shows whether it was completed. `startedMs` is the time of the caller's first attempt.
    */
   async completeUpload(
     bucket: string,
     key: string,
     uploadId: string,
     parts: readonly CompletedPart[],
-    options: WriteOptions & { readonly sizeBytes?: number } = {},
+    options: WriteOptions & { readonly sizeBytes?: number; readonly startedMs?: number } = {},
   ): Promise<Written> {
-    const { headers, signal, sizeBytes } = options;
-    const startedMs = Date.now();
+    const { headers, signal, sizeBytes, startedMs = Date.now() } = options;
     const rows = parts.map(({ partNumber, etag, checksum }) => {
       const sums = Object.entries(checksum ?? {})
         .map(([name, value]) => `<${name}>${escapeXml(value)}</${name}>`)
@@ -296,7 +304,13 @@ export class S3 extends S3Listings {
     } catch (error) {
       if (!isS3Error(error, 'NoSuchUpload')) throw error;
       const there = await this.head(bucket, key, { signal }).catch((trouble: unknown) => {
-        throw isS3Error(trouble) && trouble.status === 404 ? error : trouble;
+        if (!isS3Error(trouble) || (trouble.status !== 404 && trouble.status !== 403)) throw trouble;
+        const reason =
+          trouble.status === 404
+            ? 'and neither does the object: the upload was aborted or has expired'
+            : 'and these credentials cannot read the object to check whether it was completed';
+        const Message = `The upload of ${bucket}/${key} no longer exists, ${reason}.`;
+        throw new S3Error(error.status, { ...error.fields, Message });
       });
       if (there.etag === compositeEtag(parts.map(({ etag }) => etag))) return there;
       // Other kinds of ETags: of that length, and by the server's own clock as old as this call at most.

@@ -231,6 +231,37 @@ test.each([
     });
 });
 
+test('a lost completion is recognized by the time of the first attempt', async () => {
+  const minuteAgo = Date.now() - 60_000;
+  const stored = answer(200, '', { 'content-length': '7', 'last-modified': new Date(minuteAgo).toUTCString() });
+  await withServer([refusal(404, 'NoSuchUpload'), stored], async (s3) => {
+    const options = { sizeBytes: 7, startedMs: minuteAgo - 5000 };
+    expect(await s3.completeUpload('bkt', 'k', 'u', [], options)).toMatchObject({ sizeBytes: 7 });
+  });
+});
+
+test.each([
+  [404, 'neither does the object'],
+  [403, 'cannot read the object to check'],
+])('a lost completion that HEAD answers with %d fails with the reason', async (status, reason) => {
+  await withServer([broken, refusal(404, 'NoSuchUpload'), answer(status)], async (s3) => {
+    await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(reason);
+  });
+});
+
+test('keys that XML cannot carry are deleted one by one, the others in one request', async () => {
+  const deleted = answer(200, '<DeleteResult><Deleted><Key>a</Key></Deleted></DeleteResult>');
+  await withServer([deleted, answer(204), answer(204)], async (s3, asked) => {
+    const keys = ['a', 'b\u0001', 'c\uffff'];
+    const outcomes = await s3.deleteMany(
+      'bkt',
+      keys.map((key) => ({ key })),
+    );
+    expect(outcomes.map(({ key, error }) => error ?? key)).toEqual(keys);
+    expect(asked.map(({ method }) => method)).toEqual(['POST', 'DELETE', 'DELETE']);
+  });
+});
+
 describe('an ETag is an MD5 only where that is known', () => {
   const MD5 = 'd41d8cd98f00b204e9800998ecf8427e';
   test.each([

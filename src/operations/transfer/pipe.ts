@@ -49,11 +49,13 @@ export async function pipeToObject(
       parts.push(await sendBuffer(target, uploadId, number, data, context));
     });
     parts.sort((a, b) => a.partNumber - b.partNumber);
+    const startedMs = Date.now();
     await withRetry(
       () =>
         s3.completeUpload(bucket, key, uploadId, parts, {
           headers: context.checksum?.completeHeaders,
           sizeBytes: total,
+          startedMs,
           signal,
         }),
       signal,

@@ -274,7 +274,12 @@ class MultipartSend {
     const { source, target, context } = this;
     const parts = [...this.#finished.values()].sort((a, b) => a.partNumber - b.partNumber);
     const { signal } = context;
-    const options = { headers: context.checksum?.completeHeaders, sizeBytes: source.sizeBytes, signal };
+    const options = {
+      headers: context.checksum?.completeHeaders,
+      sizeBytes: source.sizeBytes,
+      startedMs: Date.now(),
+      signal,
+    };
     const written = await withRetry(
       () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, options),
       signal,

@@ -109,9 +109,9 @@ async function copyParts(
       }),
     );
     parts.sort((a, b) => a.partNumber - b.partNumber);
-    const { sizeBytes } = facts;
+    const options = { sizeBytes: facts.sizeBytes, startedMs: Date.now(), signal };
     const { etag } = await withRetry(
-      () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, { sizeBytes, signal }),
+      () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, options),
       signal,
       context.retry,
     );
