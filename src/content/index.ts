@@ -12,5 +12,8 @@ export { encryptionKind, kmsContextText, kmsKeyName, type ContentKeys } from './
 export { openDocument, sealDocument, sealOf, type DocumentKeys } from './system-document.js';
 export { Content } from './read/content.js';
 export { clientEtag, etagOpener } from './read/etag.js';
+export { decodeFrames } from './read/s2/frames.js';
+export { ByteFeed } from './byte-feed.js';
+export { loadSnappy } from './snappy.js';
 export { NewContent, type Keeping } from './write/new-content.js';
 export type { Encryption } from './write/object-key.js';

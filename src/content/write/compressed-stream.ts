@@ -55,7 +55,10 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     const digest = createDigest(this.bytes.digests, { threaded: isLarge });
     const read = async (memory: Uint8Array): Promise<Chunk> => {
       const bytes = memory.subarray(0, await feed.fill(memory));
-      return { memory, bytes, digested: bytes.length === 0 ? undefined : digest.update(bytes) };
+      const digested = bytes.length === 0 ? undefined : digest.update(bytes);
+      // After a failure elsewhere nothing awaits it, and an unhandled rejection would end the process.
+      if (digested instanceof Promise) digested.catch(() => undefined);
+      return { memory, bytes, digested };
     };
     const memory = (): Uint8Array =>
       new Uint8Array(isLarge ? new SharedArrayBuffer(chunkSize) : new ArrayBuffer(chunkSize));

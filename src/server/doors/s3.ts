@@ -1,6 +1,6 @@
 /** The S3 door, the same in the node's process and in its request workers. */
 import type { Clock, Log, Random, Tracer } from '../../base/index.js';
-import type { CompressionRules, Kms } from '../../content/index.js';
+import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
 import type { EventDesk } from '../../events/index.js';
 import { sourceIpWarning, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
@@ -40,7 +40,11 @@ export function openS3(
   { served, ...tools }: Tools,
 ): RequestHandler {
   let compression: CompressionRules | undefined;
-  served.follow((latest) => (compression = compressionIn(latest)));
+  served.follow((latest) => {
+    const wasEnabled = compression !== undefined;
+    compression = compressionIn(latest);
+    if (compression !== undefined && !wasEnabled) void warnWithoutCompressor(tools.log);
+  });
   return createS3Handler({
     region: regionIn(served.atStart),
     encryptsAll,
@@ -52,4 +56,12 @@ export function openS3(
     serverName: SERVER_NAME,
     ...tools,
   });
+}
+
+async function warnWithoutCompressor(log: Log): Promise<void> {
+  if ((await loadSnappy()) !== undefined) return;
+  log.warn(
+    'compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed; ' +
+      'reinstall mts without --omit=optional',
+  );
 }

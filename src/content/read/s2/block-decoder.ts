@@ -1,4 +1,5 @@
 /** Decodes the blocks of one stream. */
+import { loadSnappy } from '../../snappy.js';
 import { decodeBlock, readUvarint } from './block.js';
 
 /** Smaller ones are done in less time than it takes to wake a thread. */
@@ -16,9 +17,10 @@ export class BlockDecoder {
   /** Throws content-corrupt for what no encoder writes, and for more than `sizeMax`. */
   async decode(block: Uint8Array): Promise<Uint8Array> {
     const { value: size } = readUvarint(block, 0);
-    if (this.#isSnappy && size <= this.sizeMax) {
+    const snappy = this.#isSnappy && size <= this.sizeMax ? await loadSnappy() : undefined;
+    if (snappy !== undefined) {
       try {
-        const { uncompress, uncompressSync } = await import('snappy');
+        const { uncompress, uncompressSync } = snappy;
         // Memory of its own can be given back at once.
         const options = { copyOutputData: true };
         return (await (size < THREADED_BYTES_MIN ? uncompressSync : uncompress)(block, options)) as Buffer;

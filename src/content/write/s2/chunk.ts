@@ -1,5 +1,6 @@
 /** Writes chunks of S2, whose table stands in `../../read/s2/frames.ts`. Their blocks are those of Snappy, which S2 understands. */
 import { maskedCrc } from '../../read/s2/frames.js';
+import { loadSnappy } from '../../snappy.js';
 
 /** With this a stream begins. */
 export const STREAM_BEGIN = Buffer.from('\xff\x06\0\0S2sTwO', 'latin1');
@@ -10,18 +11,22 @@ const SAVED_SHARE_MIN = 1 / 32;
 
 /** Where `isLarge`, the block is made by another thread. Gives the chunk's beginning and the rest of it, which may be the bytes themselves. */
 export async function encodeChunk(bytes: Uint8Array, isLarge: boolean): Promise<readonly [Uint8Array, Uint8Array]> {
-  // Most servers never need it.
-  const { compress, compressSync } = await import('snappy');
-  // Memory of its own can be given back at once.
-  const options = { copyOutputData: true };
-  const block = isLarge ? await compress(bytes, options) : compressSync(bytes, options);
-  const isWorthIt = block.length <= bytes.length * (1 - SAVED_SHARE_MIN);
+  const block = await compressed(bytes, isLarge);
+  const isWorthIt = block !== undefined && block.length <= bytes.length * (1 - SAVED_SHARE_MIN);
   const rest = isWorthIt ? block : bytes;
   const start = Buffer.alloc(HEADER_BYTES + 4);
   start[0] = isWorthIt ? 0 : 1;
   start.writeUIntLE(rest.length + 4, 1, 3);
   start.writeUInt32LE(maskedCrc(bytes), HEADER_BYTES);
   return [start, rest];
+}
+
+/** Undefined without the native compressor: the chunk is then stored as it is, which is valid S2. */
+async function compressed(bytes: Uint8Array, isLarge: boolean): Promise<Uint8Array | undefined> {
+  const snappy = await loadSnappy();
+  // Memory of its own can be given back at once.
+  const options = { copyOutputData: true };
+  return isLarge ? snappy?.compress(bytes, options) : snappy?.compressSync(bytes, options);
 }
 
 /** A chunk that readers pass over; with it a stream of so many bytes becomes one of a multiple of `unit`. */
