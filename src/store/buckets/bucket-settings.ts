@@ -24,6 +24,7 @@ import type { SystemObjects } from '../system-objects.js';
 
 /** Buckets whose settings stay in memory; the others are read again when they are asked for. */
 const KNOWN_MAX = 10_000;
+const KNOWN_BYTES_MAX = 64 * 1024 * 1024;
 /** Other servers say when they change settings; one that could not reach us at that moment is found out after this time. */
 const SHARED_AGE_MAX_MS = 5000;
 
@@ -47,11 +48,14 @@ interface Loaded {
 interface Known {
   readonly loaded: Promise<Loaded>;
   readonly readMs: number;
+  /** Of the documents; 0 while they are being read. */
+  bytes: number;
 }
 
 export class BucketSettingsFile {
   /** By bucket. */
   readonly #known = new Map<string, Known>();
+  #knownBytes = 0;
 
   constructor(private readonly options: BucketSettingsOptions) {}
 
@@ -104,6 +108,7 @@ export class BucketSettingsFile {
 
   /** Has what is known of a bucket read again. */
   forget(bucket: string): void {
+    this.#knownBytes -= this.#known.get(bucket)?.bytes ?? 0;
     this.#known.delete(bucket);
   }
 
@@ -124,7 +129,7 @@ export class BucketSettingsFile {
   }
 
   async #write(bucket: string, metadata: BucketMetadata): Promise<void> {
-    this.#known.delete(bucket);
+    this.forget(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata));
     this.#remember(bucket, Promise.resolve(loaded(metadata)));
     await this.options.announce?.(bucket);
@@ -139,9 +144,6 @@ export class BucketSettingsFile {
       return known.loaded;
     const reading = this.#load(bucket);
     this.#remember(bucket, reading);
-    reading.catch(() => {
-      if (this.#known.get(bucket)?.loaded === reading) this.#known.delete(bucket);
-    });
     return reading;
   }
 
@@ -163,8 +165,23 @@ export class BucketSettingsFile {
   }
 
   #remember(bucket: string, loading: Promise<Loaded>): void {
-    if (this.#known.size >= KNOWN_MAX) this.#known.clear();
-    this.#known.set(bucket, { loaded: loading, readMs: this.options.clock.monotonicMs() });
+    this.forget(bucket);
+    for (const oldest of this.#known.keys()) {
+      if (this.#known.size < KNOWN_MAX && this.#knownBytes <= KNOWN_BYTES_MAX) break;
+      this.forget(oldest);
+    }
+    const known: Known = { loaded: loading, readMs: this.options.clock.monotonicMs(), bytes: 0 };
+    this.#known.set(bucket, known);
+    loading.then(
+      ({ settings }) => {
+        if (this.#known.get(bucket) !== known) return;
+        for (const document of settings.documents.values()) known.bytes += document.length;
+        this.#knownBytes += known.bytes;
+      },
+      () => {
+        if (this.#known.get(bucket) === known) this.forget(bucket);
+      },
+    );
   }
 }
 

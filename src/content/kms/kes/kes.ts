@@ -1,4 +1,5 @@
 /** Keys that a KES server has: it seals and opens data keys, and never gives the keys away. */
+import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { isStorageError, StorageError, type StorageErrorCode } from '../../../base/index.js';
 import { contextText, type DataKey, type KeyFaults, type Kms, type KmsContext, type KmsCounts } from '../kms.js';
@@ -136,4 +137,8 @@ function valueOf<Name extends string, Value>({ text }: KesAnswer): Readonly<Reco
 
 const base64 = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64');
 
-const placeOf = (keyName: string, ciphertext: string, bound: string): string => `${keyName} ${ciphertext} ${bound}`;
+/** A digest, because the client chooses the context: every entry of the cache has the same size. */
+const placeOf = (keyName: string, ciphertext: string, bound: string): string =>
+  createHash('sha256')
+    .update(JSON.stringify([keyName, ciphertext, bound]))
+    .digest('base64');

@@ -13,8 +13,10 @@ import { hasSettled } from './settled.js';
 export const DIRECTORY_SUFFIX = '__XLDIR__';
 /** Below this, reading a folder again costs less than remembering it. */
 const REMEMBERED_NAMES_MIN = 16;
-/** Names remembered in all: some 40 MB for a drive with folders of that size, and nothing for one without. */
-const REMEMBERED_NAMES_MAX = 1_000_000;
+/** Enough for a million names of 60 characters. A drive without large directories uses none of it. */
+const REMEMBERED_BYTES_MAX = 96 * 1024 * 1024;
+/** What a name costs beside its characters. */
+const NAME_OVERHEAD_BYTES = 32;
 /** For what was read of objects, some 100 bytes each. */
 const NOTES_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -32,14 +34,19 @@ interface Remembered {
   /** undefined: it had changed too lately for its names to be taken as they are. */
   readonly stamp: string | undefined;
   readonly sorted: SortedNames;
+  readonly bytes: number;
   readonly notes: Map<WalkOptions['detail'], ObjectNotes>;
+}
+
+function bytesOf(names: readonly string[]): number {
+  return names.reduce((sum, name) => sum + NAME_OVERHEAD_BYTES + name.length, 0);
 }
 
 export class FolderNames {
   /** The one that was used last is at the end. */
   readonly #remembered = new Map<string, Remembered>();
   readonly #budget: NotesBudget = { left: NOTES_BYTES_MAX };
-  #count = 0;
+  #bytes = 0;
 
   /**
    * All names in a folder, sorted as keys, or those that `choose` picks where it picks other than all. Throws what the
@@ -62,9 +69,9 @@ export class FolderNames {
     if (!isPage) return sorted;
     if (known !== undefined) {
       this.#remembered.delete(folder);
-      this.#count -= known.sorted.names.length;
+      this.#bytes -= known.bytes;
     }
-    if (chosen !== all || all.length < REMEMBERED_NAMES_MIN || all.length > REMEMBERED_NAMES_MAX) {
+    if (chosen !== all || all.length < REMEMBERED_NAMES_MIN || bytesOf(all) > REMEMBERED_BYTES_MAX) {
       known?.notes.forEach((notes) => notes.forget());
       return sorted;
     }
@@ -78,11 +85,11 @@ export class FolderNames {
     sorted: SortedNames,
     before: Remembered | undefined,
   ): SortedNames {
-    const count = sorted.names.length;
-    for (const [oldest, { sorted: names, notes }] of this.#remembered) {
-      if (this.#count + count <= REMEMBERED_NAMES_MAX && this.#budget.left > NOTES_BYTES_MAX / 4) break;
+    const bytes = bytesOf(sorted.names);
+    for (const [oldest, { bytes: freed, notes }] of this.#remembered) {
+      if (this.#bytes + bytes <= REMEMBERED_BYTES_MAX && this.#budget.left > NOTES_BYTES_MAX / 4) break;
       this.#remembered.delete(oldest);
-      this.#count -= names.names.length;
+      this.#bytes -= freed;
       notes.forEach((one) => one.forget());
     }
     const notes = before?.notes ?? new Map<WalkOptions['detail'], ObjectNotes>();
@@ -91,12 +98,12 @@ export class FolderNames {
       ...sorted,
       notes: (detail) => {
         let found = notes.get(detail);
-        if (found === undefined) notes.set(detail, (found = new ObjectNotes(count, this.#budget)));
+        if (found === undefined) notes.set(detail, (found = new ObjectNotes(sorted.names.length, this.#budget)));
         return found;
       },
     };
-    this.#remembered.set(folder, { stamp, sorted: withNotes, notes });
-    this.#count += count;
+    this.#remembered.set(folder, { stamp, sorted: withNotes, bytes, notes });
+    this.#bytes += bytes;
     return withNotes;
   }
 }

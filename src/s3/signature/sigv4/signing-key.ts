@@ -3,8 +3,9 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { CredentialScope } from './scope.js';
 
-/** Days and regions of as many clients as are likely to be active at once; a miss costs 8 microseconds. */
-const CACHED_KEYS_MAX = 1000;
+/** About 2,000 ordinary entries; a miss costs 8 microseconds. The client chooses the region, which is part of the name. */
+const CACHED_BYTES_MAX = 1024 * 1024;
+const ENTRY_BYTES = 400;
 
 interface CachedKey {
   readonly secretKey: string;
@@ -12,7 +13,10 @@ interface CachedKey {
 }
 
 export class SigningKeys {
-  readonly #cache = new LRUCache<string, CachedKey>({ max: CACHED_KEYS_MAX });
+  readonly #cache = new LRUCache<string, CachedKey>({
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: ({ secretKey }, name) => ENTRY_BYTES + name.length + secretKey.length,
+  });
 
   /** The HMAC key of a scope. A changed secret is noticed. */
   get(secretKey: string, credential: CredentialScope): Buffer {
@@ -20,7 +24,8 @@ export class SigningKeys {
     const cached = this.#cache.get(name);
     if (cached !== undefined && cached.secretKey === secretKey) return cached.key;
     const key = deriveSigningKey(secretKey, credential);
-    this.#cache.set(name, { secretKey, key });
+    // A copy: a string that was cut out of a header keeps the whole header in memory.
+    this.#cache.set(Buffer.from(name, 'utf16le').toString('utf16le'), { secretKey, key });
     return key;
   }
 }
