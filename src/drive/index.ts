@@ -12,3 +12,4 @@ export { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
 export { SharedDrive } from './shared-drive.js';
 export { serveDrives, type ServedDrives } from './remote/serve-drives.js';
 export type { CallCounts, DriveCalls } from './call-meter.js';
+export { requirePosix } from './platform.js';

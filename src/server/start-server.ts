@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { silentLog, UsageError, type Log } from '../base/index.js';
+import { requirePosix } from '../drive/index.js';
 import { reachableHosts, requireCertificate, urlOf } from '../net/index.js';
 import { openServer } from './server.js';
 import { checkKeys, DEFAULT_ACCESS_KEY, DEFAULT_SECRET_KEY } from './settings/index.js';
@@ -46,6 +47,7 @@ const CLOSE_LIMIT_MS = 5000;
 
 /** Starts a server in this process. Throws a UsageError where it cannot start. */
 export async function startServer(options: StartServerOptions = {}): Promise<RunningServer> {
+  requirePosix('run the server');
   const { accessKey = DEFAULT_ACCESS_KEY, secretKey = DEFAULT_SECRET_KEY, port = 0, address = '127.0.0.1' } = options;
   checkKeys(accessKey, secretKey, { access: 'the option accessKey', secret: 'the option secretKey' });
   const certificate = options.certsDir === undefined ? undefined : await requireCertificate(options.certsDir);

@@ -23,6 +23,7 @@ import type {
   WalkOptions,
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
+import { requirePosix } from '../platform.js';
 import { DriveThreads } from './drive-threads.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { walkBatches } from './local-walk.js';
@@ -58,6 +59,7 @@ export class LocalDrive implements Drive {
 
   /** Starts the drive's thread. The folder need not be there yet: calls then say `drive-not-found` until it is. */
   constructor(folder: string, options: LocalDriveOptions = {}) {
+    if (options.isReadOnly !== true) requirePosix(`write to the drive ${folder}`);
     const thread = (options.startThread ?? startOwnThread)({
       root: folder,
       arena: arenaMemory(),

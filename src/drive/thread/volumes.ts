@@ -118,7 +118,7 @@ export class Volumes {
   async writeFile(volume: string, path: string, bytes: Uint8Array, isFormatting = false): Promise<void> {
     const { root, area, syncs } = this;
     root.check();
-    const file = root.resolve(volume, path);
+    const file = root.resolveForWriting(volume, path);
     const temporary = randomUUID();
     const from = area.path(temporary, 'file');
     try {

@@ -226,7 +226,7 @@ async function* planKeys(
 /** Why no file can have that name: as a path, a key may lead out of the target folder or to another key's file. */
 export function refusalOf(key: string, sizeBytes: number): Error | undefined {
   const isFolder = key.endsWith('/');
-  const parts = (isFolder ? key.slice(0, -1) : key).split('/');
+  const parts = (isFolder ? key.slice(0, -1) : key).split(process.platform === 'win32' ? /[\\/]/ : '/');
   const [odd] = parts.filter((part) => part === '' || part === '.' || part === '..' || part.includes('\0'));
   if (odd === undefined && (!isFolder || sizeBytes === 0)) return undefined;
   const why =

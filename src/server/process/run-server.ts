@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 
 import type { Log } from '../../base/index.js';
+import { requirePosix } from '../../drive/index.js';
 import { loadAuthorities, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
@@ -48,6 +49,7 @@ interface RunOptions {
 
 /** Runs until SIGTERM, SIGINT or an operator's order to stop; gives the exit code. Throws a UsageError where the server cannot start. */
 export async function runServer(options: RunOptions): Promise<number> {
+  requirePosix('run the server');
   const { isJson, isQuiet } = options;
   const log = sparingLog(
     isJson ? jsonLog(process.stdout, isQuiet) : humanLog((line) => process.stderr.write(`${line}\n`), isQuiet),

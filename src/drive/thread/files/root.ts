@@ -9,6 +9,7 @@ import { encodeOldFolder, SYSTEM_VOLUME } from '../../../format/index.js';
 import type { DriveState } from '../../drive.js';
 import { driveFailure, isErrno } from '../../failures.js';
 import { checkName, checkPath } from './names.js';
+import { Spelling } from './spelling.js';
 
 /** First piece of a file that is wanted whole: most small files end within it, and asking for more than there is costs nothing. */
 export const WHOLE_FILE_BYTES = 64 * 1024;
@@ -31,10 +32,12 @@ export class DriveRoot {
   oldFolder: Uint8Array | undefined;
   #identity: Identity = { state: 'online' };
   #formatStamp = '';
+  readonly #spelling: Spelling;
 
   constructor(path: string) {
     this.path = path;
     this.tmp = `${path}/${SYSTEM_VOLUME}/tmp`;
+    this.#spelling = new Spelling(path);
   }
 
   get state(): DriveState {
@@ -49,15 +52,38 @@ export class DriveRoot {
   /** Every later check insists on this id in format.json. */
   attach(id: string): void {
     this.#id = id;
+    this.#spelling.reset();
     this.#formatStamp = '';
   }
 
+  /** Throws volume-not-found if the file system takes the name for that of another volume. */
   folderOf(volume: string): string {
-    return `${this.path}/${checkName(volume)}`;
+    return this.#exactly(checkName(volume), 'file-not-found');
   }
 
+  /** The path of something to read or remove. Throws file-not-found if the file system takes it for another. */
   resolve(volume: string, path: string): string {
-    return `${this.path}/${checkName(volume)}/${checkPath(path)}`;
+    return this.#exactly(`${checkName(volume)}/${checkPath(path)}`, 'file-not-found');
+  }
+
+  /** The path of something to write. Throws file-name-invalid if the file system takes it for another. */
+  resolveForWriting(volume: string, path: string): string {
+    return this.#exactly(`${checkName(volume)}/${checkPath(path)}`, 'file-name-invalid');
+  }
+
+  #exactly(path: string, code: 'file-not-found' | 'file-name-invalid'): string {
+    let conflict: string | undefined;
+    try {
+      conflict = this.#spelling.conflictIn(path);
+    } catch (error) {
+      throw driveFailure(error, `look up ${path}`, this.path);
+    }
+    if (conflict === undefined) return `${this.path}/${path}`;
+    throw new StorageError(
+      conflict.includes('/') ? code : 'volume-not-found',
+      `drive ${this.path} ignores letter case or Unicode normalization in names and stores ${conflict} under another spelling`,
+      { drive: this.path },
+    );
   }
 
   /**

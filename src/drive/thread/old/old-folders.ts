@@ -37,7 +37,7 @@ export function adoptOldFolder(
   path: string,
 ): Promise<void> | undefined {
   if (root.oldFolder === undefined || !path.endsWith(DIRECTORY_SUFFIX)) return undefined;
-  const objectFolder = root.resolve(volume, path);
+  const objectFolder = root.resolveForWriting(volume, path);
   const meta = readOldFolder(root, objectFolder);
   return meta === undefined
     ? undefined

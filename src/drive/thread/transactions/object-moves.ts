@@ -32,7 +32,13 @@ export class ObjectMoves {
   putIn(transaction: string, state: StagedState): void {
     const { area, root } = this.tools;
     const volumeFolder = root.folderOf(state.volume);
-    if (state.isNew) makeFolder(state.objectFolder, volumeFolder);
+    // A key with another spelling may have been committed since this one was staged.
+    root.resolveForWriting(state.volume, state.path);
+    if (state.isNew) {
+      makeFolder(state.objectFolder, volumeFolder);
+      // Some file systems change the spelling of a new name, and the object would be listed under another key.
+      root.resolveForWriting(state.volume, state.path);
+    }
     for (const [name, source] of state.dataDirs) {
       const target = `${state.objectFolder}/${name}`;
       if (name === LEGACY_DATA_DIR) {

@@ -63,7 +63,7 @@ export class Transactions {
     const { root, area, writers, spares } = this.tools;
     // Another disk in its place would get this drive's shard.
     root.check();
-    const objectFolder = root.resolve(volume, path);
+    const objectFolder = root.resolveForWriting(volume, path);
     const action = `stage a change of ${volume}/${path}`;
     const current = readCurrent(root, volume, objectFolder, change, action);
     const { isNew, newest, plan } = planChange(current, change);
