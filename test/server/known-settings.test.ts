@@ -48,7 +48,7 @@ describe('settings of MinIO', () => {
       }),
     ).toEqual({
       missed: [
-        expect.stringMatching(/^MINIO_LAMBDA_WEBHOOK_ENABLE_a, MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: objects are not/),
+        expect.stringMatching(/^MINIO_LAMBDA_WEBHOOK_ENABLE_a, MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: Object Lambda is/),
       ],
       idle: ['MINIO_SCANNER_SPEED', 'MINIO_DEFAULT_BUCKETS'],
     });

@@ -1,10 +1,10 @@
-/** Every setting that administrators store with the drives: the one table that commands, checks, help, the environment and the docs go by. */
+/** All stored settings. Commands, validation, help, environment variables and the docs derive from this table. */
 import * as identities from './identities.js';
 import { EVENT_TARGETS, LAMBDA_WEBHOOK, LOG_TARGETS } from './messages.js';
 import * as serving from './serving.js';
 import { idle, type Setting, type Subsystem } from './setting.js';
 
-/** In the order in which people are shown them. */
+/** In display order. */
 export const SUBSYSTEMS = [
   serving.SITE,
   serving.API,
@@ -37,7 +37,7 @@ type NamesIn<S> = S extends Subsystem<infer Name, infer Key> ? `${Name}.${Key}` 
 export type SettingName = NamesIn<(typeof SUBSYSTEMS)[number]>;
 
 /** Every subsystem has it. */
-export const COMMENT: Setting = idle('comment', 'sentence', '', 'a note for people', { isFormer: true });
+export const COMMENT: Setting = idle('comment', 'sentence', '', 'free-text comment', { isFormer: true });
 
 const byName = new Map<string, Subsystem>(SUBSYSTEMS.map((subsystem) => [subsystem.name, subsystem]));
 

@@ -1,39 +1,39 @@
-/** Whom the server tells what happened: programs that wait for changes of objects, and those that keep logs. */
+/** Targets for bucket notifications, the audit log and the server log. */
 import { idle, kept, setting, subsystem, type Setting, type Subsystem } from './setting.js';
 
-const enable = setting('enable', 'on|off', 'off', 'it is told');
+const enable = setting('enable', 'on|off', 'off', 'enable this target');
 const format = setting(
   'format',
   'namespace|access',
   'namespace',
-  '`namespace`: a row for each object; `access`: for each event',
+  '`namespace` keeps one entry per object, `access` one per event',
 );
-const token = setting('auth_token', 'string', '', 'Authorization header for it', { isSecret: true });
-const certificate = setting('client_cert', 'path', '', 'certificate to show to it');
-const privateKey = setting('client_key', 'path', '', 'its private key');
-const tls = setting('tls', 'on|off', 'off', 'over TLS');
-const skipVerify = setting('tls_skip_verify', 'on|off', 'off', 'its certificate is not checked');
-const connections = setting('max_open_connections', 'number', '2', 'most connections to it; mts opens one');
-const password = setting('password', 'string', '', 'his password', { isSecret: true });
+const token = setting('auth_token', 'string', '', 'token for the Authorization header', { isSecret: true });
+const certificate = setting('client_cert', 'path', '', 'client certificate file for mutual TLS');
+const privateKey = setting('client_key', 'path', '', 'private key file of the client certificate');
+const tls = setting('tls', 'on|off', 'off', 'connect with TLS');
+const skipVerify = setting('tls_skip_verify', 'on|off', 'off', 'skip verification of the target’s TLS certificate');
+const connections = setting('max_open_connections', 'number', '2', 'maximum number of connections; mts opens one');
+const password = setting('password', 'string', '', 'password of the user', { isSecret: true });
 
 const queueFolder = setting(
   'queue_dir',
   'path',
   '',
-  'folder where events wait for it; empty: one on a drive of the server',
+  'directory for undelivered events; if empty, the node’s first drive is used',
 );
-const queueLimit = setting('queue_limit', 'number', '0', 'events that may wait; 0: 100000');
+const queueLimit = setting('queue_limit', 'number', '0', 'maximum number of queued events; 0 means 100000');
 
 const kafka = [
-  setting('topic', 'string', '', 'topic'),
-  setting('brokers', 'csv', '', 'addresses of brokers', { isRequired: true }),
-  setting('sasl_username', 'string', '', 'user'),
-  setting('sasl_password', 'string', '', 'his password', { isSecret: true }),
-  setting('sasl_mechanism', 'plain|sha256|sha512', 'plain', 'how they sign in'),
-  setting('client_tls_cert', 'path', '', 'certificate to show to it'),
-  setting('client_tls_key', 'path', '', 'its private key'),
-  idle('tls_client_auth', '0..4', '0', 'whether brokers ask for a certificate, as Go numbers it'),
-  setting('sasl', 'on|off', 'off', 'users sign in'),
+  setting('topic', 'string', '', 'topic to publish to'),
+  setting('brokers', 'csv', '', 'comma-separated broker addresses', { isRequired: true }),
+  setting('sasl_username', 'string', '', 'user name'),
+  setting('sasl_password', 'string', '', 'password of the user', { isSecret: true }),
+  setting('sasl_mechanism', 'plain|sha256|sha512', 'plain', 'SASL mechanism'),
+  setting('client_tls_cert', 'path', '', 'client certificate file for mutual TLS'),
+  setting('client_tls_key', 'path', '', 'private key file of the client certificate'),
+  idle('tls_client_auth', '0..4', '0', 'client authentication policy, as a Go ClientAuthType number'),
+  setting('sasl', 'on|off', 'off', 'authenticate with SASL'),
   tls,
   skipVerify,
 ] as const;
@@ -43,14 +43,16 @@ const notify = <const Name extends string, Key extends string>(
   what: string,
   settings: readonly Setting<Key>[],
 ): Subsystem<`notify_${Name}`, Key | 'enable'> =>
-  subsystem<`notify_${Name}`, Key | 'enable'>(`notify_${name}`, `events for ${what}`, { hasTargets: true }, [
-    enable,
-    ...settings,
-  ]);
+  subsystem<`notify_${Name}`, Key | 'enable'>(
+    `notify_${name}`,
+    `bucket notifications to ${what}`,
+    { hasTargets: true },
+    [enable, ...settings],
+  );
 
 export const EVENT_TARGETS = [
-  notify('webhook', 'a web address', [
-    setting('endpoint', 'url', '', 'the address', { isRequired: true }),
+  notify('webhook', 'a webhook', [
+    setting('endpoint', 'url', '', 'webhook URL', { isRequired: true }),
     token,
     queueLimit,
     queueFolder,
@@ -58,17 +60,22 @@ export const EVENT_TARGETS = [
     privateKey,
   ]),
   notify('amqp', 'AMQP, such as RabbitMQ', [
-    setting('url', 'uri', '', 'its address, `amqp://USER:PASSWORD@HOST:PORT`', { isRequired: true }),
-    setting('exchange', 'string', '', 'exchange; empty: the queue that the routing key names'),
-    setting('exchange_type', 'string', '', 'its type, with which it is made where it is missing; empty: it is there'),
+    setting('url', 'uri', '', 'broker URL, `amqp://USER:PASSWORD@HOST:PORT`', { isRequired: true }),
+    setting('exchange', 'string', '', 'exchange name; if empty, the routing key names a queue'),
+    setting(
+      'exchange_type',
+      'string',
+      '',
+      'type with which to declare the exchange; if empty, the exchange must exist',
+    ),
     setting('routing_key', 'string', '', 'routing key'),
-    setting('mandatory', 'on|off', 'off', 'messages that no queue takes are sent again'),
-    setting('durable', 'on|off', 'off', 'the exchange outlives the broker'),
-    idle('no_wait', 'on|off', 'off', 'the exchange is not waited for'),
-    setting('internal', 'on|off', 'off', 'must be off: an internal exchange is not for publishers'),
-    setting('auto_deleted', 'on|off', 'off', 'the exchange goes with its last queue'),
-    setting('delivery_mode', '0|1|2', '0', '2: messages outlive the broker'),
-    idle('publisher_confirms', 'on|off', 'off', 'the broker confirms each message: it always does'),
+    setting('mandatory', 'on|off', 'off', 'retry messages that are not routed to any queue'),
+    setting('durable', 'on|off', 'off', 'declare a durable exchange'),
+    idle('no_wait', 'on|off', 'off', 'do not wait for the exchange declaration'),
+    setting('internal', 'on|off', 'off', 'must be `off`, because clients cannot publish to an internal exchange'),
+    setting('auto_deleted', 'on|off', 'off', 'delete the exchange when its last queue is unbound'),
+    setting('delivery_mode', '0|1|2', '0', 'set to 2 for persistent messages'),
+    idle('publisher_confirms', 'on|off', 'off', 'use publisher confirms; mts always does'),
     queueLimit,
     queueFolder,
   ]),
@@ -76,48 +83,48 @@ export const EVENT_TARGETS = [
     ...kafka,
     queueLimit,
     queueFolder,
-    idle('version', 'string', '', 'release of the brokers: they are asked'),
-    idle('batch_size', 'number', '0', 'events that are sent at once: as many as wait'),
-    idle('batch_commit_timeout', 'duration', '0s', 'how long a batch waits for more'),
-    setting('compression_codec', 'none|snappy|gzip|lz4|zstd', '', 'how messages are compressed: gzip or snappy', {
+    idle('version', 'string', '', 'Kafka version; mts detects it'),
+    idle('batch_size', 'number', '0', 'events per batch; mts sends those that are queued'),
+    idle('batch_commit_timeout', 'duration', '0s', 'maximum time to wait for a full batch'),
+    setting('compression_codec', 'none|snappy|gzip|lz4|zstd', '', 'message compression: `gzip` or `snappy`', {
       variables: ['MINIO_NOTIFY_KAFKA_PRODUCER_COMPRESSION_CODEC'],
     }),
-    idle('compression_level', 'string', '', 'how much'),
+    idle('compression_level', 'string', '', 'compression level'),
   ]),
   notify('mqtt', 'MQTT', [
-    setting('broker', 'uri', '', 'its address, `tcp://HOST:PORT`', { isRequired: true }),
-    setting('topic', 'string', '', 'topic', { isRequired: true }),
+    setting('broker', 'uri', '', 'broker URL, `tcp://HOST:PORT`', { isRequired: true }),
+    setting('topic', 'string', '', 'topic to publish to', { isRequired: true }),
     password,
-    setting('username', 'string', '', 'user'),
-    setting('qos', '0|1|2', '0', 'quality of service; 0: 1, since the broker is to confirm each message'),
-    setting('keep_alive_interval', 'duration', '0s', 'how often the connection is tried; 0: 10s'),
-    idle('reconnect_interval', 'duration', '0s', 'longest pause before connecting again'),
+    setting('username', 'string', '', 'user name'),
+    setting('qos', '0|1|2', '0', 'quality of service; 0 is sent as 1 so that messages are acknowledged'),
+    setting('keep_alive_interval', 'duration', '0s', 'keep-alive interval; 0 means 10s'),
+    idle('reconnect_interval', 'duration', '0s', 'maximum delay before reconnecting'),
     queueFolder,
     queueLimit,
   ]),
   notify('nats', 'NATS', [
-    setting('address', 'address', '', 'its address', { isRequired: true }),
-    setting('subject', 'string', '', 'subject', { isRequired: true }),
-    setting('username', 'string', '', 'user'),
+    setting('address', 'address', '', 'server address, `HOST:PORT`', { isRequired: true }),
+    setting('subject', 'string', '', 'subject to publish to', { isRequired: true }),
+    setting('username', 'string', '', 'user name'),
     password,
-    setting('token', 'string', '', 'token', { isSecret: true }),
+    setting('token', 'string', '', 'authentication token', { isSecret: true }),
     tls,
     skipVerify,
-    setting('cert_authority', 'path', '', 'who stands behind its certificate'),
+    setting('cert_authority', 'path', '', 'CA certificate file for verifying the server'),
     certificate,
     privateKey,
-    setting('ping_interval', 'number', '0', 'seconds between two looks at the connection; 0: 120'),
-    setting('jetstream', 'on|off', 'off', 'to JetStream, which keeps them'),
-    setting('streaming', 'on|off', 'off', 'must be off: NATS Streaming has ended'),
-    idle('streaming_async', 'on|off', 'off', 'its confirmations are not waited for'),
-    idle('streaming_max_pub_acks_in_flight', 'number', '0', 'how many may be open'),
-    idle('streaming_cluster_id', 'string', '', 'name of its cluster', { isFormer: true }),
+    setting('ping_interval', 'number', '0', 'ping interval in seconds; 0 means 120'),
+    setting('jetstream', 'on|off', 'off', 'publish to JetStream'),
+    setting('streaming', 'on|off', 'off', 'must be `off`, because NATS Streaming is discontinued'),
+    idle('streaming_async', 'on|off', 'off', 'publish to NATS Streaming asynchronously'),
+    idle('streaming_max_pub_acks_in_flight', 'number', '0', 'maximum number of unacknowledged messages'),
+    idle('streaming_cluster_id', 'string', '', 'NATS Streaming cluster ID', { isFormer: true }),
     queueFolder,
     queueLimit,
   ]),
   notify('nsq', 'NSQ', [
-    setting('nsqd_address', 'address', '', 'its address', { isRequired: true }),
-    setting('topic', 'string', '', 'topic', { isRequired: true }),
+    setting('nsqd_address', 'address', '', 'server address, `HOST:PORT`', { isRequired: true }),
+    setting('topic', 'string', '', 'topic to publish to', { isRequired: true }),
     tls,
     skipVerify,
     queueFolder,
@@ -126,7 +133,7 @@ export const EVENT_TARGETS = [
   notify('mysql', 'MySQL or MariaDB', [
     format,
     setting('dsn_string', 'string', '', '`USER:PASSWORD@tcp(HOST:PORT)/DATABASE`', { isRequired: true }),
-    setting('table', 'string', '', 'table', { isRequired: true }),
+    setting('table', 'string', '', 'table name', { isRequired: true }),
     queueFolder,
     queueLimit,
     connections,
@@ -136,67 +143,64 @@ export const EVENT_TARGETS = [
     setting('connection_string', 'string', '', '`host=HOST port=PORT dbname=DATABASE user=USER password=PASSWORD`', {
       isRequired: true,
     }),
-    setting('table', 'string', '', 'table', { isRequired: true }),
+    setting('table', 'string', '', 'table name', { isRequired: true }),
     queueFolder,
     queueLimit,
     connections,
   ]),
   notify('elasticsearch', 'Elasticsearch or OpenSearch', [
-    setting('url', 'url', '', 'its address', { isRequired: true }),
+    setting('url', 'url', '', 'server URL', { isRequired: true }),
     format,
-    setting('index', 'string', '', 'index', { isRequired: true }),
+    setting('index', 'string', '', 'index name', { isRequired: true }),
     queueFolder,
     queueLimit,
-    setting('username', 'string', '', 'user'),
+    setting('username', 'string', '', 'user name'),
     password,
   ]),
   notify('redis', 'Redis', [
     format,
-    setting('address', 'address', '', 'its address', { isRequired: true }),
+    setting('address', 'address', '', 'server address, `HOST:PORT`', { isRequired: true }),
     setting('key', 'string', '', 'key of the hash or list', { isRequired: true }),
     password,
-    setting('user', 'string', '', 'user'),
+    setting('user', 'string', '', 'user name'),
     queueFolder,
     queueLimit,
   ]),
 ] as const;
 
-const endpoint = setting('endpoint', 'url', '', 'the address', { isRequired: true });
+const endpoint = setting('endpoint', 'url', '', 'webhook URL', { isRequired: true });
 const address = [enable, endpoint, token, certificate, privateKey] as const;
 const queue = [
-  setting('queue_size', 'count', '100000', 'records that may wait'),
-  setting('queue_dir', 'path', '', 'folder where they wait; empty: in memory'),
+  setting('queue_size', 'count', '100000', 'maximum number of queued records'),
+  setting('queue_dir', 'path', '', 'directory for undelivered records; if empty, they are kept in memory'),
 ] as const;
-/** How records get to a web address: one by one, until each has arrived. */
+/** Records are sent to a webhook one at a time and retried until they are delivered. */
 const delivery = [
   ...queue,
-  idle('batch_size', 'count', '1', 'records that are sent at once'),
-  idle('max_retry', 'number', '0', 'how often a record is sent again; 0: until it arrives'),
-  idle('retry_interval', 'duration', '3s', 'pause before that'),
-  idle('http_timeout', 'duration', '5s', 'how long it may take to answer'),
+  idle('batch_size', 'count', '1', 'records per batch'),
+  idle('max_retry', 'number', '0', 'maximum number of retries; 0 means unlimited'),
+  idle('retry_interval', 'duration', '3s', 'delay between retries'),
+  idle('http_timeout', 'duration', '5s', 'request timeout'),
 ] as const;
 
 export const LOG_TARGETS = [
-  subsystem('logger_webhook', 'the log for a web address', { isLive: true, hasTargets: true }, [
+  subsystem('logger_webhook', 'server log to a webhook', { isLive: true, hasTargets: true }, [
     ...address,
-    idle('proxy', 'url', '', 'way to it; mts goes by HTTP_PROXY and HTTPS_PROXY'),
+    idle('proxy', 'url', '', 'proxy URL; mts uses HTTP_PROXY and HTTPS_PROXY'),
     ...delivery,
   ]),
-  subsystem('audit_webhook', 'a record of every request for a web address', { isLive: true, hasTargets: true }, [
-    ...address,
-    ...delivery,
-  ]),
-  subsystem('audit_kafka', 'a record of every request for Kafka', { isLive: true, hasTargets: true }, [
+  subsystem('audit_webhook', 'audit log to a webhook', { isLive: true, hasTargets: true }, [...address, ...delivery]),
+  subsystem('audit_kafka', 'audit log to Kafka', { isLive: true, hasTargets: true }, [
     enable,
     ...kafka,
-    idle('version', 'string', '', 'release of the brokers'),
+    idle('version', 'string', '', 'Kafka version'),
     ...queue,
   ]),
 ] as const;
 
 export const LAMBDA_WEBHOOK = subsystem(
   'lambda_webhook',
-  'a web address that changes objects on their way out',
-  { hasTargets: true, missing: 'objects are not transformed on their way out' },
+  'Object Lambda webhook',
+  { hasTargets: true, missing: 'Object Lambda is not supported' },
   kept(address),
 );

@@ -1,4 +1,4 @@
-/** What is known of a setting, and of those that belong together. */
+/** Definitions of settings and of the subsystems that group them. */
 import type { ValueType } from '../value-types.js';
 
 export interface Setting<Key extends string = string> {
@@ -6,15 +6,15 @@ export interface Setting<Key extends string = string> {
   readonly type: ValueType;
   readonly default: string;
   readonly meaning: string;
-  /** Kept for MinIO: this server does not act on it. */
+  /** Stored for MinIO only: this server does not apply it. */
   readonly isIdle?: true;
-  /** Must not be empty where its subsystem is on. */
+  /** Must not be empty if its subsystem is enabled. */
   readonly isRequired?: true;
   /** Exported, but not shown. */
   readonly isSecret?: true;
-  /** Of former releases: shown where it is set. */
+  /** Deprecated: shown only if it is set. */
   readonly isFormer?: true;
-  /** Of the environment, beside MINIO_<SUBSYSTEM>_<KEY>, which counts more. */
+  /** Alternative environment variables. MINIO_<SUBSYSTEM>_<KEY> overrides them. */
   readonly variables?: readonly string[];
 }
 
@@ -23,18 +23,18 @@ type SettingFlags = Omit<Setting, 'key' | 'type' | 'default' | 'meaning' | 'isId
 export interface Subsystem<Name extends string = string, Key extends string = string> {
   readonly name: Name;
   readonly meaning: string;
-  /** What is set counts at once on all nodes; else when they start again. */
+  /** Changes take effect immediately on all nodes instead of after a restart. */
   readonly isLive?: true;
-  /** Several of them, each with a name: `notify_webhook:primary`. */
+  /** Supports several named targets, such as `notify_webhook:primary`. */
   readonly hasTargets?: true;
-  /** What it means that this server does none of it. */
+  /** Set if the subsystem is unsupported: the consequence for the operator. */
   readonly missing?: string;
-  /** Of former releases. */
+  /** Deprecated. */
   readonly isFormer?: true;
   readonly settings: readonly Setting<Key>[];
 }
 
-/** One that this server acts on. */
+/** A setting that this server applies. */
 export const setting = <const Key extends string>(
   key: Key,
   type: ValueType,
@@ -43,7 +43,7 @@ export const setting = <const Key extends string>(
   flags: SettingFlags = {},
 ): Setting<Key> => ({ key, type, default: value, meaning, ...flags });
 
-/** One that is kept for MinIO. */
+/** A setting that is stored for MinIO only. */
 export const idle = <const Key extends string>(
   key: Key,
   type: ValueType,
@@ -52,7 +52,7 @@ export const idle = <const Key extends string>(
   flags: SettingFlags = {},
 ): Setting<Key> => ({ ...setting(key, type, value, meaning, flags), isIdle: true });
 
-/** Those that another subsystem acts on, where this one does not. */
+/** Reuses the settings of another subsystem as stored for MinIO only. */
 export const kept = <Key extends string>(settings: readonly Setting<Key>[]): readonly Setting<Key>[] =>
   settings.map((one) => ({ ...one, isIdle: true }));
 

@@ -1,26 +1,28 @@
 /**
- * Every variable of MinIO's environment, and what becomes of it here: those that stand for a setting of `mts admin config` come from its
- * table, the others are here. docs/settings.md shows both. Of several rows that fit a name the first counts.
+ * How mts treats each of MinIO's environment variables. Variables for stored settings come from the settings table, and
+ * the rest are listed here. docs/settings.md shows both. The first row that matches a name applies.
  */
 import { SUBSYSTEMS, variablesOf, type Subsystem } from '../../config/index.js';
 
 /**
- * honoured: it does what it does for MinIO. refused: the server does not start, for passing over it would open a door or lose what was promised. not
- * served: mts lacks what it sets up, and the log says once what that means. no effect: it tunes MinIO's insides, and the log names it.
+ * - honoured: applied as in MinIO.
+ * - refused: prevents startup, because ignoring it would weaken security or break a guarantee.
+ * - not served: enables an unsupported feature; the consequence is logged once.
+ * - no effect: tunes MinIO's internals; its name is logged.
  */
 export type Treatment = 'honoured' | 'refused' | 'not served' | 'no effect';
 
 export interface KnownSetting {
-  /** A name, or what names begin with and a star. */
+  /** A name, or a prefix followed by `*`. */
   readonly name: string;
   readonly treatment: Treatment;
-  /** honoured: what it is; else what it means that it is not. */
+  /** The description of a supported variable, or the consequence of not applying it. */
   readonly meaning: string;
-  /** refused: what to do. */
+  /** The fix for a rejected variable. */
   readonly remedy?: string;
-  /** The value for which mts does what is wanted without more ado. */
+  /** The value that matches what mts does anyway. */
   readonly fulfilledBy?: 'on' | 'off';
-  /** refused: only where the server may change what is on the drives. */
+  /** Rejected only if the server can write to the drives. */
   readonly isAboutChanges?: true;
 }
 
@@ -29,130 +31,117 @@ type Row = readonly [name: string, meaning: string, more?: Omit<KnownSetting, 'n
 const rows = (treatment: Treatment, ...list: readonly Row[]): KnownSetting[] =>
   list.map(([name, meaning, more]) => ({ name, treatment, meaning, ...more }));
 
-/** For what mts lacks for new objects only. */
+/** For unsupported features that affect only writes. */
 const ABOUT_CHANGES = {
   fulfilledBy: 'off',
   isAboutChanges: true,
-  remedy: 'unset it, or start with --read-only, which changes nothing',
+  remedy: 'unset it, or start with --read-only',
 } as const;
-const ASKS_ANOTHER = 'another server decides who may do what, and mts does not ask it';
-const ASKS_ANOTHER_REMEDY = { remedy: 'unset it where whoever has the root keys may do everything' };
-const ASKS_MINKMS = 'it is of the commercial KMS of MinIO, whose protocol mts does not speak: its keys cannot be had';
-const ASKS_MINKMS_REMEDY = { remedy: 'unset it to serve what is not encrypted, or have the keys in a KES server' };
-const OLD_RECORDS = 'it promises a record of every request by an old name';
-const OLD_RECORDS_REMEDY = {
+const EXTERNAL_AUTHORIZATION = 'external authorization (policy plugin or OPA) is not supported';
+const EXTERNAL_AUTHORIZATION_REMEDY = {
+  remedy: 'unset it if the stored policies and unrestricted root access are acceptable',
+};
+const MINIO_KMS = 'MinIO’s commercial KMS is not supported, so its keys are unavailable';
+const MINIO_KMS_REMEDY = { remedy: 'unset it to serve unencrypted objects only, or use a KES server' };
+const OLD_AUDIT_LOG = 'this obsolete audit log setting is not supported';
+const OLD_AUDIT_LOG_REMEDY = {
   remedy: 'set MINIO_AUDIT_WEBHOOK_ENABLE=on and MINIO_AUDIT_WEBHOOK_ENDPOINT instead',
 };
 
-/** Variables that are no settings of `mts admin config`. */
+/** Variables that have no stored setting. */
 export const OWN_SETTINGS: readonly KnownSetting[] = [
   ...rows(
     'honoured',
-    ['MINIO_ROOT_USER', 'access key of the root user, at least 3 characters, without `=` and `,`'],
-    ['MINIO_ROOT_PASSWORD', 'its secret key, at least 8 characters'],
-    ['MINIO_ACCESS_KEY', 'MINIO_ROOT_USER as releases until 2021 called it'],
-    ['MINIO_SECRET_KEY', 'MINIO_ROOT_PASSWORD as releases until 2021 called it'],
-    ['MINIO_ROOT_USER_FILE', 'file with the access key; a relative name is looked for in `/run/secrets` first'],
-    ['MINIO_ROOT_PASSWORD_FILE', 'file with the secret key'],
-    ['MINIO_ACCESS_KEY_FILE', 'the same as MINIO_ROOT_USER_FILE, which wins'],
-    ['MINIO_SECRET_KEY_FILE', 'the same as MINIO_ROOT_PASSWORD_FILE, which wins'],
-    [
-      'MINIO_ROOT_USER_OLD',
-      'access key of the root user before it was changed: what is sealed with it opens, and his access keys stay his',
-    ],
-    ['MINIO_ROOT_PASSWORD_OLD', 'the secret key of before'],
-    ['MINIO_ACCESS_KEY_OLD', 'the same as MINIO_ROOT_USER_OLD'],
-    ['MINIO_SECRET_KEY_OLD', 'the same as MINIO_ROOT_PASSWORD_OLD'],
-    ['MINIO_CONFIG_ENV_FILE', 'file with settings, `NAME=value` a line, which win over all others'],
-    ['MINIO_VOLUMES', 'the drives, where the command line names none'],
-    ['MINIO_ARGS', 'the same; wins over MINIO_VOLUMES'],
-    ['MINIO_ENDPOINTS', 'the same, where neither of these is set'],
-    ['MINIO_OPTS', 'flags; what is typed wins'],
+    ['MINIO_ROOT_USER', 'access key of the root user: at least 3 characters, without `=` or `,`'],
+    ['MINIO_ROOT_PASSWORD', 'secret key of the root user: at least 8 characters'],
+    ['MINIO_ACCESS_KEY', 'older name of MINIO_ROOT_USER'],
+    ['MINIO_SECRET_KEY', 'older name of MINIO_ROOT_PASSWORD'],
+    ['MINIO_ROOT_USER_FILE', 'file that contains the access key; a relative path is tried in `/run/secrets` first'],
+    ['MINIO_ROOT_PASSWORD_FILE', 'file that contains the secret key'],
+    ['MINIO_ACCESS_KEY_FILE', 'older name of MINIO_ROOT_USER_FILE, which overrides it'],
+    ['MINIO_SECRET_KEY_FILE', 'older name of MINIO_ROOT_PASSWORD_FILE, which overrides it'],
+    ['MINIO_ROOT_USER_OLD', 'previous root access key, for rotating the root credentials'],
+    ['MINIO_ROOT_PASSWORD_OLD', 'previous root secret key, for rotating the root credentials'],
+    ['MINIO_ACCESS_KEY_OLD', 'older name of MINIO_ROOT_USER_OLD'],
+    ['MINIO_SECRET_KEY_OLD', 'older name of MINIO_ROOT_PASSWORD_OLD'],
+    ['MINIO_CONFIG_ENV_FILE', 'file with one `NAME=value` per line; overrides the environment'],
+    ['MINIO_VOLUMES', 'drives to use if the command line has none'],
+    ['MINIO_ARGS', 'alternative to MINIO_VOLUMES that overrides it'],
+    ['MINIO_ENDPOINTS', 'drives to use if neither MINIO_ARGS nor MINIO_VOLUMES is set'],
+    ['MINIO_OPTS', 'server flags; the command line overrides them'],
     ['MINIO_ADDRESS', '`HOST:PORT` to listen on'],
-    ['MINIO_BROWSER', '`off`: browsers get no web console'],
+    ['MINIO_BROWSER', 'set to `off` to disable the web console'],
     ['MINIO_BROWSER_REDIRECT_URL', 'public URL of the web console behind a reverse proxy'],
     ['MINIO_SERVER_URL', 'public URL of the S3 API, used in the presigned URLs that the web console creates'],
-    ['MINIO_CONSOLE_ADDRESS', '`HOST:PORT` of the web console, where it is not to be at the server’s own'],
-    ['MINIO_DOMAIN', 'domains whose subdomains are buckets, with commas between them'],
-    ['MINIO_ERASURE_SET_DRIVE_COUNT', 'drives of an erasure set'],
-    ['MINIO_KMS_SECRET_KEY', 'key that objects are encrypted with, `NAME:BASE64`'],
-    ['MINIO_KMS_SECRET_KEY_FILE', 'file with it'],
-    ['MINIO_KMS_MASTER_KEY', 'the key of releases until 2021, `NAME:HEX`, which only opens what they encrypted'],
-    ['MINIO_KMS_MASTER_KEY_FILE', 'file with it'],
-    ['MINIO_KMS_KES_ENDPOINT', '`https://HOST:7373` of a KES server that has the keys; several with commas or ranges'],
-    [
-      'MINIO_KMS_KES_KEY_NAME',
-      'name of the key there that encrypts where none is named; it is made where there is none',
-    ],
-    ['MINIO_KMS_KES_API_KEY', 'what the KES server knows this one by, `kes:v1:...`'],
-    ['MINIO_KMS_KES_CERT_FILE', 'the same as a certificate'],
-    ['MINIO_KMS_KES_KEY_FILE', 'its private key'],
-    ['MINIO_KMS_KES_KEY_PASSWORD', 'the password of that, if it has one'],
-    [
-      'MINIO_KMS_KES_CAPATH',
-      'file or folder with who stands behind the certificate of the KES server, in place of `CAs`',
-    ],
-    ['MINIO_KMS_AUTO_ENCRYPTION', '`on`: new objects are encrypted also where neither client nor bucket ask for it'],
-    ['MINIO_SSE_AUTO_ENCRYPTION', 'the same'],
-    ['MINIO_CERT_PASSWD', 'password of the private keys of certificates'],
-    ['MINIO_PROMETHEUS_AUTH_TYPE', '`public`: metrics without a token'],
-    ['MINIO_SHUTDOWN_TIMEOUT', 'how long requests in flight have when the server is stopped'],
-    [
-      'MINIO_IDENTITY_TLS_ENABLE',
-      '`on`: clients sign in with a certificate of an authority in `CAs`, beside the server’s own',
-    ],
-    ['MINIO_CI_CD', '`on`: drives may lie on the device of the system'],
+    ['MINIO_CONSOLE_ADDRESS', 'separate `HOST:PORT` for the web console'],
+    ['MINIO_DOMAIN', 'comma-separated domains for virtual-hosted-style requests'],
+    ['MINIO_ERASURE_SET_DRIVE_COUNT', 'number of drives per erasure set'],
+    ['MINIO_KMS_SECRET_KEY', 'static key for server-side encryption, `NAME:BASE64`'],
+    ['MINIO_KMS_SECRET_KEY_FILE', 'file that contains MINIO_KMS_SECRET_KEY'],
+    ['MINIO_KMS_MASTER_KEY', 'master key of MinIO until 2021, `NAME:HEX`; used for decryption only'],
+    ['MINIO_KMS_MASTER_KEY_FILE', 'file that contains MINIO_KMS_MASTER_KEY'],
+    ['MINIO_KMS_KES_ENDPOINT', 'KES server URL, `https://HOST:7373`; accepts ranges and comma-separated lists'],
+    ['MINIO_KMS_KES_KEY_NAME', 'name of the default KES key, which is created if it is missing'],
+    ['MINIO_KMS_KES_API_KEY', 'API key for authenticating to KES, `kes:v1:...`'],
+    ['MINIO_KMS_KES_CERT_FILE', 'client certificate for authenticating to KES'],
+    ['MINIO_KMS_KES_KEY_FILE', 'private key of the KES client certificate'],
+    ['MINIO_KMS_KES_KEY_PASSWORD', 'password of the KES private key, if it is encrypted'],
+    ['MINIO_KMS_KES_CAPATH', 'file or directory with the CA certificates for KES; replaces `CAs`'],
+    ['MINIO_KMS_AUTO_ENCRYPTION', 'set to `on` to encrypt all new objects'],
+    ['MINIO_SSE_AUTO_ENCRYPTION', 'older name of MINIO_KMS_AUTO_ENCRYPTION'],
+    ['MINIO_CERT_PASSWD', 'password for encrypted TLS private keys'],
+    ['MINIO_PROMETHEUS_AUTH_TYPE', 'set to `public` to serve metrics without a token'],
+    ['MINIO_SHUTDOWN_TIMEOUT', 'time that requests in flight get to finish at shutdown; default 30s'],
+    ['MINIO_IDENTITY_TLS_ENABLE', 'set to `on` to authenticate clients with certificates issued by a CA in `CAs`'],
+    ['MINIO_CI_CD', 'set to `on` to allow drives on the root file system'],
   ),
   ...rows(
     'refused',
-    ['MINIO_WORM', 'it promises that no object is changed or removed, and mts lets both happen', ABOUT_CHANGES],
-    ['MINIO_POLICY_PLUGIN_URL', ASKS_ANOTHER, ASKS_ANOTHER_REMEDY],
-    ['MINIO_POLICY_OPA_URL', ASKS_ANOTHER, ASKS_ANOTHER_REMEDY],
-    ['MINIO_IAM_OPA_URL', ASKS_ANOTHER, ASKS_ANOTHER_REMEDY],
-    ['MINIO_AUDIT_LOGGER_HTTP_ENDPOINT*', OLD_RECORDS, OLD_RECORDS_REMEDY],
-    ['MINIO_KMS_SERVER', ASKS_MINKMS, ASKS_MINKMS_REMEDY],
-    ['MINIO_KMS_ENCLAVE', ASKS_MINKMS, ASKS_MINKMS_REMEDY],
-    ['MINIO_KMS_SSE_KEY', ASKS_MINKMS, ASKS_MINKMS_REMEDY],
-    ['MINIO_KMS_API_KEY', ASKS_MINKMS, ASKS_MINKMS_REMEDY],
+    ['MINIO_WORM', 'server-wide WORM mode is not supported, so objects could be changed or deleted', ABOUT_CHANGES],
+    ['MINIO_POLICY_PLUGIN_URL', EXTERNAL_AUTHORIZATION, EXTERNAL_AUTHORIZATION_REMEDY],
+    ['MINIO_POLICY_OPA_URL', EXTERNAL_AUTHORIZATION, EXTERNAL_AUTHORIZATION_REMEDY],
+    ['MINIO_IAM_OPA_URL', EXTERNAL_AUTHORIZATION, EXTERNAL_AUTHORIZATION_REMEDY],
+    ['MINIO_AUDIT_LOGGER_HTTP_ENDPOINT*', OLD_AUDIT_LOG, OLD_AUDIT_LOG_REMEDY],
+    ['MINIO_KMS_SERVER', MINIO_KMS, MINIO_KMS_REMEDY],
+    ['MINIO_KMS_ENCLAVE', MINIO_KMS, MINIO_KMS_REMEDY],
+    ['MINIO_KMS_SSE_KEY', MINIO_KMS, MINIO_KMS_REMEDY],
+    ['MINIO_KMS_API_KEY', MINIO_KMS, MINIO_KMS_REMEDY],
     [
       'MINIO_INTERFACE',
-      'it keeps the server to one network device, and mts would listen on all',
-      { remedy: 'unset it, and name an address of that device with --address' },
+      'binding to a network interface is not supported, so mts would listen on all of them',
+      { remedy: 'unset it, and pass an address of that interface with --address' },
     ],
     [
       'MINIO_CONFIG',
-      'it names a YAML file with drives and keys, which mts does not read',
-      { remedy: 'unset it, write the drives as arguments, and set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD' },
+      'YAML configuration files are not supported',
+      { remedy: 'unset it, pass the drives as arguments, and set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD' },
     ],
   ),
   ...rows(
     'not served',
-    [
-      'MINIO_IDENTITY_OPENID_KEYCLOAK_*',
-      'Keycloak is not asked who was disabled: credentials that he has last until they expire',
-    ],
-    ['MINIO_DNS_WEBHOOK_ENDPOINT', 'nobody is told of new buckets'],
-    ['MINIO_KMS_VAULT_*', 'objects whose keys a Vault server holds cannot be read'],
-    ['MINIO_SSE_*', 'objects whose keys a Vault server holds cannot be read'],
-    ['MINIO_LOGGER_HTTP_ENDPOINT*', 'the log is sent to MINIO_LOGGER_WEBHOOK_ENDPOINT alone'],
-    ['MINIO_LOG_DIR', 'the log goes to the standard output and error alone'],
-    ['MINIO_CROSSDOMAIN_XML', 'there is no /crossdomain.xml'],
+    ['MINIO_IDENTITY_OPENID_KEYCLOAK_*', 'users disabled in Keycloak keep their credentials until these expire'],
+    ['MINIO_DNS_WEBHOOK_ENDPOINT', 'new buckets are not published to DNS'],
+    ['MINIO_KMS_VAULT_*', 'objects whose keys are in Vault cannot be read'],
+    ['MINIO_SSE_*', 'objects whose keys are in Vault cannot be read'],
+    ['MINIO_LOGGER_HTTP_ENDPOINT*', 'the log is sent only to MINIO_LOGGER_WEBHOOK_ENDPOINT'],
+    ['MINIO_LOG_DIR', 'the log is written only to standard output and standard error'],
+    ['MINIO_CROSSDOMAIN_XML', '/crossdomain.xml is not served'],
   ),
   ...rows(
     'no effect',
     ['MINIO_CONSOLE_*', 'the web console has no such setting'],
-    ['MINIO_LOG_*', 'there are no log files'],
-    ['MINIO_PROMETHEUS_*', 'the web console counts by itself'],
-    ['MINIO_KMS_KES_ENCLAVE', 'KES servers have no enclaves any more'],
-    ['MINIO_POLICY_*', 'says how another server is asked'],
-    ['MINIO_IAM_OPA_AUTHTOKEN', 'says how another server is asked'],
-    ['MINIO_FS_OSYNC', 'everything is on the drives before it is answered', { fulfilledBy: 'on' }],
-    ['MINIO_UPDATE', 'mts never replaces itself', { fulfilledBy: 'off' }],
-    ['MINIO_UPDATE_MINISIGN_PUBKEY', 'mts never replaces itself'],
-    ['MINIO_PUBLIC_IPS', 'only etcd needs it'],
-    ['MINIO_ROOTDRIVE_THRESHOLD_SIZE', 'drives on the device of the system need MINIO_CI_CD'],
-    ['MINIO_ROOTDISK_THRESHOLD_SIZE', 'drives on the device of the system need MINIO_CI_CD'],
-    ['MINIO_STS_DURATION', 'temporary credentials last as long as is asked, else an hour'],
+    ['MINIO_LOG_*', 'mts does not write log files'],
+    ['MINIO_PROMETHEUS_*', 'the web console does not query Prometheus'],
+    ['MINIO_KMS_KES_ENCLAVE', 'KES no longer has enclaves'],
+    ['MINIO_POLICY_*', 'configures external authorization, which is not supported'],
+    ['MINIO_IAM_OPA_AUTHTOKEN', 'configures external authorization, which is not supported'],
+    ['MINIO_FS_OSYNC', 'writes are always synced before they are acknowledged', { fulfilledBy: 'on' }],
+    ['MINIO_UPDATE', 'mts does not update itself', { fulfilledBy: 'off' }],
+    ['MINIO_UPDATE_MINISIGN_PUBKEY', 'mts does not update itself'],
+    ['MINIO_PUBLIC_IPS', 'used only with etcd'],
+    ['MINIO_ROOTDRIVE_THRESHOLD_SIZE', 'use MINIO_CI_CD to allow drives on the root file system'],
+    ['MINIO_ROOTDISK_THRESHOLD_SIZE', 'use MINIO_CI_CD to allow drives on the root file system'],
+    ['MINIO_STS_DURATION', 'temporary credentials last for the requested duration, or one hour by default'],
     ...[
       'CONN_USER_TIMEOUT',
       'CRAWLER',
@@ -172,11 +161,11 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
       'SERVER_DEBUG',
       'SYNC_BOOT',
       'VSPHERE_PLUGIN_VERSION',
-    ].map((name): Row => [`MINIO_${name}*`, 'tunes MinIO’s insides or its vendor’s services']),
+    ].map((name): Row => [`MINIO_${name}*`, 'specific to MinIO’s internals or integrations']),
   ),
 ];
 
-/** One that is in use does what it says; the others of its subsystem share a row. */
+/** Each applied setting has its own row. The other settings of a subsystem share one. */
 const ofTable = (SUBSYSTEMS as readonly Subsystem[]).flatMap((subsystem): KnownSetting[] => {
   const star = subsystem.hasTargets === true ? '*' : '';
   const honoured = subsystem.settings
@@ -194,7 +183,7 @@ const ofTable = (SUBSYSTEMS as readonly Subsystem[]).flatMap((subsystem): KnownS
     {
       name: `MINIO_${subsystem.name.toUpperCase()}_*`,
       treatment: isMissed ? 'not served' : 'no effect',
-      meaning: subsystem.missing ?? 'kept for MinIO',
+      meaning: subsystem.missing ?? 'stored for MinIO only',
     },
   ];
 });

@@ -1,0 +1,63 @@
+/** The manual covers the features and variables of the program, and its examples use commands and flags that exist. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { SUBSYSTEMS, type Subsystem } from '../../src/config/index.js';
+import { readCommands } from './commands.js';
+
+const root = join(import.meta.dirname, '../..');
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const filesIn = (directory: string, extension: string): string[] =>
+  readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith(extension));
+
+/** incidents.md only redirects to troubleshooting.md. */
+const pages = filesIn('docs', '.md').filter((name) => !['README.md', 'incidents.md'].includes(name));
+const writtenPages = pages.filter((name) => name !== 'commands.md').map((name) => `docs/${name}`);
+
+it('the index links to every page', () => {
+  const index = read('docs/README.md');
+  expect(pages.filter((name) => !index.includes(`](${name})`))).toEqual([]);
+});
+
+it('the terms that operators search for appear in headings', () => {
+  const headings = writtenPages.flatMap((page) => read(page).match(/^#{1,3} .*$/gm) ?? []).join('\n');
+  const terms = `troubleshooting, bucket notifications, audit log, migration, upgrade, monitoring, alerts, key rotation,
+    authentication, permissions, service account, load balancer, reverse proxy, durability, consistency, latency, cpu,
+    retry, supported platforms`.split(/,\s+/);
+  expect(terms.filter((term) => !headings.toLowerCase().includes(term))).toEqual([]);
+});
+
+it('the list of unsupported features names every unsupported subsystem', () => {
+  const page = read('docs/limitations.md');
+  const unsupported = (SUBSYSTEMS as readonly Subsystem[]).filter(({ missing }) => missing !== undefined);
+  expect(unsupported.map(({ name }) => name).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+});
+
+it('the settings reference names every MTS_ variable', () => {
+  const source = filesIn('src', '.ts').map((name) => read(`src/${name}`));
+  // MTS_AC_ variables are private to the shell completion scripts.
+  const variables = new Set(source.flatMap((text) => text.match(/\bMTS_(?!AC_)[A-Z_]+/g) ?? []));
+  const page = read('docs/settings.md');
+  expect(variables).toContain('MTS_ERASURE');
+  expect([...variables].filter((name) => !page.includes(`\`${name}`))).toEqual([]);
+});
+
+it('shell examples use existing commands and flags', () => {
+  const commands = readCommands().flatMap(({ id, aliases, flags }) =>
+    [id, ...aliases].map((name) => ({ name: `${name.replaceAll(':', ' ')} `, flags: Object.values(flags) })),
+  );
+  const isValid = (example: string): boolean => {
+    const flags = example.match(/(?<= )--?[a-zA-Z][\w-]*/g) ?? [];
+    return commands.some(
+      (command) =>
+        `${example} `.startsWith(command.name) &&
+        flags.every((flag) => command.flags.some(({ name, char }) => flag === `--${name}` || flag === `-${char}`)),
+    );
+  };
+  const examples = ['README.md', ...writtenPages]
+    .flatMap((page) => read(page).match(/```sh\n[^]*?```/g) ?? [])
+    .flatMap((block) => block.replaceAll('\\\n', '').match(/(?<=^ *(?:npx )?mts )[a-z][^#|>\n]*/gm) ?? []);
+  expect(examples.length).toBeGreaterThan(100);
+  expect(examples.filter((example) => !isValid(example))).toEqual([]);
+});
