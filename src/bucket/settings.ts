@@ -1,14 +1,10 @@
 /** All that is set for a bucket. */
 import { nsToMs, ZERO_TIME_NS, type BucketDocumentName, type BucketMetadata } from '../format/index.js';
-import { versioningStatus, type Versioning } from './versioning.js';
+import { versioningStatus, type VersioningSettings } from './versioning.js';
 
-/** `.metadata.bin` as the doors see it. XML and JSON documents are kept as stored; one that is not set is missing. */
-export interface BucketSettings {
+/** `.metadata.bin` as the API handlers see it. XML and JSON documents are kept as stored; one that is not set is missing. */
+export interface BucketSettings extends VersioningSettings {
   readonly createdMs: number;
-  /** Of most keys: `keyVersioning` knows of exceptions. */
-  readonly versioning: Versioning;
-  readonly objectLockEnabled: boolean;
-  readonly documents: ReadonlyMap<BucketDocumentName, Uint8Array>;
   /** When a document was changed last. */
   readonly updatedMs: ReadonlyMap<BucketDocumentName, number>;
 }

@@ -14,10 +14,18 @@ import {
   type DocumentSource,
   type XmlSchema,
 } from '../xml/index.js';
-import type { BucketSettings } from './settings.js';
+import type { BucketDocumentName } from '../format/index.js';
 
 /** What becomes of what was there when an object is written or deleted. */
 export type Versioning = 'unversioned' | 'enabled' | 'suspended';
+
+/** The bucket settings that decide whether a key is versioned. */
+export interface VersioningSettings {
+  /** Applies to most keys; `keyVersioning` handles the exceptions. */
+  readonly versioning: Versioning;
+  readonly objectLockEnabled: boolean;
+  readonly documents: ReadonlyMap<BucketDocumentName, Uint8Array>;
+}
 
 /** MinIO opens no bucket with more. */
 const PREFIXES_MAX = 10;
@@ -83,12 +91,12 @@ export function versioningStatus(document: Uint8Array | undefined): Versioning {
 }
 
 /** What becomes of a key's versions. */
-export function keyVersioning(settings: BucketSettings, key: string): Versioning {
+export function keyVersioning(settings: VersioningSettings, key: string): Versioning {
   return isLeftOut(settings, key) ? 'suspended' : settings.versioning;
 }
 
 /** True for a key that has no versions where others have: folders never have, as with MinIO, but where they can be locked. */
-export function isLeftOut({ versioning, documents, objectLockEnabled }: BucketSettings, key: string): boolean {
+export function isLeftOut({ versioning, documents, objectLockEnabled }: VersioningSettings, key: string): boolean {
   if (versioning === 'unversioned' || objectLockEnabled) return false;
   return key.endsWith('/') || excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
@@ -96,7 +104,7 @@ export function isLeftOut({ versioning, documents, objectLockEnabled }: BucketSe
 /** By the document, which is the same bytes as long as the bucket's settings are. */
 const known = new WeakMap<Uint8Array, readonly string[]>();
 
-function excludedPrefixes(documents: BucketSettings['documents']): readonly string[] {
+function excludedPrefixes(documents: VersioningSettings['documents']): readonly string[] {
   const bytes = documents.get('VersioningConfigXML');
   if (bytes === undefined) return [];
   let found = known.get(bytes);

@@ -4,7 +4,7 @@
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import { assert, PlaceSender, startThread, type KeptMemory, type SharedPlace } from '../base/index.js';
-import type { Digest, DigestName, DigestValues } from './digest.js';
+import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** What a digest thread is told. A stream is one body; its messages come in order. */
 export type DigestRequest =

@@ -5,7 +5,8 @@
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, PlaceReceiver } from '../base/index.js';
-import { InlineDigest, type DigestName } from './digest.js';
+import type { DigestName } from './digest-types.js';
+import { InlineDigest } from './digest.js';
 import type { DigestAnswer, DigestRequest } from './digest-pool.js';
 import { Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';

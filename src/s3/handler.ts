@@ -4,9 +4,8 @@ import type { EventName } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventDesk } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
-import type { ObjectStore } from '../store/index.js';
+import type { ObjectInfo, ObjectStore } from '../store/index.js';
 import type { Permission } from './access/access.js';
-import type { Concerned } from './answer/events.js';
 import type { RequestBody, UploadBody } from './request/body.js';
 
 /** The same for all requests. */
@@ -70,3 +69,6 @@ export type Handler<P = void> = (
   request: S3Request,
   parameters: P,
 ) => Promise<S3Response> | S3Response;
+
+/** The subject of an event: an object, the key of a deleted one, or the bucket if the key is empty. */
+export type Concerned = ObjectInfo | { readonly key: string; readonly versionId?: string | undefined };

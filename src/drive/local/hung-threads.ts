@@ -2,12 +2,16 @@
  * Threads that were given up inside a hung system call. Node waits at the end of a process for each of its threads, here as long as the
  * drive hangs: where one is left, the process ends by a signal instead.
  */
-import type { DriveThread } from './thread-link.js';
 
-const hung = new Set<DriveThread>();
+interface Thread {
+  on(event: 'exit', listener: () => void): unknown;
+  unref(): void;
+}
+
+const hung = new Set<Thread>();
 
 /** Neither the process nor anybody in it waits for this thread any more. */
-export function giveUp(thread: DriveThread): void {
+export function giveUp(thread: Thread): void {
   thread.unref();
   if (hung.size === 0) process.on('exit', endAtOnce);
   hung.add(thread);

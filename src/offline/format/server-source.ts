@@ -2,7 +2,7 @@
 import { loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import type { DriveCondition } from './report.js';
+import type { DriveCondition } from './findings.js';
 import { sightingOf, unseen, type Sighting } from './sighting.js';
 
 export interface ServerAccess {

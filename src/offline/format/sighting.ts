@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expandRanges } from '../../base/index.js';
 import { decodeFormatJson, decodeHealingTracker, SYSTEM_VOLUME, type FormatJson } from '../../format/index.js';
-import type { DriveCondition } from './report.js';
+import type { DriveCondition } from './findings.js';
 import { isErrno, readIfThere } from '../read-file.js';
 
 export interface Sighting {

@@ -1,5 +1,5 @@
 /** What a comparison of drives comes to, in one sentence. */
-import type { DriveCondition, FormatReport } from './report.js';
+import type { DriveCondition, FormatReport } from './findings.js';
 
 const FAULTS: readonly (readonly [condition: DriveCondition, one: string, many: string])[] = [
   ['different', 'disagrees with the others', 'disagree with the others'],

@@ -6,7 +6,8 @@ import { defaultParity } from '../../cluster/index.js';
 import { SITE_REPLICATION_PATH, siteReplicationWarning, SYSTEM_VOLUME } from '../../format/index.js';
 import { loadCluster, type ClusterState, type DriveState, type DriveView } from '../../operations/index.js';
 import { withLacks } from './local-lacks.js';
-import { inspectFormats, type DriveCondition, type FormatReport } from '../format/report.js';
+import type { DriveCondition, FormatReport } from '../format/findings.js';
+import { inspectFormats } from '../format/report.js';
 
 /**
  * Looks at the folders (`/data{1...4}` stands for four); what else belongs to their deployment counts as offline. Parity is the

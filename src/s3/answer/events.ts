@@ -4,12 +4,9 @@ import { clientSize } from '../../content/index.js';
 import type { Cause, EventDesk, ObjectContent } from '../../events/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
-import type { S3Context } from '../handler.js';
+import type { Concerned, S3Context } from '../handler.js';
 import { etagOf, TAGGING_KEY } from '../parameters/metadata.js';
 import { listed } from './presented.js';
-
-/** An object as it is, or what is left to say of one that is gone; without a key, the bucket. */
-export type Concerned = ObjectInfo | { readonly key: string; readonly versionId?: string | undefined };
 
 export function announce(
   context: S3Context,

@@ -10,7 +10,7 @@ import { Latency } from '../read/latency.js';
 import { encodeInline } from '../write/inline-shards.js';
 import { stageOver } from '../write/stage-over.js';
 import { failureWords, type VersionResult } from './heal-items.js';
-import type { LockedHealOptions } from './heal-object.js';
+import type { LockedHealOptions } from './heal-options.js';
 import { makeMissingFolder } from './lost-buckets.js';
 import { driveState } from './object-state.js';
 import { rebuildParts } from './rebuild.js';

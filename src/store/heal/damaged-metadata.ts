@@ -3,7 +3,7 @@ import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './bring-version.js';
 import type { VersionResult } from './heal-items.js';
-import type { LockedHealOptions } from './heal-object.js';
+import type { LockedHealOptions } from './heal-options.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import { removeUnreadable } from './unreadable.js';
 

@@ -13,7 +13,7 @@ import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { setBehind } from '../read/missed-by.js';
 import type { DriveTroubles } from './drive-troubles.js';
 import { failureWords } from './heal-items.js';
-import type { ObjectHealOptions } from './heal-object.js';
+import type { ObjectHealOptions } from './heal-options.js';
 import type { HealQueue } from './heal-queue.js';
 import { Retries } from './retries.js';
 import type { HealItem, JournalStatus } from './types.js';

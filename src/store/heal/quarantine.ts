@@ -21,7 +21,7 @@ import {
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { stageOver } from '../write/stage-over.js';
-import type { Remnant, StrayVersion } from './heal-object.js';
+import type { Remnant, StrayVersion } from './heal-options.js';
 import type { HealSubject } from './survey.js';
 import type { Quarantine, QuarantinedObject } from './types.js';
 import { dataDirsBeside } from './unreadable.js';

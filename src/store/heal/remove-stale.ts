@@ -2,7 +2,7 @@
 import { outcomeOf } from '../outcomes.js';
 import { stageOver } from '../write/stage-over.js';
 import type { VersionResult } from './heal-items.js';
-import type { StrayVersion } from './heal-object.js';
+import type { StrayVersion } from './heal-options.js';
 
 /** The caller holds the object's lock, and knows that exactly these drives missed what happened to it. */
 export async function removeStale({

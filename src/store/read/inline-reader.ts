@@ -1,10 +1,8 @@
 /** A small object's bytes from the shard streams in its drives' xl.meta. */
-import { FRAME_HASH_SIZE } from '../../erasure/index.js';
-import { highwayHash256 } from '../../hash/index.js';
-import { sameBytes } from '../same-version.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
 import type { StoredVersion } from './drive-shard.js';
 import { completeData, type Shards } from './good-shards.js';
+import { intactPiece } from './inline-frame.js';
 
 /**
  * The whole object, verified; undefined where too few intact shards are inline. `onBad` is called for shards that are
@@ -57,15 +55,4 @@ function decodeBlock(
   if (good < dataShards) return undefined;
   completeData(shards, { dataShards, parityShards }, () => new Uint8Array(block.shardSize));
   return shards;
-}
-
-/** The piece of the frame at an offset of an inline stream; undefined where it does not match its hash. */
-export function intactPiece(
-  stream: Uint8Array | undefined,
-  { frameOffset, shardSize }: Pick<BlockRead, 'frameOffset' | 'shardSize'>,
-): Uint8Array | undefined {
-  if (stream === undefined) return undefined;
-  const hash = stream.subarray(frameOffset, frameOffset + FRAME_HASH_SIZE);
-  const shard = stream.subarray(frameOffset + FRAME_HASH_SIZE, frameOffset + FRAME_HASH_SIZE + shardSize);
-  return shard.length === shardSize && sameBytes(highwayHash256(shard), hash) ? shard : undefined;
 }

@@ -9,7 +9,7 @@ import type { FileHash, ObjectVersion } from '../../format/index.js';
 import { createFileHash } from '../../hash/index.js';
 import { sameBytes } from '../same-version.js';
 import type { DriveShard } from './drive-shard.js';
-import { intactPiece } from './inline-reader.js';
+import { intactPiece } from './inline-frame.js';
 
 /** Bytes hashed before other work gets its turn. */
 const SLICE_BYTES = 1024 * 1024;

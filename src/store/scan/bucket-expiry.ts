@@ -18,7 +18,6 @@ import { objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
-import type { ScannerOptions } from './scanner.js';
 import type { Visitor } from './walk.js';
 
 /** Keys whose versions are deleted concurrently. */
@@ -38,7 +37,7 @@ export function expiryIn(
   context: StoreContext,
   settings: BucketExpiryOptions['settings'],
   remove: ObjectStore['delete'],
-): ScannerOptions['expiryOf'] {
+): (bucket: string, nowMs: number) => Promise<BucketExpiry | undefined> {
   return async (bucket, nowMs) => {
     try {
       const current = await settings.read(bucket);

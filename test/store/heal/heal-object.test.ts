@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 
 import { encodeObjectPath, parseXlMeta, serializeXlMeta } from '../../../src/format/index.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
-import { healObject, type ObjectHealOptions } from '../../../src/store/heal/heal-object.js';
+import { healObject } from '../../../src/store/heal/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/store/heal/heal-options.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
 import { updateMetadata } from '../../../src/store/write/update-metadata.js';
 import { BUCKET, Life, content, litter } from '../life.js';

@@ -7,7 +7,6 @@ import { readdirSync, statSync } from 'node:fs';
 import { isErrno } from '../../failures.js';
 import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
-import type { Volumes } from '../volumes.js';
 import { DIRECTORY_SUFFIX } from '../walk/folder-names.js';
 
 /** Removals and writes leave folders empty for a moment, or until what a crash left is tidied. */
@@ -32,7 +31,7 @@ export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array
 /** Before a change: the key gets the xl.meta that it was read as. A crash at any point leaves one or the other. undefined where it is no such key. */
 export function adoptOldFolder(
   root: DriveRoot,
-  volumes: Volumes,
+  volumes: { writeFile(volume: string, path: string, bytes: Uint8Array): Promise<void> },
   volume: string,
   path: string,
 ): Promise<void> | undefined {

@@ -1,0 +1,65 @@
+/** The result of `mts format inspect`. */
+
+export type DriveCondition =
+  /** Belongs to the reference deployment and agrees with the other drives of its pool. */
+  | 'ok'
+  /** Of the reference deployment, with another table of drives, algorithm or generation than its pool's other drives. */
+  | 'different'
+  /** Of another deployment. */
+  | 'foreign'
+  /** Another folder carries the same identity. */
+  | 'doubled'
+  /** Its own id is empty: a release of 2025 was started on a drive of 2017. */
+  | 'nameless'
+  | 'unformatted'
+  /** There is no such folder. */
+  | 'missing'
+  /** Its format.json cannot be read or makes no sense. */
+  | 'unreadable'
+  /** Its node says that it has no such drive, or does not answer for it. */
+  | 'offline';
+
+export interface DriveFinding {
+  readonly path: string;
+  readonly condition: DriveCondition;
+  /** What there is to know beyond the condition; empty for `ok`. */
+  readonly remark: string;
+  /** Kind and version of the format: `xl 3` since 2018. */
+  readonly generation?: string;
+  readonly deploymentId?: string;
+  readonly driveId?: string;
+  /** From 0; undefined where the drive is not of the reference deployment. */
+  readonly pool?: number;
+  readonly set?: number;
+  readonly slot?: number;
+  readonly isHealing: boolean;
+}
+
+/** A slot of a pool's table whose drive is not among the folders. */
+export interface MissingDrive {
+  readonly pool: number;
+  readonly set: number;
+  readonly slot: number;
+  readonly driveId: string;
+}
+
+interface PoolFinding {
+  readonly setCount: number;
+  readonly drivesPerSet: number;
+  readonly algorithm: string;
+  readonly generation: string;
+}
+
+export interface FormatReport {
+  /** In the order of the arguments. */
+  readonly drives: readonly DriveFinding[];
+  /** Id of the reference deployment; empty where its format has none, or no drive could be read. */
+  readonly deploymentId: string;
+  /** Of the reference deployment. */
+  readonly pools: readonly PoolFinding[];
+  readonly missing: readonly MissingDrive[];
+  /** True where all drives agree and none is missing. */
+  readonly isWhole: boolean;
+  /** One sentence for people. */
+  readonly summary: string;
+}
