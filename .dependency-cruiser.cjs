@@ -1,8 +1,8 @@
-// The import ladders of docs/architecture.md: a room may import only the rooms listed for it, and only through their index.
+// The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
 const base = ['base'];
 const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster'];
-const belowDoors = [...belowStore, 'config', 'store', 'content', 'wire', 'zip', 'iam', 'events', 'select'];
-const ladder = {
+const belowApis = [...belowStore, 'config', 'store', 'content', 'wire', 'zip', 'iam', 'events', 'select'];
+const layers = {
   base: [],
   hash: base,
   erasure: base,
@@ -24,35 +24,35 @@ const ladder = {
   client: [...base, 'wire', 'zip', 'xml'],
   operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
   tiers: [...base, 'format', 'store', 'client'],
-  s3: belowDoors,
-  admin: [...belowDoors, 's3'],
-  web: [...belowDoors, 's3', 'admin'],
-  server: [...belowDoors, 's3', 'admin', 'web', 'tiers'],
+  s3: belowApis,
+  admin: [...belowApis, 's3'],
+  web: [...belowApis, 's3', 'admin'],
+  server: [...belowApis, 's3', 'admin', 'web', 'tiers'],
   view: [...base, 'hash', 'client', 'operations', 'offline'],
   tui: [...base, 'hash', 'client', 'operations', 'view'],
-  offline: [...belowDoors, 'client', 'operations'],
+  offline: [...belowApis, 'client', 'operations'],
 };
 
-/** Pages of the console are built apart for browsers; they share the rules by which a cluster is judged. */
+/** The console is built separately for browsers. It shares the code that computes cluster status. */
 const pages = '^src/web/app/';
 
 /** Has no imports, so code that also runs in browsers can use it. */
 const adminTypes = '^src/client/admin/types\\.ts$';
 
-const rules = Object.entries(ladder).flatMap(([room, allowed]) => [
+const rules = Object.entries(layers).flatMap(([name, allowed]) => [
   {
-    name: `${room}-imports`,
-    comment: `src/${room} may import only: ${allowed.join(', ') || 'nothing of ours'}`,
+    name: `${name}-imports`,
+    comment: `src/${name} may import only: ${allowed.join(', ') || 'nothing of ours'}`,
     severity: 'error',
-    from: { path: `^src/${room}/`, pathNot: pages },
-    to: { path: '^src/[^/]+/', pathNot: [room, ...allowed].map((name) => `^src/${name}/`) },
+    from: { path: `^src/${name}/`, pathNot: pages },
+    to: { path: '^src/[^/]+/', pathNot: [name, ...allowed].map((other) => `^src/${other}/`) },
   },
   {
-    name: `${room}-index-only`,
-    comment: `other rooms import src/${room} through its index`,
+    name: `${name}-index-only`,
+    comment: `other modules import src/${name} through its index`,
     severity: 'error',
-    from: { path: '^(src|commands)/', pathNot: [`^src/${room}/`, pages] },
-    to: { path: `^src/${room}/`, pathNot: [`^src/${room}/index\\.ts$`, adminTypes] },
+    from: { path: '^(src|commands)/', pathNot: [`^src/${name}/`, pages] },
+    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, adminTypes] },
   },
 ]);
 
@@ -67,7 +67,7 @@ module.exports = {
     },
     {
       name: 'view-takes-types-of-offline',
-      comment: 'what offline reports is shown by view, which every command loads: the engine must not come with it',
+      comment: 'every command loads view, which must not pull in the engine',
       severity: 'error',
       from: { path: '^src/view/' },
       to: { path: '^src/offline/', dependencyTypesNot: ['type-only'] },

@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import LongestFirst from './test/longest-first.js';
 
-/** Tests run the built program: what users run, with its threads. */
+/** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
 
-/** How soon a cluster answers when nodes fail, and clients with two retries. */
+/** Failover tests, which need an idle machine because clients time out and retry only twice. */
 const timed = ['test/e2e/cluster/failures.test.ts', 'test/e2e/cluster/balanced.test.ts'];
 
-/** All processor time and no waiting, at the lowest priority: the only thing that may run beside the timed ones. */
+/** CPU-bound and run at the lowest priority: the only file that may run beside the timed ones. */
 const seeds = 'test/simulation/seeds.test.ts';
 
-/** Time that only passes as a test says: in a process whose timers and immediates no other file has used. */
+/** Tests with fake timers, which need a process that no other file has used. */
 const virtualTime = [
   'test/cluster/locks/lock-group.test.ts',
   'test/net/peer/wire/channel.test.ts',
@@ -20,10 +20,10 @@ const virtualTime = [
   'test/server/housekeeping.test.ts',
 ];
 
-/** Tests with a real MinIO: MTS_MINIO=/path/to/minio npx vitest run --project beside-minio */
+/** Tests against a real MinIO: `npm run test:minio`. */
 const besideMinio = 'test/beside-minio/*.test.ts';
 
-/** Tests wait for disks, processes and clocks nearly half of the time: two more than there are processors keep these busy. */
+/** Tests wait for disks, processes and timers nearly half of the time, so two extra workers keep the cores busy. */
 const maxWorkers = availableParallelism() + 2;
 
 export default defineConfig({
@@ -32,7 +32,7 @@ export default defineConfig({
     globalSetup: ['./test/build.ts', './test/fixtures/unpacked.ts'],
     setupFiles: ['./test/equal-bytes.ts'],
     pool: 'forks',
-    // Files that run side by side slow each other; tests that mind how long something takes measure it.
+    // Files that run in parallel slow each other down.
     testTimeout: 120_000,
     hookTimeout: 120_000,
     disableConsoleIntercept: true,
@@ -50,9 +50,9 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        // One process for many files: each would load the program anew.
+        // Files share a process, so that the program is not loaded again for each.
         test: {
-          name: 'rooms',
+          name: 'modules',
           include: ['test/**/*.test.{ts,tsx}'],
           exclude: [...timed, ...virtualTime, seeds, besideMinio],
           isolate: false,

@@ -1,7 +1,7 @@
 /**
- * admin: what operators ask a server beside S3: the admin calls of MinIO's API that mts answers, metrics, traces, heals on
- * demand. A door beside s3: it checks signatures with s3's code, asks the store and the nodes, and never touches a drive
- * but to read what it is asked to show.
+ * admin: MinIO's admin API, metrics, traces and on-demand healing. It verifies signatures with the `s3` module, gets
+ * its data from the store and the other nodes, and reads a drive directly only to return the files that a request
+ * names.
  */
 export { createAdminHandler, isAdminPath, type AdminHandler } from './door.js';
 export { HealSequences } from './heal-sequences.js';

@@ -1,5 +1,6 @@
 /**
- * base: the words that every room shares: errors, limits, clock, log, the order of keys. It does no I/O and knows no other room.
+ * base: errors, limits, clock, logging and key order, shared by all modules. It does no I/O and imports no other
+ * module.
  */
 export * from './typed-flags.js';
 export * from './clock.js';

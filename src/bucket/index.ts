@@ -1,6 +1,6 @@
 /**
- * bucket: the rules of a bucket: one file for each document that mts acts on, with its type, its reader and its writer. The store goes by
- * them and S3's handlers show and replace them. It does no I/O: `.metadata.bin`, in which MinIO keeps the documents, is the store's.
+ * bucket: bucket configuration, with one file per document (type, parser and serializer). The store enforces these
+ * documents, and the S3 handlers return and replace them. It does no I/O; the store reads and writes `.metadata.bin`.
  */
 export { defaultEncryption, encryptionDocument, parseEncryption, type DefaultEncryption } from './encryption.js';
 export { bucketCors, corsDocument, corsRuleFor, parseCors, type CorsRule } from './cors.js';

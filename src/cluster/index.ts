@@ -1,8 +1,7 @@
 /**
- * cluster: which drives make a deployment. `layout/` turns arguments into pools and sets, `identity/` reads format.json and decides what it
- * means for each drive, `pools/` puts drives into their slots and watches them go and come back, `locks/` keeps a change to one node. Beside
- * them lies what the store works with: the sets, where keys go, and quorums. The room knows nothing of objects: the store decides what
- * happens on the drives of a set.
+ * cluster: the drives of a deployment, their erasure sets, object placement and quorums. `layout/` parses arguments
+ * into pools and sets, `identity/` interprets each drive's format.json, `pools/` assigns drives to slots and monitors
+ * them, and `locks/` has the distributed locks. It knows nothing about objects.
  */
 export { openDeployment, type OpenDeploymentOptions, type OpenedDeployment } from './pools/bootstrap.js';
 export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';

@@ -1,6 +1,6 @@
 /**
- * config: what administrators set and the drives keep: every setting with its type, default and meaning, the lines in which they are typed
- * and shown, and the files of older releases. No I/O; the room does not know what a setting does.
+ * config: the server configuration stored on the drives: each setting's type, default and description, the `key=value`
+ * syntax, and the configuration files of older MinIO releases. It does no I/O and applies no setting.
  */
 export * from './stored.js';
 export { Settings, variablesOf, type Environment } from './settings.js';

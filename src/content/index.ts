@@ -1,7 +1,6 @@
 /**
- * content: between what clients send and get and what is stored: objects are kept encrypted, and some compressed. It touches no drive: `read/` is
- * handed stored bytes and gives what they stand for, `write/` the other way round, both with bounded memory. What it does not find out from
- * metadata it is given: keys. Only `kms/` does I/O: it asks a KES server.
+ * content: server-side encryption and compression, in bounded memory. `read/` turns stored bytes into object content
+ * and `write/` does the reverse; callers supply the bytes and the keys. Only `kms/` does I/O, to a KES server.
  */
 export { isCompressible, type CompressionRules } from './compression-rules.js';
 export { clientSize, isCompressed, isTransformed, transformations } from './facts.js';

@@ -1,7 +1,7 @@
 /**
- * drive: one drive behind one interface, `Drive`. `local/` is a drive of this machine as the main process has it, `thread/` makes its file
- * calls in a thread, `remote/` is a drive of another node, at both ends. These folders import what lies beside them, not each other. The
- * room knows files and transactions, not sets, quorums or S3.
+ * drive: the `Drive` interface and its implementations. `local/` is a local drive as the main thread sees it, `thread/`
+ * makes its file system calls in a worker thread, and `remote/` is the client and server for another node's drive.
+ * These directories do not import each other. The module knows files and transactions, not erasure sets, quorums or S3.
  */
 export * from './drive.js';
 export { DriveClaims } from './local/claims.js';

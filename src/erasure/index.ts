@@ -1,6 +1,6 @@
 /**
- * erasure: Reed-Solomon over GF(2^8) with MinIO's matrix, the arithmetic of blocks and shards, and the arena whose memory
- * the SIMD kernel works in. It opens no file but its own kernel, and knows neither hashes nor drives.
+ * erasure: Reed-Solomon coding over GF(2^8) with MinIO's matrix, block and shard arithmetic, and the memory arena of
+ * the SIMD kernel. It opens no file except that kernel, and knows neither hashes nor drives.
  */
 export { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, type ArenaOptions, type Slab } from './arena.js';
 export { acquireSlab, arenaMemory, erasureBodyName, erasureCodec, tryAcquireSlab, trySpareSlab } from './codec.js';

@@ -1,6 +1,6 @@
 /**
- * events: whom the server tells what happened to objects: records as MinIO writes them, a queue for each target, and the services in
- * `targets/`, a file each. It knows no requests and no store: who changes an object says so at the desk.
+ * events: bucket notifications, audit logs and log targets: records in MinIO's format, a queue per target, and one file
+ * per service in `targets/`. It knows neither requests nor the store; callers publish events to the dispatcher.
  */
 export { EventDesk } from './event-desk.js';
 export { requestRecord } from './request-record.js';

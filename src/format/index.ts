@@ -1,7 +1,7 @@
 /**
- * format: bytes <-> values of everything kept on a drive. It reads no file: drives hand it bytes. Decoders accept what
- * any MinIO release wrote and refuse, with a StorageError of code metadata-corrupt, what none did; encoders write what
- * RELEASE.2025-10-15 writes, byte for byte.
+ * format: codecs for everything stored on a drive. It does no I/O. Decoders accept what any MinIO release wrote and
+ * reject other input with a StorageError of code metadata-corrupt. Encoders write what RELEASE.2025-10-15 writes, byte
+ * for byte.
  */
 export { unframeShard } from './bitrot.js';
 export {

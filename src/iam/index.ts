@@ -1,7 +1,7 @@
 /**
- * iam: who somebody is and what he may do. Accounts, groups and policies are read from the drives into memory, and decide by the
- * rules of real servers. The room knows neither S3 nor the admin calls: a door says what somebody wants, and gets an answer.
- * Only sources/ speaks to others: to OpenID providers and LDAP servers, for the users that they know.
+ * iam: authentication and authorization. Users, groups and policies are loaded into memory and evaluated by MinIO's
+ * rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision. Only
+ * `sources/` does I/O, to OpenID providers and LDAP servers.
  */
 export { Authority, type Requester, type RootSettings, type RootUser } from './authority.js';
 export { Identities, type IamDocuments } from './identities.js';

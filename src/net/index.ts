@@ -1,6 +1,6 @@
 /**
- * net: how bytes reach the server: addresses, TLS, and a listener that slow, dead or malformed clients cannot hurt; and how it asks
- * other servers. It knows no drives and no S3. peer/ is how nodes talk to each other on the same port.
+ * net: addresses, TLS, an HTTP listener that withstands slow, dead and malformed clients, and outgoing connections.
+ * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
  */
 export { hostPort, parseListenAddress, reachableHosts, systemHosts, urlOf, type ListenAddress } from './address.js';
 export { certificatesAt, loadAuthorities } from './authorities.js';

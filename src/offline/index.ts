@@ -1,6 +1,6 @@
 /**
- * offline: work on drives without a server. It looks at the files of drives as they are; only `format rebuild` and `rescue format`
- * write, the identity of a drive that lost it.
+ * offline: tools that work on drives without a server. They leave source drives unchanged, except that `format rebuild`
+ * and `rescue format` write a missing format.json.
  */
 export { convertDrives, type ConvertReport } from './convert/index.js';
 export { rootCredential } from './convert/iam.js';

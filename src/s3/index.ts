@@ -1,7 +1,7 @@
 /**
- * s3: the S3 protocol on top of the store: signatures, router, documents, errors, one handler per operation. It turns HTTP
- * requests into calls of the store; it knows no drives, listens on no port and keeps no state but a cache of signing keys
- * and the counts of what it served. Doors beside it use its signature check and its table of errors.
+ * s3: the S3 API on top of the store: signatures, routing, documents, errors and one handler per operation. It knows no
+ * drives, listens on no port, and keeps only a signing key cache and request counters. The admin API and the console
+ * share its signature verification and error table.
  */
 export { AuthorizationContext } from './access/context.js';
 export type { RequestDetails } from './access/request-keys.js';

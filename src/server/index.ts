@@ -1,6 +1,6 @@
 /**
- * server: puts the rooms together: `mts server` as a process, `startServer` inside other people's tests, health probes.
- * It decides in which order things open and close, and nothing about objects.
+ * server: assembles the modules into `mts server`, `startServer` and the health probes. It decides the startup and
+ * shutdown order, and nothing about objects.
  */
 export { runServer } from './process/run-server.js';
 export { withFiles, wordsOf } from './settings/index.js';

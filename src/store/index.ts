@@ -1,15 +1,15 @@
 /**
- * store: what happens to buckets and objects on the drives of a deployment. It knows no HTTP and emits no events.
+ * store: bucket and object operations on the drives of a deployment. It knows no HTTP and emits no events.
  *
- * read/       which version a set holds, and its bytes from any k good shards
- * write/      put, delete, changes of metadata: shards, then one transaction; what a crash left half done
- * list/       keys in order, as clients see them and as drives have them
- * buckets/    folders and settings of buckets, and what is asked of a bucket before anything is taken into it
- * multipart/  uploads in parts
- * heal/       what drives lack or have damaged is brought to them
- * scan/       the walk over every object, and who joins it
- * fs/         drives without erasure coding, read only
- * salvage/    what can be saved from drives without a quorum
+ *     read/       version resolution, and decoding from any k intact shards
+ *     write/      puts, deletes and metadata updates (shards first, then one transaction); crash recovery
+ *     list/       listings, in client order and in drive order
+ *     buckets/    bucket directories and configuration; quotas and other checks before a write
+ *     multipart/  multipart uploads
+ *     heal/       healing of missing and corrupted shards
+ *     scan/       the scanner and its visitors
+ *     fs/         read-only access to drives without erasure coding
+ *     salvage/    recovery from drives without a quorum
  *
  * Quorum decisions are pure functions in quorum.ts; store.ts opens the parts in order.
  */

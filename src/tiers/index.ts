@@ -1,5 +1,4 @@
 /**
- * tiers: reads the data of objects that MinIO moved to other servers. It knows where they are from what MinIO keeps beside the buckets, and
- * asks them as any client would.
+ * tiers: reads object data that MinIO transitioned to remote tiers, using MinIO's tier configuration and the S3 client.
  */
 export { RemoteTiers, type TierOptions } from './remote-tiers.js';

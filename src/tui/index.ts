@@ -1,6 +1,6 @@
 /**
- * tui: the dashboard. State and its changes (`reducer.ts`), what of it is where (`layout.ts`), and what each panel says
- * (`panels/`) are pure functions; Ink components put the frame together, and `screen.ts` writes what changed of it to the
- * terminal. It asks servers through client only, and no other command loads it: Ink costs a quarter of a second.
+ * tui: the terminal dashboard. State (`reducer.ts`), layout (`layout.ts`) and panel content (`panels/`) are pure
+ * functions; Ink components compose the frame, and `screen.ts` writes the changed cells. No other command loads it,
+ * because loading Ink takes a quarter of a second.
  */
 export { runDashboard, type DashboardEnd, type DashboardOptions } from './dashboard.js';

@@ -1,6 +1,7 @@
 /**
- * view: how results look, and the base of all commands. Renderers are functions from values to text; only `command.ts`
- * and `output.ts` write to the process.
+ * view: the command base classes and output formatting. `cli/` parses arguments and reports failures, `output/` has the
+ * shared formatters, and the other directories render one group of commands each. Renderers are functions from values
+ * to text; only `cli/command.ts` and `output/output.ts` write to the terminal.
  */
 export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
 export { infoText } from './admin/admin-info.js';

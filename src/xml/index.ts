@@ -1,6 +1,6 @@
 /**
- * xml: S3's documents, read strictly and written as text. It does no I/O and knows no document in particular. Who reads one gets a
- * StorageError with the code document-malformed where it is not what it should be.
+ * xml: a strict XML parser and a serializer. It does no I/O and knows no particular document. Invalid input causes a
+ * StorageError of code document-malformed.
  */
 export * from './reader.js';
 export * from './schema.js';

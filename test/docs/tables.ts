@@ -22,7 +22,7 @@ const { forbidden: importRules } = createRequire(import.meta.url)('../../.depend
 };
 
 const TABLES: Readonly<Record<string, () => Rows>> = {
-  rooms: () =>
+  modules: () =>
     importRules.flatMap(({ name }) => (/-imports$/.test(name) ? [[code(name.replace('-imports', ''))]] : [])),
   's3 errors': () => errorRows(S3_ERRORS),
   'admin errors': () => errorRows(ADMIN_ERRORS),

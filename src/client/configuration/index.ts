@@ -1,4 +1,4 @@
-/** Settings of a server, through its admin API, and those of an old `config.json`; loaded only by the commands about that. */
+/** The admin API for server configuration. */
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
 

@@ -1,4 +1,4 @@
-/** Who may use a server and what he may do, through its admin API; loaded only by the commands about that. */
+/** The admin API for users, groups, policies, access keys and identity providers. */
 import { readZip } from '../../zip/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';

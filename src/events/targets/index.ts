@@ -1,4 +1,4 @@
-/** Every kind of target, by the settings that it has. */
+/** The registry of target types. */
 import type { TargetKind } from '../target.js';
 import { amqp } from './amqp.js';
 import { elasticsearch } from './elasticsearch.js';

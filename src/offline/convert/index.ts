@@ -1,4 +1,4 @@
-/** The objects of old drives brought to new ones, or to a server: the work behind `mts convert`. */
+/** `mts convert`: copies the objects of old drives to new drives or to a server. */
 import { SystemClock, UsageError, type Log } from '../../base/index.js';
 import { bringIam } from './iam.js';
 import { openSource, openTarget, pathsOf } from './open-drives.js';

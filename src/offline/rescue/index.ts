@@ -1,4 +1,4 @@
-/** Objects off drives that no server starts with any more. Nothing here writes to a drive but `carryOutFormats`. */
+/** Recovers objects from drives on which no server starts. Only `carryOutFormats` writes to a drive. */
 export { clientRead, readChecked } from './content.js';
 export { clientSize } from '../../content/index.js';
 export { tierAloneOf } from '../../format/index.js';

@@ -1,4 +1,4 @@
-/** Events of buckets: who is told of them, and what happens at the moment. */
+/** Bucket notification rules and live event streams. */
 export { FolderWatch } from '../mirror/watch-local.js';
 export { EventStream, type RemoteEvent } from './listen.js';
 export { addEventRule, eventRules, removeEventRule, removeEventRules, type EventRule } from './rules.js';

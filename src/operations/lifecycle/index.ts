@@ -1,4 +1,4 @@
-/** The rules by which objects of a bucket expire, as commands read, change and foresee them. */
+/** Reads, edits and previews lifecycle rules. */
 export { whatIsDue, type Due, type DueList } from './due.js';
 export { readLifecycleFile } from './import.js';
 export { changedRule, newRule, type RuleWishes } from './rule-wishes.js';

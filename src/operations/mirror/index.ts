@@ -1,4 +1,4 @@
-/** What `mirror` and `diff` load when they run. */
+/** The parts of `mirror` and `diff` that are loaded on demand. */
 export { mirrorBuckets } from './buckets.js';
 export { compareFolders, DIFFERENCE } from './differences.js';
 export { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';

@@ -1,4 +1,4 @@
-/** Object lock of buckets and versions on a server. */
+/** Object lock configuration, retention and legal holds. */
 export * from './named.js';
 export * from './stored.js';
 export * from './validity.js';

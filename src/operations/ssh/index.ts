@@ -1,2 +1,2 @@
-/** Files of other machines over SSH; loaded only by the commands that need it. */
+/** Reads files on other hosts over SSH. */
 export { openSsh, parseSshTarget, type SshFiles, type SshOptions, type SshTarget } from './ssh-files.js';

@@ -1,4 +1,4 @@
-/** What commands that move bytes load, when they run: plans, runs, and the readers of their arguments. */
+/** Planning, running and argument parsing for uploads, downloads and copies. */
 export { parseChecksum } from './checksum.js';
 export { planCopies, type CopyItem } from './copy-plan.js';
 export { parseAttributes, parseTags } from './attributes.js';

@@ -1,4 +1,4 @@
-/** Which function answers which operation, and which one reads what it needs from the request; an operation without them does not compile. */
+/** The handler and parameter parser of each S3 operation. An operation without them does not compile. */
 import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
 import type { OperationName } from '../operations.js';
 import * as ofBucket from '../parameters/bucket.js';

@@ -1,4 +1,4 @@
-/** What the server is told by the environment, checked, value by value. */
+/** Parses and validates the server's environment variables. */
 import { switchOf, UsageError, type Log } from '../../base/index.js';
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../net/index.js';
