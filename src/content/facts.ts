@@ -55,7 +55,8 @@ export function clientParts(stored: StoredObject): ClientPart[] {
   // Objects without content have no part in old generations.
   return stored.parts.map(({ number, size: storedSize, actualSize, index }) => {
     if (!compressed) return { number, storedSize, index, size: isEncrypted ? openedSize(storedSize) : storedSize };
-    const size = actualSize >= 0 ? actualSize : stored.parts.length === 1 ? (toldSize(stored) ?? -1) : -1;
+    // When MinIO restores an object from a tier, it records the compressed size as the part's actual size.
+    const size = (stored.parts.length === 1 ? toldSize(stored) : undefined) ?? actualSize;
     if (size < 0) throw new StorageError('content-corrupt', `The size of part ${number} is not known`);
     return { number, storedSize, index, size };
   });

@@ -165,3 +165,22 @@ it.each<Keeping>([sealed, { isCompressed: true }, { ...sealed, isCompressed: tru
     expect(closed).toBeGreaterThanOrEqual(2);
   },
 );
+
+it.each<Keeping>([{ isCompressed: true }, { ...sealed, isCompressed: true }])(
+  'reads an object that MinIO restored from a tier, whose part has the stored size as its actual size: %o',
+  async (keeping) => {
+    const bytes = Buffer.alloc(300_000, 'compressible ');
+    const created = await NewContent.ofObject(keeping, NAME, kms);
+    const { stored } = await store(created, bytes, { isSizeKnown: false });
+    const restored = {
+      size: stored.length,
+      parts: [{ number: 1, size: stored.length, actualSize: stored.length }],
+      metaUser: new Map<string, string>(),
+      metaSys: new Map([...created.metaSys, ['X-Minio-Internal-actual-size', Buffer.from(String(bytes.length))]]),
+    };
+    expect(clientSize(restored)).toBe(bytes.length);
+    const content = await Content.open(restored, NAME, keys);
+    expect(await readAll(content, stored)).toEqual(bytes);
+    expect(await readAll(content, stored, { start: 290_000, length: 100 })).toEqual(bytes.subarray(290_000, 290_100));
+  },
+);
