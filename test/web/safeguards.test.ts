@@ -1,3 +1,4 @@
+// @module-tag system
 /** Console actions state their consequence, never overwrite on create and never write back a stale copy. */
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
