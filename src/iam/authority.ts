@@ -88,7 +88,7 @@ export class Authority {
   requester(accessKey: string, token: string): Requester {
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isShutOut?.() === true && (account === undefined || account.parent === this.root.accessKey))
-      throw new StorageError('account-disabled', 'The root user is shut out by MINIO_API_ROOT_ACCESS');
+      throw new StorageError('account-disabled', 'Root access is disabled by MINIO_API_ROOT_ACCESS');
     if (accessKey !== this.root.accessKey) {
       // The account may have been deleted since its signature was checked.
       if (account === undefined)
@@ -96,7 +96,7 @@ export class Authority {
       this.root.checkNonRoot?.();
     }
     if (account === undefined || account.sessionToken === '') {
-      if (token !== '') throw refusedToken('the access key is no temporary one');
+      if (token !== '') throw refusedToken('the access key is not a temporary credential');
       return account === undefined ? this.#owner : plain(accessKey, account.groups);
     }
     const { claims, policy } = this.#sessionOf(account);
@@ -105,9 +105,7 @@ export class Authority {
     // Access keys keep theirs on the server; temporary ones come with it.
     const wanted = account.expiresMs === undefined || 'sa-policy' in claims ? '' : account.sessionToken;
     if (token !== wanted)
-      throw refusedToken(
-        wanted === '' ? 'the access key needs none' : 'it is not the one that came with the access key',
-      );
+      throw refusedToken(wanted === '' ? 'this access key does not use one' : 'it does not belong to this access key');
     return {
       accessKey,
       user: account.parent,
@@ -153,7 +151,7 @@ export class Authority {
   /** Credentials with the rights of a user who signed for them with his own. Throws token-invalid, duration-invalid, policy-invalid. */
   issueTemporary(user: string, wish: TemporaryWish): Promise<TemporaryCredentials> {
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
-      throw refusedToken('access keys and temporary credentials give none in turn');
+      throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
     return this.#issue({ user }, wish);
   }
 
@@ -165,7 +163,9 @@ export class Authority {
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
     const policies = names === undefined ? this.#policiesOf(user, groups, who.claims) : directory.policies(names);
     if (policies.length === 0)
-      refuseOutsider(`No policy of this identity exists here: ${who.policies?.join(', ') || 'none is attached'}`);
+      refuseOutsider(
+        `This identity has no policy that exists on this server: ${who.policies?.join(', ') || 'none is attached'}`,
+      );
     const facts: Facts = (name) => (name === 'DurationSeconds' && wish.seconds !== '' ? [wish.seconds] : undefined);
     if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }) === 'denied')
       throw new StorageError('outsider-denied', 'A policy denies this identity temporary credentials');
@@ -219,7 +219,7 @@ export class Authority {
       ...(this.root.former === undefined ? [] : [this.root.former.secretKey]),
     ];
     const claims = signers.map((secret) => openToken(sessionToken, secret)).find((found) => found !== undefined);
-    if (claims === undefined) throw refusedToken('it was signed with another key');
+    if (claims === undefined) throw refusedToken('it was signed with a different key');
     const session = { claims, policy: policyIn(claims) };
     this.#sessions.set(account, session);
     return session;
@@ -237,7 +237,7 @@ const plain = (user: string, groups: readonly string[]): Requester => ({
 });
 
 function refusedToken(reason: string): StorageError {
-  return new StorageError('token-invalid', `The session token cannot be used: ${reason}`);
+  return new StorageError('token-invalid', `The session token is invalid: ${reason}`);
 }
 
 /** The policy that a token narrows its rights to; one that cannot be read allows nothing. */

@@ -117,7 +117,7 @@ export class Identities {
       } catch (error) {
         if (path.endsWith('/identity.json')) this.#directory.learn(path, undefined);
         this.#tags.delete(path);
-        this.log.warn(`the identity document ${path} changed and cannot be read; it is tried again`, {
+        this.log.warn(`the changed IAM document ${path} cannot be read; it will be retried`, {
           path,
           reason: reasonOf(error),
         });
@@ -160,7 +160,7 @@ export class Identities {
         this.#locked = isStorageError(error, 'kms-away', 'kms-denied') ? error : undefined;
         const reason = reasonOf(error);
         if (reason !== said && !signal.aborted)
-          this.log.warn('identities cannot be read yet: only the root user can sign in', { reason });
+          this.log.warn('IAM data cannot be read yet; only the root user can authenticate', { reason });
         said = reason;
         await pause(AGAIN_MS, signal);
       }
@@ -172,7 +172,7 @@ export class Identities {
     const learn = (): Promise<void> =>
       inTurns(some, async (path) => {
         if (!(await this.#learn(path)))
-          this.log.warn(`the identity document ${path} cannot be read and counts as missing`, { path });
+          this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
       });
     for await (const { path, tag } of this.documents.list(folder)) {
       this.#tags.set(path, tag);
@@ -217,7 +217,7 @@ export class Identities {
 }
 
 const notRead = (): StorageError =>
-  new StorageError('not-initialized', 'The identities have not been read from the drives yet');
+  new StorageError('not-initialized', 'IAM data has not been loaded from the drives yet');
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 

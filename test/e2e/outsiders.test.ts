@@ -28,7 +28,7 @@ it('lets users of a directory in that mts idp named', async () => {
     return response.text();
   };
 
-  expect(await signIn('ada-secret')).toContain('set up with no LDAP directory');
+  expect(await signIn('ada-secret')).toContain('has no LDAP directory configured');
   await server.mts(
     'idp',
     'ldap',
@@ -67,8 +67,8 @@ it('lets users of a directory in that mts idp named', async () => {
     }
     client.destroy();
   }
-  expect(await signIn('eve-secret')).toContain('The user name or the password is wrong');
+  expect(await signIn('eve-secret')).toContain('The user name or password is incorrect');
   // A request worker's line comes by way of its node.
-  await expect.poll(() => server.output, { timeout: 10_000 }).toContain('the directory refuses uid=ada');
+  await expect.poll(() => server.output, { timeout: 10_000 }).toContain('the bind failed for uid=ada');
   expect(server.output).not.toMatch(/(?:ada|eve|reader)-secret/);
 });

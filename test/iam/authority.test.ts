@@ -180,7 +180,7 @@ describe('the identities of a deployment', () => {
   it('leave the root user and his access keys outside where he is shut out', async () => {
     const known = await authority({ ...ROOT, isShutOut: () => true });
     for (const accessKey of ['root', 'narrow'])
-      expect(() => known.requester(accessKey, ''), accessKey).toThrow('shut out by MINIO_API_ROOT_ACCESS');
+      expect(() => known.requester(accessKey, ''), accessKey).toThrow('disabled by MINIO_API_ROOT_ACCESS');
     expect(known.requester('app', '').user).toBe('ada');
   });
 
@@ -190,9 +190,9 @@ describe('the identities of a deployment', () => {
   });
 
   it('are not taken for somebody by a token that is not theirs', async () => {
-    await expect(rightsOf('temp')).rejects.toThrow('not the one that came with the access key');
-    await expect(rightsOf('temp', `${ADAS_TOKEN}x`)).rejects.toThrow('not the one');
-    await expect(rightsOf('ada', ADAS_TOKEN)).rejects.toThrow('no temporary one');
-    await expect(rightsOf('foreign', ADAS_TOKEN)).rejects.toThrow('signed with another key');
+    await expect(rightsOf('temp')).rejects.toThrow('does not belong to this access key');
+    await expect(rightsOf('temp', `${ADAS_TOKEN}x`)).rejects.toThrow('does not belong');
+    await expect(rightsOf('ada', ADAS_TOKEN)).rejects.toThrow('not a temporary credential');
+    await expect(rightsOf('foreign', ADAS_TOKEN)).rejects.toThrow('signed with a different key');
   });
 });

@@ -157,27 +157,30 @@ describe('a change of identities', () => {
     const refusals: readonly [why: string, work: (draft: Draft) => Promise<unknown>][] = [
       ['attached to alice; detach it first', (draft) => removePolicy(draft, 'reads')],
       ['still has a member', (draft) => leaveGroup(draft, 'staff', [])],
-      ['no user "nobody"', (draft) => joinGroup(draft, 'staff', ['nobody'])],
-      ['no policy "none"', (draft) => attachPolicies(draft, { user: 'alice' }, ['none'])],
-      ['attached already', (draft) => attachPolicies(draft, { user: 'alice' }, ['reads'])],
-      ['app is an access key', (draft) => putUser(draft, 'app', { secretKey: 'long-enough', isEnabled: true })],
+      ['user "nobody" does not exist', (draft) => joinGroup(draft, 'staff', ['nobody'])],
+      ['policy "none" does not exist', (draft) => attachPolicies(draft, { user: 'alice' }, ['none'])],
+      ['already attached', (draft) => attachPolicies(draft, { user: 'alice' }, ['reads'])],
+      ['app is already an access key', (draft) => putUser(draft, 'app', { secretKey: 'long-enough', isEnabled: true })],
       [
-        'is taken',
+        'already exists',
         (draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'app', secretKey: 'app-secret' }),
       ],
       ['root user', (draft) => putUser(draft, 'root', { secretKey: 'long-enough', isEnabled: true })],
       ['root user', (draft) => removeUser(draft, 'root')],
-      ['secret key has 8', (draft) => putUser(draft, 'bob', { secretKey: 'short', isEnabled: true })],
-      ['no name for a user', (draft) => putUser(draft, '../groups/x', { secretKey: 'long-enough', isEnabled: true })],
-      ['none of "=" and ","', (draft) => putUser(draft, 'a=b', { secretKey: 'long-enough', isEnabled: true })],
-      ['none of "=" and ","', (draft) => joinGroup(draft, 'readers,writers', ['alice'])],
+      ['secret key must have 8', (draft) => putUser(draft, 'bob', { secretKey: 'short', isEnabled: true })],
       [
-        'no ","',
+        'not a valid user name',
+        (draft) => putUser(draft, '../groups/x', { secretKey: 'long-enough', isEnabled: true }),
+      ],
+      ['must not contain "=" or ","', (draft) => putUser(draft, 'a=b', { secretKey: 'long-enough', isEnabled: true })],
+      ['must not contain "=" or ","', (draft) => joinGroup(draft, 'readers,writers', ['alice'])],
+      [
+        'must not contain ","',
         (draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'a,b', secretKey: 'app-secret' }),
       ],
       ['at least one statement', (draft) => putPolicy(draft, 'nothing', { ...READS, Statement: [] })],
       [
-        'statement 1: "s3:Fly" is no action',
+        'Statement[0].Action: unknown action "s3:Fly"',
         (draft) =>
           putPolicy(draft, 'flies', { ...READS, Statement: [{ Effect: 'Allow', Action: 's3:Fly', Resource: '*' }] }),
       ],
@@ -247,7 +250,7 @@ describe('a change of identities', () => {
     const refused = await here.change((draft) => importIdentities(draft, validated(faulty)));
     expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
       ['root', expect.stringContaining('root user')],
-      ['staff', expect.stringContaining('no user "nobody"')],
+      ['staff', expect.stringContaining('user "nobody" does not exist')],
     ]);
   });
 
@@ -271,7 +274,7 @@ describe('a change of identities', () => {
     expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
     const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
     expect(await here.change((draft) => importIdentities(draft, validated(unknown)))).toMatchObject([
-      { outcome: { failure: expect.stringContaining('no group "nobody"') as string } },
+      { outcome: { failure: expect.stringContaining('group "nobody" does not exist') as string } },
     ]);
   });
 

@@ -12,10 +12,10 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { createHmac } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { Directory } from '../../src/iam/index.js';
-import { openDoor, type DoorFixture } from './door-fixture.js';
+import { openDoor, override, type DoorFixture } from './door-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 
 const statement = (Effect: string, Action: string | string[], Resource: string | string[]): object => ({
@@ -48,6 +48,30 @@ const CAREFUL = {
     { ...statement('Allow', 's3:GetObject', '*'), Condition: { NumericLessThan: { 's3:signatureAge': '60000' } } },
   ],
 };
+
+it('does not serve an object that replaced the one whose tags allowed the read', async () => {
+  let replace = (): Promise<unknown> => Promise.resolve();
+  const door = await openDoor({
+    realTime: true,
+    wrap: (store) =>
+      override(store, {
+        open: async (...target) => {
+          await replace();
+          return store.open(...target);
+        },
+      }),
+  });
+  onTestFinished(() => door.close());
+  const [root, Bucket] = [door.client(), 'photos'];
+  const Statement = [{ ...CAREFUL.Statement[0], Principal: '*' }];
+  await root.send(new CreateBucketCommand({ Bucket }));
+  await root.send(new PutBucketPolicyCommand({ Bucket, Policy: JSON.stringify({ ...CAREFUL, Statement }) }));
+  await root.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'open', Tagging: 'level=open' }));
+  const read = async (): Promise<number> => (await fetch(`http://127.0.0.1:${door.port}/photos/a`)).status;
+  expect(await read()).toBe(200);
+  replace = () => root.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'private' }));
+  expect(await read()).toBe(403);
+});
 
 describe('a user with some rights', () => {
   let door: DoorFixture;

@@ -142,7 +142,7 @@ describe('a user of an OpenID provider', () => {
     const { token } = await provider.signIn('eve', 'staff');
     const Action = 'AssumeRoleWithWebIdentity';
     const RoleArn = `arn:minio:iam:::role/${createHash('sha1').update('staff').digest('base64url')}`;
-    expect((await ask({ Action, WebIdentityToken: token })).xml).toContain('not for this server');
+    expect((await ask({ Action, WebIdentityToken: token })).xml).toContain('not issued for this server');
     expect(await rightsOf(await clientFor({ Action, WebIdentityToken: token, RoleArn }), 'eve')).toBe('reads');
   });
 
@@ -197,7 +197,7 @@ it('whoever is refused is in the log with the reason, and without secrets', asyn
   await ask({ Action: 'AssumeRoleWithCertificate' });
   await ask(login('ada', 'eve-secret'));
   const said = door.warnings.join('\n');
-  expect(said).toContain('the directory refuses uid=ada,ou=People,dc=example,dc=org');
+  expect(said).toContain('the bind failed for uid=ada,ou=People,dc=example,dc=org');
   expect(said).not.toMatch(/eve-secret|x\.y\.z/);
-  expect(door.errors).toEqual([expect.stringContaining('identity_openid:BROKEN cannot be used')]);
+  expect(door.errors).toEqual([expect.stringContaining('identity_openid:BROKEN is misconfigured')]);
 });

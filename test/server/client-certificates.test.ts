@@ -112,11 +112,11 @@ describe('a client with a certificate', () => {
   it.each([
     ['foreign', 'InvalidClientCertificate', /is not trusted/],
     ['server', 'InvalidClientCertificate', /is not trusted: .*purpose/i],
-    ['authority', 'InvalidClientCertificate', /is not for clients/],
+    ['authority', 'InvalidClientCertificate', /not valid for client authentication/],
     ['nameless', 'InvalidClientCertificate', /no common name/],
-    ['without a policy', 'InvalidParameterValue', /No policy .* nobody/],
-    ['many', 'InvalidParameterValue', /No policy/],
-    ['none at all', 'MissingParameter', /sent no certificate/],
+    ['without a policy', 'InvalidParameterValue', /has no policy .* nobody/],
+    ['many', 'InvalidParameterValue', /has no policy/],
+    ['none at all', 'MissingParameter', /did not send a certificate/],
   ])('is refused with one that is %s', async (name, code, reason) => {
     const { status, xml } = await signIn(name);
     expect([status, valueOf(xml, 'Code')], xml).toEqual([400, code]);

@@ -111,7 +111,7 @@ it('what is encrypted waits for its KES server, and everything else goes on', as
   expect(await server.admin.kmsKeyStatus(undefined)).toMatchObject({
     'encryption-error': expect.stringContaining('ECONNREFUSED') as string,
   });
-  await expect.poll(() => server.said.join('\n'), SOON).toContain('only the root user can sign in');
+  await expect.poll(() => server.said.join('\n'), SOON).toContain('only the root user can authenticate');
   expect(server.said.join('\n')).toContain('what is encrypted can neither be read nor written');
   expect((await refusal(server.alice.send(new ListObjectsV2Command({ Bucket }))))[0]).toBe(503);
 

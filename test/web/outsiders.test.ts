@@ -90,7 +90,7 @@ it('somebody of the provider comes back with a session, and no token', async () 
 it('somebody without a policy is told so', async () => {
   const page = await openConsole(browser, server.url);
   await signIn(page, 'eve');
-  await page.getByRole('alert').getByText('No policy of this identity exists here').waitFor();
+  await page.getByRole('alert').getByText('This identity has no policy').waitFor();
   await page.getByLabel('Access key').waitFor();
   await page.context().close();
 });

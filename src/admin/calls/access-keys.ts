@@ -69,7 +69,8 @@ export async function makeAccessKey(
   request.demand(['CreateServiceAccount'], { unlessDenied: isOwn, details: lastingSeconds(expires?.ms, clock.now()) });
   const { exp: _, accessKey: __, sessionPolicy: ___, ...claims } = who.claims;
   const owner = isOwn ? { user: who.user, groups: who.groups, claims } : await find(target);
-  if (owner === undefined) throw new StorageError('user-not-found', `There is no user ${JSON.stringify(target)}`);
+  if (owner === undefined)
+    throw new StorageError('user-not-found', `The user ${JSON.stringify(target)} does not exist`);
   const made = await changes.make((draft) =>
     addAccessKey(draft, {
       ...facts,
@@ -224,7 +225,7 @@ export function keyListWish(request: AdminRequest, parameter: string): KeyListWi
   const isAll = query.get('all') === 'true';
   const kind = query.get('listType') ?? '';
   if (isAll && named.length > 0)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Ask for all users or for some, not for both.');
+    throw new AdminError('XMinioAdminInvalidArgument', 'Request either all users or specific users, not both.');
   if (!['all', 'users-only', 'sts-only', 'svcacc-only'].includes(kind))
     throw new AdminError(
       'XMinioAdminInvalidArgument',
@@ -249,7 +250,7 @@ export async function revokeTokens({ authority, changes }: AdminRoom, request: A
   if (rest !== 'builtin' && rest !== 'ldap' && rest !== 'openid')
     throw new AdminError('XMinioAdminInvalidArgument', 'The provider must be builtin, ldap or openid.');
   if (isFull === (kind !== ''))
-    throw new AdminError('XMinioAdminInvalidArgument', 'Name a kind of tokens, or ask for all of them.');
+    throw new AdminError('XMinioAdminInvalidArgument', 'Specify either a token type or a full revocation.');
   // Temporary credentials may always end their own kind of session, however narrow their policy.
   if (own === undefined || own !== kind) request.demandForKeysOf(user || who.user, 'RemoveServiceAccount');
   await changes.latest();

@@ -8,6 +8,9 @@ export async function adoptFormerRoot(room: AdminRoom, request: AdminRequest): P
   const members = await readSealed(request);
   const [accessKey, secretKey] = [textIn(members, 'accessKey'), textIn(members, 'secretKey')];
   if (accessKey === undefined || secretKey === undefined)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Give both the access key and the secret key of before.');
+    throw new AdminError(
+      'XMinioAdminInvalidArgument',
+      'Specify both the previous access key and the previous secret key.',
+    );
   return { json: await room.adoptRoot({ accessKey, secretKey }) };
 }

@@ -29,9 +29,12 @@ interface Asked {
 function askedBy({ rest }: AdminRequest): Asked {
   const [type = '', name = ''] = rest.split('/');
   if (type !== 'openid' && type !== 'ldap')
-    throw new AdminError('XMinioAdminConfigInvalidIDPType', 'Providers are of the type openid or ldap.');
+    throw new AdminError('XMinioAdminConfigInvalidIDPType', 'The identity provider type must be openid or ldap.');
   if (type === 'ldap' && name !== '' && name !== MAIN_TARGET)
-    throw new AdminError('XMinioAdminConfigLDAPNonDefaultConfigName', 'There can be one LDAP directory, named "_".');
+    throw new AdminError(
+      'XMinioAdminConfigLDAPNonDefaultConfigName',
+      'Only one LDAP configuration, named "_", is supported.',
+    );
   return { type, name, place: placeNamed(`${SUBSYSTEMS[type]}:${name}`) };
 }
 
@@ -89,10 +92,13 @@ async function put(room: AdminRoom, request: AdminRequest, isNew: boolean): Prom
     if (isThere && isNew)
       throw new AdminError(
         'XMinioAdminConfigIDPCfgNameAlreadyExists',
-        `There is a provider ${target} already; update it.`,
+        `The identity provider ${target} already exists; update it instead.`,
       );
     if (!isThere && !isNew)
-      throw new AdminError('XMinioAdminConfigIDPCfgNameDoesNotExist', `There is no provider ${target}; add it.`);
+      throw new AdminError(
+        'XMinioAdminConfigIDPCfgNameDoesNotExist',
+        `The identity provider ${target} does not exist; add it first.`,
+      );
     try {
       const changed = setLines(stored, line);
       await checkSettings(room, changed.stored, changed.places);
@@ -112,7 +118,7 @@ export async function removeProvider(room: AdminRoom, request: AdminRequest): Pr
     if (saidOf(settings, place).some(({ isEnv }) => isEnv))
       throw new AdminError(
         'XMinioAdminConfigEnvOverridden',
-        'The environment of the server sets it up: remove it there.',
+        'This identity provider is configured by environment variables; remove it there.',
       );
     return resetLines(stored, `${SUBSYSTEMS[type]}:${name}`).stored;
   });
@@ -120,4 +126,4 @@ export async function removeProvider(room: AdminRoom, request: AdminRequest): Pr
 }
 
 const notThere = (name: string): AdminError =>
-  new AdminError('XMinioAdminNoSuchConfigTarget', `There is no provider ${JSON.stringify(name)}.`);
+  new AdminError('XMinioAdminNoSuchConfigTarget', `The identity provider ${JSON.stringify(name)} does not exist.`);

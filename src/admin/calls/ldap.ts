@@ -31,7 +31,10 @@ export const detachFromOutsider = (room: AdminRoom, request: AdminRequest): Prom
 };
 
 function nobody(kind: 'user' | 'group', name: string): never {
-  throw new StorageError(`${kind}-not-found`, `The directory has no ${kind} ${JSON.stringify(name)}`);
+  throw new StorageError(
+    `${kind}-not-found`,
+    `The ${kind} ${JSON.stringify(name)} does not exist in the LDAP directory`,
+  );
 }
 
 export const outsideEntities = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {

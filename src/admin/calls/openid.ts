@@ -17,7 +17,10 @@ export async function listProvidersKeys(room: AdminRoom, request: AdminRequest):
     // The one without a name counts as there also while nothing is set up.
     if (provider === undefined && configName === MAIN_TARGET) return { configName, users: [] };
     if (provider === undefined)
-      throw new AdminError('XMinioAdminNoSuchConfigTarget', `There is no provider ${JSON.stringify(configName)}.`);
+      throw new AdminError(
+        'XMinioAdminNoSuchConfigTarget',
+        `The identity provider ${JSON.stringify(configName)} does not exist.`,
+      );
     const isMeant = (user: string, id: string): boolean =>
       isAll || (isOwn ? user === who.user : named.includes(user) || named.includes(id));
     const keys = hasKeys ? ofProvider(accessKeys, provider) : [];

@@ -83,7 +83,7 @@ export async function associate(
   const wish = await readSealed(request);
   const [user, group, names] = [textIn(wish, 'user'), textIn(wish, 'group'), textsIn(wish, 'policies')];
   if ((user === undefined) === (group === undefined) || names.length === 0)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Name policies, and either a user or a group.');
+    throw new AdminError('XMinioAdminInvalidArgument', 'Specify at least one policy, and either a user or a group.');
   const holder = await find(user === undefined ? { group: group ?? '' } : { user });
   const [changed, updatedAt] = await changes.make(
     async (draft) => [await change(draft, holder, names), draft.updatedAt] as const,

@@ -56,7 +56,8 @@ export async function deleteUser({ changes }: AdminRoom, request: AdminRequest):
 }
 
 function refuseOneself({ who }: AdminRequest, name: string): void {
-  if (name === who.user) throw new AdminError('XMinioAdminInvalidArgument', 'Nobody can do this to himself.');
+  if (name === who.user)
+    throw new AdminError('XMinioAdminInvalidArgument', 'Users cannot disable, enable or remove themselves.');
 }
 
 function wireUser(directory: Directory, name: string): object {

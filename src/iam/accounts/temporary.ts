@@ -45,7 +45,7 @@ export function newTemporary(
 ): TemporaryCredentials {
   const lasts = seconds === '' ? SECONDS.default : /^\d{1,9}$/.test(seconds) ? Number(seconds) : Number.NaN;
   if (!(lasts >= SECONDS.min && lasts <= SECONDS.max))
-    throw new StorageError('duration-invalid', `Credentials last ${SECONDS.min} to ${SECONDS.max} seconds`);
+    throw new StorageError('duration-invalid', `DurationSeconds must be between ${SECONDS.min} and ${SECONDS.max}`);
   const wantedMs = seconds === '' && endsMs !== undefined ? endsMs : nowMs + lasts * 1000;
   const exp = Math.floor(Math.min(wantedMs, endsLatestMs) / 1000);
   const accessKey = newAccessKey();
@@ -68,7 +68,7 @@ export function newTemporary(
 /** In base64, as tokens carry it. */
 function checkedPolicy(text: string): string {
   if (text.length > POLICY_LENGTH_MAX)
-    throw new StorageError('policy-invalid', `A session policy has ${POLICY_LENGTH_MAX} characters at most`);
+    throw new StorageError('policy-invalid', `A session policy must not exceed ${POLICY_LENGTH_MAX} characters`);
   const document = validatePolicy(Buffer.from(text));
   requireVersion(document);
   return Buffer.from(JSON.stringify(document)).toString('base64');

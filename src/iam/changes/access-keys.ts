@@ -56,15 +56,15 @@ async function putAccessKey(draft: Draft, wish: NewAccessKey, isImport: boolean)
   const { directory, root } = draft;
   const { user, groups, claims } = wish;
   if ((wish.accessKey === undefined) !== (wish.secretKey === undefined))
-    throw new StorageError('secret-key-invalid', 'Give both the access key and its secret key, or neither');
+    throw new StorageError('secret-key-invalid', 'Specify both the access key and the secret key, or neither');
   const { accessKey = newAccessKey(), secretKey = newSecretKey() } = wish;
   checkAccessKey(accessKey);
   if (accessKey === user || accessKey === root)
-    throw new StorageError('identity-refused', `${accessKey} is a user's name, and cannot be an access key too`);
+    throw new StorageError('identity-refused', `${accessKey} is a user name and cannot also be an access key`);
   if (directory.account(accessKey) !== undefined && !(isImport && directory.accessKeys.has(accessKey)))
-    throw new StorageError('access-key-taken', `The access key ${accessKey} is taken; choose another one`);
+    throw new StorageError('access-key-taken', `The access key ${accessKey} already exists; choose another one`);
   if (directory.accessKeys.has(user))
-    throw new StorageError('access-key-taken', `${user} is an access key: only users have access keys`);
+    throw new StorageError('access-key-taken', `${user} is an access key; only a user can own access keys`);
   const credentials = changed(
     { accessKey, parentUser: user, status: 'on', expiration: NEVER, ...(groups.length > 0 && { groups }) },
     { ...claims, accessKey, parent: user, 'sa-policy': 'inherited-policy' },

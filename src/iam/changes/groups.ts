@@ -33,7 +33,7 @@ export async function leaveGroup(draft: Draft, group: string, members: readonly 
   if (before.length > 0)
     throw new StorageError(
       'group-not-empty',
-      `The group ${group} still has ${before.length === 1 ? 'a member' : `${before.length} members`}; take them out first`,
+      `The group ${group} still has ${before.length === 1 ? 'a member' : `${before.length} members`}; remove them first`,
     );
   await draft.remove(pathOf.attachedToGroup(group));
   await draft.remove(pathOf.group(group));

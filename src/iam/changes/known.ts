@@ -8,12 +8,12 @@ type Known = Pick<Draft, 'directory'>;
 
 /** Throws user-not-found, and identity-refused for access keys and the root user. */
 export function userOf({ directory, root }: Pick<Draft, 'directory' | 'root'>, name: string): Account {
-  refuseRoot({ root }, name, 'This cannot be done with the root user');
+  refuseRoot({ root }, name, 'This operation is not allowed on the root user');
   const user = directory.users.get(name);
   if (user !== undefined) return user;
   if (directory.account(name) !== undefined)
-    throw new StorageError('identity-refused', `${name} is an access key and no user`);
-  throw new StorageError('user-not-found', `There is no user ${JSON.stringify(name)}`);
+    throw new StorageError('identity-refused', `${name} is an access key, not a user`);
+  throw new StorageError('user-not-found', `The user ${JSON.stringify(name)} does not exist`);
 }
 
 export function refuseRoot({ root }: Pick<Draft, 'root'>, name: string, why: string): void {
@@ -23,7 +23,8 @@ export function refuseRoot({ root }: Pick<Draft, 'root'>, name: string, why: str
 /** Throws group-not-found. */
 export function knownGroup({ directory }: Known, group: string): Group {
   const known = directory.groups.get(group);
-  if (known === undefined) throw new StorageError('group-not-found', `There is no group ${JSON.stringify(group)}`);
+  if (known === undefined)
+    throw new StorageError('group-not-found', `The group ${JSON.stringify(group)} does not exist`);
   return known;
 }
 
@@ -35,11 +36,12 @@ export function accessKeyOf({ directory }: Known, accessKey: string): Account {
 }
 
 export const accessKeyNotFound = (accessKey: string): StorageError =>
-  new StorageError('access-key-not-found', `There is no access key ${JSON.stringify(accessKey)}`);
+  new StorageError('access-key-not-found', `The access key ${JSON.stringify(accessKey)} does not exist`);
 
 /** Throws policy-not-found. */
 export function policyOf({ directory }: Known, name: string): StoredPolicy {
   const policy = directory.policy(name);
-  if (policy === undefined) throw new StorageError('policy-not-found', `There is no policy ${JSON.stringify(name)}`);
+  if (policy === undefined)
+    throw new StorageError('policy-not-found', `The policy ${JSON.stringify(name)} does not exist`);
   return policy;
 }

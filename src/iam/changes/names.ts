@@ -13,7 +13,7 @@ export function checkUserName(name: string): void {
   if (!fits(name, { ...ACCESS_KEY, max: Infinity }) || /[=,]/.test(name))
     throw new StorageError(
       'access-key-invalid',
-      `A user's name has at least ${ACCESS_KEY.min} characters, and none of "=" and ","`,
+      `A user name must have at least ${ACCESS_KEY.min} characters and must not contain "=" or ","`,
     );
   checkName('user', name);
 }
@@ -24,7 +24,7 @@ export function checkAccessKey(name: string): void {
   if (!fits(name, ACCESS_KEY) || name.includes(','))
     throw new StorageError(
       'access-key-invalid',
-      `An access key has ${ACCESS_KEY.min} to ${ACCESS_KEY.max} characters, and no ","`,
+      `An access key must have ${ACCESS_KEY.min} to ${ACCESS_KEY.max} characters and must not contain ","`,
     );
   checkName('access key', name);
 }
@@ -34,14 +34,14 @@ export const isOutsideGroup = (name: string): boolean => /[=,]/.test(name);
 
 /** Throws name-invalid. */
 export function checkGroupName(name: string): void {
-  if (isOutsideGroup(name)) throw new StorageError('name-invalid', 'The name of a group has none of "=" and ","');
+  if (isOutsideGroup(name)) throw new StorageError('name-invalid', 'A group name must not contain "=" or ","');
   checkName('group', name);
 }
 
 /** Throws secret-key-invalid. */
 export function checkSecretKey(secret: string, max = SECRET_KEY.max): void {
   if (!fits(secret, { ...SECRET_KEY, max }))
-    throw new StorageError('secret-key-invalid', `A secret key has ${SECRET_KEY.min} to ${max} characters`);
+    throw new StorageError('secret-key-invalid', `A secret key must have ${SECRET_KEY.min} to ${max} characters`);
 }
 
 /** Names are parts of paths. Throws name-invalid. */
@@ -50,8 +50,8 @@ export function checkName(kind: string, name: string): void {
   if (name.trim() !== name || parts.some((part) => part === '' || part === '.' || part === '..'))
     throw new StorageError(
       'name-invalid',
-      `${JSON.stringify(name)} is no name for a ${kind}: it is empty, begins or ends with a blank, or has "/" where a folder would be`,
+      `${JSON.stringify(name)} is not a valid ${kind} name: it must not be empty, start or end with a space, or have an empty, "." or ".." path segment`,
     );
   if (Buffer.byteLength(name) > 255 || /[\p{Cc}\uFFFD]/u.test(name))
-    throw new StorageError('name-invalid', `The name of a ${kind} has 255 bytes at most, and no control characters`);
+    throw new StorageError('name-invalid', `The ${kind} name must not exceed 255 bytes or contain control characters`);
 }

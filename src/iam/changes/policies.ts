@@ -18,7 +18,7 @@ export type Holder =
 /** @param input JSON as bytes, or a parsed value. Throws policy-invalid with the path of the problem. */
 export async function putPolicy(draft: Draft, name: string, input: unknown): Promise<void> {
   checkName('policy', name);
-  if (name.includes(',')) throw new StorageError('policy-name-invalid', 'The name of a policy has no comma');
+  if (name.includes(',')) throw new StorageError('policy-name-invalid', 'A policy name must not contain a comma');
   const document = validatePolicy(input);
   if (document.Statement.length === 0) refuse('must have at least one statement', 'Statement');
   requireVersion(document);
@@ -76,7 +76,7 @@ export async function attachPolicies(
   const before = await attachedAt(draft, path);
   const added = [...new Set(names)].filter((name) => !before.includes(name));
   for (const name of added) policyOf(draft, name);
-  if (added.length === 0) throw unchanged('attached already');
+  if (added.length === 0) throw unchanged('already attached');
   // In the order in which real servers keep them: who compares two servers sees no change.
   await attach(draft, path, [...before, ...added].sort());
   return added;

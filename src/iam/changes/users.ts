@@ -14,11 +14,11 @@ export async function putUser(
   name: string,
   { secretKey, isEnabled }: { readonly secretKey: string; readonly isEnabled: boolean },
 ): Promise<void> {
-  refuseRoot(draft, name, 'The root user is changed by starting the server with other keys');
+  refuseRoot(draft, name, 'To change the root user, restart the server with new root credentials');
   if (!draft.directory.users.has(name)) {
     checkUserName(name);
     if (draft.directory.account(name) !== undefined)
-      throw new StorageError('identity-refused', `${name} is an access key already, and cannot be a user too`);
+      throw new StorageError('identity-refused', `${name} is already an access key and cannot also be a user name`);
   }
   checkSecretKey(secretKey, SECRET_LENGTH_MAX);
   await draft.write(pathOf.user(name), {

@@ -30,8 +30,8 @@ export class CertificateSource implements IdentitySource<ClientCertificate> {
     // One that says nothing of its use is for all, where an authority stands behind it.
     const usages = certificate.keyUsage ?? (this.isTrusting ? [] : FOR_CLIENTS);
     if (certificate.ca || !FOR_CLIENTS.some((usage) => usages.includes(usage)))
-      return refuse('is not for clients', name);
-    if (name === '') return refuse('has no common name (CN), which is the name of the policy', name);
+      return refuse('is not valid for client authentication', name);
+    if (name === '') return refuse('has no common name (CN); the CN selects the policy', name);
     const user = `tls:${name}`;
     return Promise.resolve({
       user,

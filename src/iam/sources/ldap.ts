@@ -50,7 +50,7 @@ export class LdapSource implements IdentitySource<Login> {
     this.#address = needed(values, 'server_addr');
     this.#srv = values('srv_record_name');
     if (!['', 'on', 'ldap', 'ldaps'].includes(this.#srv))
-      throw new UsageError('srv_record_name is neither on nor ldap nor ldaps');
+      throw new UsageError('srv_record_name must be on, ldap or ldaps');
     this.#startsTls = isOn(values, 'server_starttls');
     this.#scheme = this.#startsTls || isOn(values, 'server_insecure') ? 'ldap' : 'ldaps';
     const host = hostOf(this.#address);
@@ -75,7 +75,7 @@ export class LdapSource implements IdentitySource<Login> {
 
   async identify({ name, password }: Login): Promise<Vouched> {
     // A directory takes a bind without a password for one of nobody, and lets it pass.
-    if (name === '' || password === '') refuseOutsider('A user name and a password are needed');
+    if (name === '' || password === '') refuseOutsider('A user name and a password are required');
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
       if (typeof user === 'string') return wrongLogin(user);
@@ -133,7 +133,7 @@ export class LdapSource implements IdentitySource<Login> {
   async check(): Promise<void> {
     await this.#ask(async (client) => {
       for (const base of [...this.#users.bases, ...this.#groups.bases])
-        if ((await entryAt(client, base)) === undefined) throw new Error(`${base} is not there`);
+        if ((await entryAt(client, base)) === undefined) throw new Error(`the base DN ${base} does not exist`);
     });
   }
 
@@ -151,7 +151,7 @@ export class LdapSource implements IdentitySource<Login> {
     const [user] = found;
     return user !== undefined && found.length === 1
       ? user
-      : `${found.length} entries of the directory fit the name ${JSON.stringify(name)}`;
+      : `${found.length} directory entries match the user name ${JSON.stringify(name)}`;
   }
 
   async #vouch(client: Client, name: string, user: Entry): Promise<Vouched> {
@@ -174,7 +174,7 @@ export class LdapSource implements IdentitySource<Login> {
     let client: Client | undefined;
     let isOver = false;
     const answer = async (): Promise<T> => {
-      let failure: unknown = new Error(`no server is named for ${this.#address}`);
+      let failure: unknown = new Error(`no SRV record found for ${this.#address}`);
       const isPlain = this.#scheme === 'ldap' && !this.#startsTls;
       const tls = isPlain ? {} : { ...this.#tls, ca: await trusted(this.authorities) };
       for (const address of await this.#addresses()) {
@@ -197,10 +197,10 @@ export class LdapSource implements IdentitySource<Login> {
       throw failure;
     };
     try {
-      return await inTime(answer(), () => new Error(`no answer within ${SOURCE_MS} ms`));
+      return await inTime(answer(), () => new Error(`no response within ${SOURCE_MS} ms`));
     } catch (error) {
       if (error instanceof StorageError) throw error;
-      return refuseOutsider('The LDAP server does not answer as it should: try again', error);
+      return refuseOutsider('The LDAP server is unreachable or returned an error; retry later', error);
     } finally {
       isOver = true;
       client?.unbind().catch(() => undefined);
@@ -216,7 +216,7 @@ export class LdapSource implements IdentitySource<Login> {
 
 /** By itself the client would connect anew to a server that hung up: without TLS, or as nobody. */
 function stillThere(client: Client): Client {
-  if (!client.isConnected) throw new Error('the server hung up');
+  if (!client.isConnected) throw new Error('the LDAP server closed the connection');
   return client;
 }
 
@@ -225,7 +225,7 @@ async function logIn(client: Client, user: Entry, password: string): Promise<voi
   try {
     await stillThere(client).bind(user.written, password);
   } catch (error) {
-    if (error instanceof ResultCodeError) wrongLogin(`the directory refuses ${user.written}: ${error.name}`);
+    if (error instanceof ResultCodeError) wrongLogin(`the bind failed for ${user.written}: ${error.name}`);
     throw error;
   }
 }
@@ -266,7 +266,7 @@ async function search(
       .catch(skipMissingBase);
     for (const { dn, ...values } of searchEntries) {
       const kept = normalName(dn);
-      if (kept === undefined) throw new Error(`${dn} is no name of an entry`);
+      if (kept === undefined) throw new Error(`${dn} is not a valid DN`);
       const texts = Object.entries(values).map(([key, value]) => [key, [value].flat().map(String)] as const);
       found.push({ name: kept, written: dn, attributes: texts.filter(([, list]) => list.length > 0) });
     }
@@ -280,14 +280,16 @@ const escaped = (text: string): string =>
 
 /** Who guesses learns not whether it was the name or the password. */
 function wrongLogin(reason: unknown): never {
-  refuseOutsider('The user name or the password is wrong', reason);
+  refuseOutsider('The user name or password is incorrect', reason);
 }
 
 /** Throws a UsageError where it is not set, or does not fit. */
 function needed(values: Values, name: string, pattern = /./): string {
   const value = values(name);
   if (!pattern.test(value))
-    throw new UsageError(`${name} is ${value === '' ? 'missing' : `without ${pattern.source}`}`);
+    throw new UsageError(
+      `${name} ${value === '' ? 'is missing' : `must contain ${pattern.source.replace('%[sd]', '%s or %d')}`}`,
+    );
   return value;
 }
 

@@ -80,9 +80,13 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   ) {
     this.#url = values('config_url');
     if (!/^https?:\/\/./i.test(this.#url) || !URL.canParse(this.#url))
-      throw new UsageError('config_url is no http or https address', 'it ends in /.well-known/openid-configuration');
+      throw new UsageError(
+        'config_url is not an http or https URL',
+        'it usually ends in /.well-known/openid-configuration',
+      );
     this.clientId = values('client_id');
-    if (this.clientId === '') throw new UsageError('client_id is missing', 'tokens for others would be accepted');
+    if (this.clientId === '')
+      throw new UsageError('client_id is missing', 'without it, tokens issued to other applications would be accepted');
     this.idClaim = values('user_id_claim') || 'sub';
     this.nameClaim = values('user_readable_claim');
     this.displayName = values('display_name');
@@ -96,14 +100,14 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     this.rolePolicies = namesIn(values('role_policy'));
     const claim = values('claim_name') || 'policy';
     if (this.rolePolicies.length > 0 && claim !== 'policy')
-      throw new UsageError('there are both role_policy and claim_name', 'unset one of them');
+      throw new UsageError('role_policy and claim_name cannot be used together', 'unset one of them');
     this.policyClaim = `${values('claim_prefix')}${claim}`;
     const id = createHash('sha1').update(this.clientId).digest('base64url');
     this.roleArn = this.rolePolicies.length === 0 ? '' : `arn:minio:iam:${tools.region}::role/${id}`;
   }
 
   async identify(proof: WebIdentity): Promise<Vouched> {
-    const late = (): Error => unreachable(`no answer within ${SOURCE_MS} ms`);
+    const late = (): Error => unreachable(`no response within ${SOURCE_MS} ms`);
     const told = await inTime(this.#claimsOf(proof), late);
     const { sub = '', iss = '', exp = 0 } = told;
     const claims = Object.fromEntries(Object.entries(told).filter(([name]) => !OWN_CLAIMS.test(name)));
@@ -144,15 +148,16 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   async welcome(code: string, issuer: string, visit: Visit): Promise<Vouched> {
     const provider = await this.#found();
     if (issuer !== '' && issuer !== provider.description['issuer'])
-      refuseOutsider('The code is that of another OpenID provider: log in again');
+      refuseOutsider('The authorization code is from a different OpenID provider; log in again');
     const who = await this.identify(await this.#redeem(code, visit, provider));
-    if (who.claims['nonce'] !== visit.nonce) refuseOutsider('The token is that of another log-in: log in again');
+    if (who.claims['nonce'] !== visit.nonce)
+      refuseOutsider('The token belongs to a different login attempt; log in again');
     return who;
   }
 
   /** Throws outsider-refused where the provider does not describe itself. */
   async check(): Promise<void> {
-    await inTime(this.#found(), () => unreachable(`no answer within ${SOURCE_MS} ms`));
+    await inTime(this.#found(), () => unreachable(`no response within ${SOURCE_MS} ms`));
   }
 
   async #redeem(code: string, { verifier, returnTo }: Visit, { fetch, description }: Provider): Promise<WebIdentity> {
@@ -176,10 +181,10 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     try {
       answer = await jsonOf(await fetch(url, { method: 'POST', headers, body: form.toString() }));
     } catch (error) {
-      return refuseOutsider('The OpenID provider gives no token for this log-in: log in again', error);
+      return refuseOutsider('The OpenID provider did not issue a token for this login; log in again', error);
     }
     const { id_token: token, access_token: accessToken } = answer;
-    if (typeof token !== 'string') throw unreachable('it answered without an id_token');
+    if (typeof token !== 'string') throw unreachable('the token response has no id_token');
     return { token, accessToken: typeof accessToken === 'string' ? accessToken : '' };
   }
 
@@ -187,12 +192,11 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     const provider = await this.#found();
     const claims = await this.#verified(token, provider);
     if (![claims.aud, claims['azp']].flat().includes(this.clientId))
-      refuseOutsider('The token is not for this server: neither aud nor azp is its client ID');
+      refuseOutsider('The token was not issued for this server: neither aud nor azp matches its client ID');
     if (!this.#asksUserInfo) return claims;
-    if (accessToken === '')
-      refuseOutsider('WebIdentityAccessToken is missing: the provider is asked for claims with it');
+    if (accessToken === '') refuseOutsider('WebIdentityAccessToken is required because claim_userinfo is on');
     const more = await userInfo(provider, accessToken);
-    if (more['sub'] !== claims.sub) refuseOutsider('WebIdentityAccessToken is that of somebody else');
+    if (more['sub'] !== claims.sub) refuseOutsider('WebIdentityAccessToken belongs to a different user');
     return { ...more, ...claims };
   }
 
@@ -201,14 +205,14 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     const keyFor: JWTVerifyGetKey = (header, input) => {
       if (!header.alg.startsWith('HS')) return keys(header, input);
       if (secret.length > 0) return secret;
-      return refuseOutsider('The token is signed with a client secret, and this server has none');
+      return refuseOutsider('The token is signed with a client secret, but client_secret is not configured');
     };
     try {
       const currentDate = new Date(this.tools.clock.now());
       return (await jose.jwtVerify(token, keyFor, { currentDate, requiredClaims: ['sub', 'exp', 'aud'] })).payload;
     } catch (error) {
       if (error instanceof StorageError) throw error;
-      if (error instanceof jose.errors.JWTExpired) refuseOutsider('The token has expired: get a new one', error);
+      if (error instanceof jose.errors.JWTExpired) refuseOutsider('The token has expired; request a new one', error);
       return refuseOutsider(
         `The token is not valid: ${error instanceof Error ? error.message.slice(0, 200) : ''}`,
         error,
@@ -270,7 +274,7 @@ async function userInfo({ fetch, description }: Provider, accessToken: string): 
 function addressIn(description: Claims, name: string): string {
   const address = description[name];
   if (typeof address === 'string' && URL.canParse(address)) return address;
-  throw unreachable(`its description names no ${name}`);
+  throw unreachable(`the discovery document has no valid ${name}`);
 }
 
 /** All that the provider tells of somebody. Nobody here comes back for more while he is away. */
@@ -280,14 +284,18 @@ function advertisedScopes({ scopes_supported: scopes }: Claims): string {
 }
 
 async function jsonOf(response: Response): Promise<Claims> {
-  if (!response.ok) throw new Error(`${response.url} answered ${response.status}`);
+  if (!response.ok) throw new Error(`${response.url} returned HTTP ${response.status}`);
   const value: unknown = await response.json();
-  if (typeof value !== 'object' || value === null) throw new Error(`${response.url} answered no JSON object`);
+  if (typeof value !== 'object' || value === null) throw new Error(`${response.url} did not return a JSON object`);
   return value as Claims;
 }
 
 function unreachable(reason: unknown): StorageError {
-  return new StorageError('outsider-refused', 'The OpenID provider does not answer as it should: try again', {
-    cause: reason,
-  });
+  return new StorageError(
+    'outsider-refused',
+    'The OpenID provider is unreachable or returned an invalid response; retry later',
+    {
+      cause: reason,
+    },
+  );
 }

@@ -34,7 +34,7 @@ export type Values = (name: string) => string;
 export function isOn(values: Values, name: string): boolean {
   const value = values(name);
   const isTrue = value === '' ? false : switchOf(value);
-  if (isTrue === undefined) throw new UsageError(`${name} is neither on nor off`);
+  if (isTrue === undefined) throw new UsageError(`${name} must be on or off`);
   return isTrue;
 }
 

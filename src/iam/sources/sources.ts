@@ -44,7 +44,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
       return make();
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      log.error(`${name} cannot be used, and its users are refused: ${error.message}`);
+      log.error(`${name} is misconfigured, so its users cannot authenticate: ${error.message}`);
       return undefined;
     }
   };
@@ -56,7 +56,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
       const source = new OpenIdSource(values, tools);
       const other = byRole.get(source.roleArn);
       if (other?.clientId === source.clientId) throw new UsageError('another provider has the same client_id');
-      if (other !== undefined) throw new UsageError('only one provider can do without role_policy');
+      if (other !== undefined) throw new UsageError('only one provider may omit role_policy');
       providers.set(name, source);
       byRole.set(source.roleArn, source);
     });

@@ -13,7 +13,7 @@ import {
   type Policy,
   type Requester,
 } from '../../iam/index.js';
-import type { ObjectStore } from '../../store/index.js';
+import type { ObjectInfo, ObjectStore } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
 import { namesLegalHold, namesRetention } from '../parameters/lock.js';
@@ -30,9 +30,18 @@ export interface Permission {
   readonly may: (action: string, bucket?: string, key?: string, details?: RequestDetails) => Promise<boolean>;
   /** True only for an explicit Deny: some actions come with others unless a policy denies them. */
   readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
+  /**
+   * Throws AccessDenied unless the version that was opened may be read. The object may have been replaced since its tags
+   * were read for the decision.
+   */
+  readonly confirmRead: (bucket: string, opened: ObjectInfo, details?: RequestDetails) => Promise<void>;
 }
 
-export const OWNER: Permission = { may: () => Promise.resolve(true), isDenied: () => Promise.resolve(false) };
+export const OWNER: Permission = {
+  may: () => Promise.resolve(true),
+  isDenied: () => Promise.resolve(false),
+  confirmRead: () => Promise.resolve(),
+};
 
 /** Who may do the second may do the first. */
 const IMPLIED: Readonly<Record<string, string>> = { HeadBucket: 'ListBucket', ListBucketVersions: 'ListBucket' };
@@ -49,11 +58,13 @@ export class Access {
     if (who?.isOwner === true) return OWNER;
     const { target } = request;
     const context = new AuthorizationContext(request, who, this.clock, operation);
+    let dependsOnTags = false;
     const decide = async (
       name: string,
       bucket: string,
       key: string,
       details: RequestDetails = {},
+      opened?: ObjectInfo,
     ): Promise<Decision> => {
       const action = `s3:${name}`;
       const policy = who === undefined ? await this.#policyOf(bucket) : undefined;
@@ -64,7 +75,10 @@ export class Access {
       const tags: ExistingTags = { known: undefined, isNeeded: false };
       const first = context.decide(evaluate, details, tags);
       if (!tags.isNeeded || key === '') return first;
-      tags.known = await this.#tagsOf(bucket, key, versionOf({ request, operation, details }));
+      dependsOnTags = true;
+      tags.known = opened
+        ? tagsIn(opened)
+        : await this.#tagsOf(bucket, key, versionOf({ request, operation, details }));
       return context.decide(evaluate, details, tags);
     };
     return {
@@ -75,6 +89,10 @@ export class Access {
         return (await decide(other, bucket, key)) === 'allowed';
       },
       isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
+      confirmRead: async (bucket, opened, details) => {
+        if (dependsOnTags && (await decide('GetObject', bucket, opened.key, details, opened)) !== 'allowed')
+          throw new S3Error('AccessDenied');
+      },
     };
   }
 
@@ -99,7 +117,7 @@ export class Access {
   async #tagsOf(bucket: string, key: string, versionId: string | undefined): Promise<ReadonlyMap<string, string>> {
     try {
       const info = await this.store.stat(bucket, key, versionId === undefined ? {} : { versionId });
-      return new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
+      return tagsIn(info);
     } catch (error) {
       if (isStorageError(error, 'bucket-not-found', 'object-not-found', 'version-not-found', 'delete-marker'))
         return new Map();
@@ -107,6 +125,9 @@ export class Access {
     }
   }
 }
+
+const tagsIn = (info: ObjectInfo): ReadonlyMap<string, string> =>
+  new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
 
 /** Actions on buckets say so in their name; some can be asked for by a key's address, as access control lists are. */
 const ofBucket = (action: string): boolean => action.includes('Bucket');

@@ -49,7 +49,7 @@ async function vouched(asked: StsRequest, identify: () => Promise<Vouched>): Pro
 }
 
 function setUp<T>(source: T | undefined, what: string): T {
-  if (source === undefined) throw new S3Error('InvalidParameterValue', `This server is set up with no ${what}.`);
+  if (source === undefined) throw new S3Error('InvalidParameterValue', `This server has no ${what} configured.`);
   return source;
 }
 
@@ -71,7 +71,7 @@ const withLogin: StsAction = (asked) => {
   const { authority, value } = asked;
   const login = { name: value('LDAPUsername'), password: value('LDAPPassword') };
   if (login.name === '' || login.password === '')
-    throw new S3Error('MissingParameter', 'LDAPUsername and LDAPPassword must be given.');
+    throw new S3Error('MissingParameter', 'LDAPUsername and LDAPPassword are required.');
   return vouched(asked, () => setUp(authority.sources().ldap, 'LDAP directory').identify(login));
 };
 
@@ -79,10 +79,10 @@ const withCertificate: StsAction = (asked) => {
   const { socket } = asked.request.message;
   if (!(socket instanceof TLSSocket)) throw new S3Error('InsecureConnection');
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) throw new S3Error('MissingParameter', 'The client has sent no certificate.');
+  if (certificate === undefined) throw new S3Error('MissingParameter', 'The client did not send a certificate.');
   const fault = socket.authorized ? undefined : String(socket.authorizationError);
   return vouched(asked, () =>
-    setUp(asked.authority.sources().certificates, 'certificates of clients').identify({ certificate, fault }),
+    setUp(asked.authority.sources().certificates, 'client certificate authentication').identify({ certificate, fault }),
   );
 };
 

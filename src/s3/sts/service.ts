@@ -43,7 +43,7 @@ export async function answerSts(
     const asked = form.get('Action') ?? '';
     const act = STS_ACTIONS.get(asked);
     if (act === undefined)
-      throw new S3Error('InvalidParameterValue', `The action ${JSON.stringify(asked)} is not served.`);
+      throw new S3Error('InvalidParameterValue', `The action ${JSON.stringify(asked)} is not supported.`);
     action = asked;
     const value = (name: string): string => form.get(name) ?? '';
     const { credentials, more = '' } = await act({ request, body, context, authority, value });

@@ -65,7 +65,7 @@ export class ServedSettings {
       const failure = await this.#read();
       if (failure !== undefined && tries === TRIES) {
         this.log.error(
-          'the stored settings cannot be read: only the environment applies, and only the root user can sign in',
+          'the stored settings cannot be read: only the environment applies, and only the root user can authenticate',
           { reason: failure },
         );
         void this.#insist();

@@ -21,7 +21,7 @@ const refusal = (source: LdapSource, name: string, password: string): Promise<st
       `${code}: ${message} (${cause instanceof Error ? cause.message : String(cause)})`,
   );
 
-const NO_ANSWER = /^outsider-refused: The LDAP server does not answer/;
+const NO_ANSWER = /^outsider-refused: The LDAP server is unreachable/;
 
 async function listening(server: Server): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

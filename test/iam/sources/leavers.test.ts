@@ -85,7 +85,7 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   expect(await groupsOf('key-of-zoe')).toEqual(['cn=readers,ou=groups,dc=example,dc=org']);
 
   await server.end();
-  await expect(followOutsiders(changes, ldap)).rejects.toThrow('does not answer');
+  await expect(followOutsiders(changes, ldap)).rejects.toThrow('is unreachable');
   expect([...drives.keys()].filter((path) => path.startsWith('service-accounts/'))).toHaveLength(2);
 });
 

@@ -60,9 +60,9 @@ describe('a provider', () => {
   it('is asked for claims that it keeps out of tokens', async () => {
     const source = sourceWith({ claim_userinfo: 'on' });
     expect((await source.identify(ada)).claims['email']).toBe('ada@example.org');
-    expect(await refusal(source, ada.token)).toMatch(/WebIdentityAccessToken is missing/);
+    expect(await refusal(source, ada.token)).toMatch(/WebIdentityAccessToken is required/);
     const eve = await provider.signIn('eve', 'app');
-    expect(await refusal(source, eve.token, ada.accessToken)).toMatch(/that of somebody else/);
+    expect(await refusal(source, eve.token, ada.accessToken)).toMatch(/belongs to a different user/);
   });
 
   it('can sign with the secret of the client', async () => {
@@ -76,7 +76,7 @@ describe('a provider', () => {
       (await source.identify({ token: sign('app-secret-of-32-characters-here'), accessToken: '' })).claims['sub'],
     ).toBe('bob');
     expect(await refusal(source, sign('another'))).toMatch(/not valid/);
-    expect(await refusal(sourceWith({ client_secret: '' }), sign(''))).toMatch(/this server has none/);
+    expect(await refusal(sourceWith({ client_secret: '' }), sign(''))).toMatch(/client_secret is not configured/);
   });
 
   it('does not vouch by tokens that are expired, foreign, unsigned, changed or for others', async () => {
@@ -84,7 +84,7 @@ describe('a provider', () => {
     const changed = part({ ...claimsOf(ada.token), sub: 'root' });
     const source = sourceWith();
     const other = await provider.signIn('ada', 'other');
-    expect(await refusal(source, other.token)).toMatch(/not for this server/);
+    expect(await refusal(source, other.token)).toMatch(/not issued for this server/);
     expect(await refusal(sourceWith({}, Date.now() + 7_200_000), ada.token)).toMatch(/has expired/);
     for (const token of [
       '',
@@ -103,7 +103,7 @@ describe('a provider', () => {
     await new Promise((resolve) => server.once('listening', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const source = sourceWith({ config_url: url });
-    const away = /^outsider-refused: The OpenID provider does not answer/;
+    const away = /^outsider-refused: The OpenID provider is unreachable/;
     expect(await refusal(sourceWith({ config_url: `http://127.0.0.1:${await freePort()}/` }), ada.token)).toMatch(away);
     for (answer of ['<html>', '[]', '{}', '{"jwks_uri":"no address"}', JSON.stringify({ jwks_uri: url })])
       expect(await refusal(source, ada.token), answer).toMatch(away);
@@ -125,13 +125,13 @@ describe('a browser that a provider sends back', () => {
     const { code, issuer } = await comeBack(source);
     expect(issuer).toBe(provider.url);
     expect((await source.welcome(code, issuer, visit)).claims).toMatchObject({ sub: 'ada' });
-    await expect(source.welcome(code, issuer, visit)).rejects.toThrow('gives no token for this log-in');
+    await expect(source.welcome(code, issuer, visit)).rejects.toThrow('did not issue a token');
   });
 
   it.each([
-    ['with the code of another browser', { verifier: 'w'.repeat(43) }, '', 'gives no token for this log-in'],
-    ['with the token of another log-in', { nonce: 'another' }, '', 'that of another log-in'],
-    ['from another provider', {}, 'https://other.example.org', 'that of another OpenID provider'],
+    ['with the code of another browser', { verifier: 'w'.repeat(43) }, '', 'did not issue a token'],
+    ['with the token of another log-in', { nonce: 'another' }, '', 'a different login attempt'],
+    ['from another provider', {}, 'https://other.example.org', 'a different OpenID provider'],
   ])('is refused %s', async (_, changed, issuer, message) => {
     const source = sourceWith();
     const { code } = await comeBack(source);
