@@ -166,4 +166,11 @@ it('versions, encrypted objects, changes of metadata and deletions arrive from M
   await expect.poll(async () => (await source.listObjectVersions({ Bucket })).DeleteMarkers, WAIT).toBeUndefined();
   await arrived();
   expect(await (await target.getObject({ Bucket, Key: 'note' })).Body?.transformToString()).toBe('new');
+
+  // After a rollback MinIO reads the replicas, and knows that they are replicas.
+  await mts.end();
+  await using successor = await ServerProcess.start(mts.drives, mts.env, { certificates, program: MINIO });
+  const wanted = await contents(source);
+  await expect.poll(() => contents(clientOf(successor)), WAIT).toEqual(wanted);
+  expect(await statuses(clientOf(successor))).toEqual(['REPLICA']);
 });

@@ -5,6 +5,7 @@ import { header, type RawRequest } from '../request/request.js';
 import {
   ALGORITHMS,
   bodyClaims,
+  CHECKSUM_NAMES,
   checksumScope,
   parseChecksumName,
   type BodyClaims,
@@ -36,7 +37,7 @@ export function createParameters(request: RawRequest): CreateParameters {
 }
 
 function requestedChecksum(request: RawRequest): UploadChecksum | undefined {
-  const algorithm = header(request, 'x-amz-checksum-algorithm');
+  const algorithm = header(request, 'x-amz-checksum-algorithm') ?? replicatedAlgorithm(request);
   const type = header(request, 'x-amz-checksum-type')?.toUpperCase();
   if (algorithm === undefined) {
     if (type !== undefined)
@@ -50,7 +51,13 @@ function requestedChecksum(request: RawRequest): UploadChecksum | undefined {
   return { name, scope: checksumScope(name, type ?? replicatedScope(request, name)) };
 }
 
-/** A replication source names no type. It sends the object's checksum, which ends in a part count if it is composite. */
+/** A replication source sends the object's checksum. Older ones do not name its algorithm separately. */
+function replicatedAlgorithm(request: RawRequest): ChecksumName | undefined {
+  if (!isReplicationRequest(request)) return undefined;
+  return CHECKSUM_NAMES.find((name) => header(request, ALGORITHMS[name].header) !== undefined);
+}
+
+/** Newer sources do not name its type: a composite checksum ends in a part count. */
 function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope | undefined {
   const value = isReplicationRequest(request) ? header(request, ALGORITHMS[name].header) : undefined;
   return value === undefined || value.includes('-') || !name.startsWith('CRC') ? undefined : 'FULL_OBJECT';

@@ -160,14 +160,17 @@ describe('a replica', () => {
     expect((await target.send('GET', `key?versionId=${ONE}`)).body).toBe('part');
   });
 
-  it('keeps a full-object checksum whose parts arrive without one', async () => {
-    const target = await Target.start();
-    const checksum = { 'x-amz-checksum-crc32': Buffer.from(crc('crc32', Buffer.from('part'))).toString('base64') };
-    const uploadId = await target.begin({ ...checksum, 'x-amz-checksum-algorithm': 'CRC32' });
-    expect((await target.finish(uploadId, 'torn', checksum)).code).toBe('BadDigest');
-    const { headers } = await target.finish(uploadId, 'part', checksum);
-    expect(headers).toMatchObject({ ...checksum, 'x-amz-checksum-type': 'FULL_OBJECT' });
-  });
+  it.each([{ 'x-amz-checksum-algorithm': 'CRC32' }, { 'x-amz-checksum-type': 'FULL_OBJECT' }])(
+    'keeps a full-object checksum announced with %j, whose parts arrive without one',
+    async (announced) => {
+      const target = await Target.start();
+      const checksum = { 'x-amz-checksum-crc32': Buffer.from(crc('crc32', Buffer.from('part'))).toString('base64') };
+      const uploadId = await target.begin({ ...checksum, ...announced });
+      expect((await target.finish(uploadId, 'torn', checksum)).code).toBe('BadDigest');
+      const { headers } = await target.finish(uploadId, 'part', checksum);
+      expect(headers).toMatchObject({ ...checksum, 'x-amz-checksum-type': 'FULL_OBJECT' });
+    },
+  );
 
   it('with SSE-C is stored with its sealed key, or refused', async () => {
     const target = await Target.start();
