@@ -72,7 +72,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     const name = `${bucket}/${key}${versionId === 'null' ? '' : ` version ${versionId}`}`;
     const states = drives.map(({ path, state }) => `${path} ${state}`);
     const unclear = isUnclear ? ['shards are inconsistent, and the corrupted shard cannot be identified'] : [];
-    return `${verdict === 'lost' ? this.paint.bad('LOST') : this.paint.size('WRONG')} ${name}: ${[...states, ...unclear].join('; ')}`;
+    return `${verdict === 'lost' ? this.paint.bad('LOST') : this.paint.size('DAMAGED')} ${name}: ${[...states, ...unclear].join('; ')}`;
   }
 
   async #text(
@@ -147,7 +147,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
         for (const { endpoint = '' } of badDrives(item)) wrongOf.set(endpoint, (wrongOf.get(endpoint) ?? 0) + 1);
         this.say(
           { ...view.healItemObject(item), status: 'error' },
-          `${this.paint.size('WRONG')} ${view.healItemName(item)}: ${[...badDrives(item).map(({ endpoint = '', state }) => `${endpoint} ${state}`), ...(item.detail === undefined || item.detail === '' ? [] : [item.detail])].join('; ')}`,
+          `${this.paint.size('DAMAGED')} ${view.healItemName(item)}: ${[...badDrives(item).map(({ endpoint = '', state }) => `${endpoint} ${state}`), ...(item.detail === undefined || item.detail === '' ? [] : [item.detail])].join('; ')}`,
         );
         await this.outputReady();
       }

@@ -41,7 +41,7 @@ it('reads UTF-16 and refuses a legacy encoding instead of changing the text', as
 
 it('refuses an empty, missing or huge file and a directory', async () => {
   await expect(readPolicyFile(saved(''))).rejects.toThrow('the document is empty');
-  await expect(readPolicyFile(join(directory, 'missing'))).rejects.toThrow('There is no file');
+  await expect(readPolicyFile(join(directory, 'missing'))).rejects.toThrow(/File .*missing does not exist/);
   await expect(readPolicyFile(saved(' '.repeat(5 * 1024 * 1024)))).rejects.toThrow('larger than 4 MiB');
   await expect(readPolicyFile(directory)).rejects.toThrow('is a directory');
 });

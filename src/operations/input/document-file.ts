@@ -43,7 +43,7 @@ async function readBytes(file: string, kind: string): Promise<Uint8Array> {
     }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') throw new UsageError(`There is no file ${file}.`);
+    if (code === 'ENOENT' || code === 'ENOTDIR') throw new UsageError(`File ${file} does not exist.`);
     if (code === 'EISDIR') throw new UsageError(`${sourceName(file)} is a directory, not a ${kind} file.`);
     throw error;
   }

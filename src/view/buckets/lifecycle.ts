@@ -172,6 +172,6 @@ export async function dueText({ first, count }: DueList): Promise<string> {
     key,
     takes === 'version' ? versionId : takes,
   ]);
-  const table = await renderTable(['DUE', 'RULE', 'OBJECT', 'TAKES'], rows);
+  const table = await renderTable(['DUE', 'RULE', 'OBJECT', 'SCOPE'], rows);
   return count > first.length ? `${table}\nand ${count - first.length} more` : table;
 }

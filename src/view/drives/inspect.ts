@@ -98,7 +98,7 @@ async function partTable(parts: ObjectFacts['parts'], paint: Palette): Promise<s
       actualSize < 0 ? 'unknown' : String(actualSize),
       String(fileSize ?? ''),
       found,
-      fileSize === foundSize ? paint.good('ok') : paint.bad('wrong'),
+      fileSize === foundSize ? paint.good('ok') : paint.bad('size mismatch'),
     ];
   });
   const alignments = ['right', 'right', 'right', 'right', 'right', 'left'] as const;

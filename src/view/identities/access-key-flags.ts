@@ -14,15 +14,17 @@ import type { FlagValues } from '../cli/command.js';
 
 export const accessKeyFlags = {
   ...secretFlags,
-  policy: Flags.string({ description: 'file with a policy: the key may do what both it and its user may' }),
-  name: Flags.string({ description: 'what people call it' }),
-  description: Flags.string({ aliases: ['comment'], description: 'what it is for' }),
-  expiry: Flags.string({ description: 'when it ends, e.g. 2027-01-31 or 2027-01-31T18:00:00Z' }),
-  'expiry-duration': Flags.string({ description: 'how long it lives, e.g. 30d' }),
+  policy: Flags.string({
+    description: 'inline policy file; the key is limited to actions that both this policy and its parent user allow',
+  }),
+  name: Flags.string({ description: 'friendly name of the access key' }),
+  description: Flags.string({ aliases: ['comment'], description: 'description of the access key' }),
+  expiry: Flags.string({ description: 'expiry date or time, e.g. 2027-01-31 or 2027-01-31T18:00:00Z' }),
+  'expiry-duration': Flags.string({ description: 'time until the access key expires, e.g. 30d' }),
 };
 
 export const newAccessKeyFlags = {
-  'access-key': Flags.string({ description: 'the access key; made up when left out, as the secret is' }),
+  'access-key': Flags.string({ description: 'access key; generated if omitted, as is the secret key' }),
   ...accessKeyFlags,
 };
 
@@ -48,7 +50,7 @@ export async function accessKeyChange(flags: FlagValues<typeof accessKeyFlags>):
     newExpiration: endOf(flags),
   };
   if (Object.values(change).every((value) => value === undefined))
-    throw new UsageError('There is nothing to change.', 'Say what with a flag, e.g. --name or --secret-key-file.');
+    throw new UsageError('No changes were specified.', 'Specify a flag such as --name or --secret-key-file.');
   return change;
 }
 
@@ -60,17 +62,17 @@ async function policyIn(file: string | undefined): Promise<object | undefined> {
 
 function endOf({ expiry, 'expiry-duration': duration }: FlagValues<typeof accessKeyFlags>): Date | undefined {
   if (expiry !== undefined && duration !== undefined)
-    throw new UsageError('The end is given twice.', 'Leave out --expiry or --expiry-duration.');
+    throw new UsageError('--expiry and --expiry-duration are mutually exclusive.', 'Specify only one of them.');
   const end = expiry ?? duration;
   return end === undefined ? undefined : parseEnd(end, Date.now());
 }
 
 export const keyListFlags = {
-  all: Flags.boolean({ description: 'of all users' }),
-  self: Flags.boolean({ description: 'only your own' }),
-  'users-only': Flags.boolean({ description: 'only the users' }),
-  'temp-only': Flags.boolean({ description: 'only temporary keys' }),
-  'svcacc-only': Flags.boolean({ description: 'only permanent keys' }),
+  all: Flags.boolean({ description: 'list the access keys of all users' }),
+  self: Flags.boolean({ description: 'list only your own access keys' }),
+  'users-only': Flags.boolean({ description: 'list only users, without their access keys' }),
+  'temp-only': Flags.boolean({ description: 'list only temporary (STS) credentials' }),
+  'svcacc-only': Flags.boolean({ description: 'list only permanent access keys (service accounts)' }),
 };
 
 /** Which keys the flags mean, and whose: without a word of that `everybody`, or the caller where he may see no others. */
@@ -86,7 +88,7 @@ export function keyChoice(
     ] as const
   ).filter(([flag]) => flags[flag]);
   const owners = [...(names.length > 0 ? [names] : []), ...(['all', 'self'] as const).filter((flag) => flags[flag])];
-  if (owners.length > 1) throw new UsageError('Give names of users, --all or --self.');
-  if (kinds.length > 1) throw new UsageError('Give only one of --users-only, --temp-only and --svcacc-only.');
+  if (owners.length > 1) throw new UsageError('Specify only one of user names, --all and --self.');
+  if (kinds.length > 1) throw new UsageError('Specify only one of --users-only, --temp-only and --svcacc-only.');
   return [owners[0] ?? 'visible', kinds[0]?.[1] ?? 'all'];
 }
