@@ -78,7 +78,7 @@ it('says who has a policy that cannot be removed, and what is wrong in one that 
   expect(group).toMatchObject({ code: 1 });
   expect(group.stderr).toContain('`staff` still has members: bob.');
   expect(broken).toMatchObject({ code: 1 });
-  expect(broken.stderr).toContain('line 2, column 18');
+  expect(broken.stderr).toMatch(/line 2: invalid JSON: .*\(column 18\)/);
 });
 
 it('opens a bucket to everybody, and closes it again', async () => {
