@@ -67,7 +67,11 @@ export function requireWriteQuorum(
   if (isBecauseOf('volume-not-found'))
     throw new StorageError('bucket-not-found', `There is no bucket ${named.bucket}`, details);
   if (isBecauseOf('file-name-invalid')) {
-    throw new StorageError('object-name-invalid', `The drives refuse the name ${named.key}; choose another`, details);
+    throw new StorageError(
+      'object-name-invalid',
+      `The drives cannot store the key ${named.key}: it is not a valid file name, or their file system ignores letter case and holds another spelling of it`,
+      details,
+    );
   }
   if (isBecauseOf('file-access-denied', 'file-exists')) {
     throw new StorageError(

@@ -187,6 +187,8 @@ describe('a heal', () => {
     await expect(fixture.call('POST', 'heal/photos', { clientToken: 'x', forceStart: 'true' })).rejects.toMatchObject({
       status: 400,
     });
+    for (const misspelt of [{ dry_run: true }, { dryRun: 'true' }])
+      await expect(fixture.call('POST', 'heal/', {}, { remove: true, ...misspelt })).rejects.toThrow('dryRun');
     await expect(fixture.call('POST', 'heal/', {}, [])).rejects.toMatchObject({ code: 'XMinioAdminConfigBadJSON' });
   });
 

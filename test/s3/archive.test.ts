@@ -1,8 +1,11 @@
+import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { CreateBucketCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
+import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
 import { openDoor, type DoorFixture } from './door-fixture.js';
 
 let door: DoorFixture;
@@ -11,11 +14,11 @@ beforeAll(async () => {
 });
 afterAll(() => door.close());
 
-async function archiveOf(files: Readonly<Record<string, string>>): Promise<Buffer> {
+async function archiveOf(files: Readonly<Record<string, string>>, pax?: object): Promise<Buffer> {
   const archive = pack();
   archive.entry({ name: 'folder/', type: 'directory' });
   archive.entry({ name: 'link', type: 'symlink', linkname: 'a' });
-  for (const [name, content] of Object.entries(files)) archive.entry({ name }, content);
+  for (const [name, content] of Object.entries(files)) archive.entry({ name, ...(pax && { pax }) }, content);
   archive.finalize();
   const pieces: Buffer[] = [];
   for await (const piece of archive) pieces.push(piece as Buffer);
@@ -50,4 +53,42 @@ it('what cannot be stored or read is said, unless errors are to be passed over',
   await expect(keysAfter('strict', archive)).rejects.toMatchObject({ name: 'XMinioInvalidObjectName' });
   expect(await keysAfter('lenient', archive, { 'minio-snowball-ignore-errors': 'true' })).toEqual(['c', 'folder/']);
   await expect(keysAfter('broken', Buffer.alloc(2000, 'no archive'))).rejects.toThrow('tar archive');
+});
+
+it('a file keeps the headers in its PAX records', async () => {
+  const pax = { 'minio.metadata.Content-Type': 'text/plain', 'minio.metadata.X-Amz-Meta-Owner': 'anna' };
+  await keysAfter('pax', await archiveOf({ a: 'x' }, { ...pax, 'minio.metadata.X-Amz-Tagging': 'k=v' }));
+  expect(await door.client().send(new GetObjectCommand({ Bucket: 'pax', Key: 'a' }))).toMatchObject({
+    ContentType: 'text/plain',
+    Metadata: { colour: 'red', owner: 'anna' },
+    TagCount: 1,
+  });
+});
+
+it('the first name of a plain archive may look like a compressed stream', async () => {
+  const archive = pack();
+  archive.entry({ name: 'BZh9.csv' }, 'x');
+  archive.finalize();
+  expect(await keysAfter('names', await buffer(archive))).toEqual(['BZh9.csv']);
+});
+
+it('an archive may be compressed with S2, as minio-go does', async () => {
+  const chunk = await encodeChunk(await archiveOf({ a: 'x' }), false);
+  expect(await keysAfter('s2-packed', Buffer.concat([STREAM_BEGIN, ...chunk]))).toEqual(['a', 'folder/']);
+});
+
+it.each([{}, { 'minio-snowball-ignore-errors': 'true' }])(
+  'a truncated archive is a client error (%j)',
+  async (more) => {
+    const archive = await archiveOf({ a: randomBytes(4096).toString('hex') });
+    for (const cut of [archive.subarray(0, 3000), gzipSync(archive).subarray(0, 2000)])
+      await expect(keysAfter(`cut-${randomBytes(4).toString('hex')}`, cut, more)).rejects.toMatchObject({
+        name: 'InvalidArgument',
+      });
+  },
+);
+
+it('a sparse file is refused instead of stored with wrong content', async () => {
+  const archive = await archiveOf({ a: 'x' }, { 'GNU.sparse.major': '1' });
+  await expect(keysAfter('sparse', archive)).rejects.toThrow('sparse file');
 });

@@ -7,49 +7,12 @@ import { parseTarget } from '../../src/s3/request/query.js';
 import { SigningKeys } from '../../src/s3/signature/sigv4/signing-key.js';
 import { ChunkParser } from '../../src/s3/signature/sigv4/chunk-parser.js';
 import { parseXml } from '../../src/xml/reader.js';
+import { generator, mutate } from '../mutations.js';
 import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './door-fixture.js';
 import { encodeChunks, presign, sign } from './requester.js';
 
 // Most rounds end in an error; its stack is of no use and would cost half of the time.
 Error.stackTraceLimit = 0;
-
-/** mulberry32 */
-function generator(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 4294967296;
-  };
-}
-
-function mutate(original: Buffer, random: () => number, tokens: readonly string[]): Buffer {
-  let bytes = original;
-  for (let count = 1 + Math.floor(random() * 3); count > 0; count--) {
-    const at = Math.floor(random() * (bytes.length + 1));
-    const kind = Math.floor(random() * 5);
-    if (kind === 0) {
-      bytes = Buffer.from(bytes);
-      if (at < bytes.length) bytes[at] = Math.floor(random() * 256);
-    } else if (kind === 1)
-      bytes = Buffer.concat([bytes.subarray(0, at), bytes.subarray(at + Math.floor(random() * 20))]);
-    else if (kind === 2)
-      bytes = Buffer.concat([
-        bytes.subarray(0, at),
-        Buffer.from(tokens[Math.floor(random() * tokens.length)] ?? ''),
-        bytes.subarray(at),
-      ]);
-    else if (kind === 3)
-      bytes = Buffer.concat([
-        bytes.subarray(0, at),
-        bytes.subarray(Math.floor(random() * bytes.length), Math.floor(random() * bytes.length)),
-        bytes.subarray(at),
-      ]);
-    else bytes = bytes.subarray(0, at);
-  }
-  return bytes;
-}
 
 /** Runs a parser over mutated input. @returns how often it accepted */
 function fuzz(

@@ -1,10 +1,12 @@
 /** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
+import { defineSchema } from '../../schema/index.js';
 import type { HealDriveState, HealTarget } from '../../store/index.js';
 import { clientOf } from '../../net/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
 import { AdminError } from '../errors.js';
 import type { HealSequences, NumberedItem, SequenceOptions, SequenceStart, SequenceStatus } from '../heal-sequences.js';
 import type { HealQuestion, NodeReport } from '../node-report.js';
+import { parseMembers, validMembers } from '../sealed.js';
 import { startHeal } from '../start-heal.js';
 import { wireDrive, wireTime } from '../wire.js';
 
@@ -73,30 +75,33 @@ interface Settings {
   readonly set?: number;
 }
 
+/** A misspelt or mistyped `dryRun` must not start a heal that removes data. */
+const settingsSchema = defineSchema((v) => {
+  const flag = v.nullish(v.boolean(), false);
+  const index = v.nullish(v.pipe(v.number(), v.integer()), -1);
+  return v.fields(
+    {
+      recursive: flag,
+      dryRun: flag,
+      remove: flag,
+      recreate: flag,
+      scanMode: index,
+      updateParity: flag,
+      nolock: flag,
+      pool: index,
+      set: index,
+    },
+    { ignoreCase: true },
+  );
+});
+
 function parseSettings(bytes: Uint8Array): Settings {
-  let value: unknown = {};
-  if (bytes.length > 0) {
-    try {
-      value = JSON.parse(Buffer.from(bytes).toString('utf8'));
-    } catch {
-      throw new AdminError('XMinioAdminConfigBadJSON');
-    }
-  }
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new AdminError('XMinioAdminConfigBadJSON');
-  const given = value as Record<string, unknown>;
-  const index = (name: string): object =>
-    typeof given[name] === 'number' && Number.isInteger(given[name]) && given[name] >= 0 ? { [name]: given[name] } : {};
+  const { pool, set, ...given } = validMembers(settingsSchema, bytes.length === 0 ? {} : parseMembers(bytes));
   return {
-    recursive: given['recursive'] === true,
-    dryRun: given['dryRun'] === true,
-    remove: given['remove'] === true,
-    recreate: given['recreate'] === true,
-    scanMode: given['scanMode'] === 2 ? 2 : 1,
-    updateParity: given['updateParity'] === true,
-    nolock: given['nolock'] === true,
-    ...index('pool'),
-    ...index('set'),
+    ...given,
+    scanMode: given.scanMode === 2 ? 2 : 1,
+    ...(pool >= 0 && { pool }),
+    ...(set >= 0 && { set }),
   };
 }
 

@@ -215,7 +215,13 @@ const WANTED: Readonly<Record<FieldKind, string>> = {
 
 /** Secrets stay secret also where they are wrong. */
 const described = (name: string, value: unknown): string =>
-  /password|secret|token/i.test(name) ? 'something else' : cut(JSON.stringify(value));
+  /password|secret|token/i.test(name) ? 'something else' : valueText(value);
+
+/** Nested values are not written out: their depth has no limit. */
+const valueText = (value: unknown): string =>
+  typeof value === 'object' && value !== null && Object.values(value).some((inner) => typeof inner === 'object')
+    ? 'a nested value'
+    : cut(JSON.stringify(value));
 
 /** As settings have it; undefined where something else stands there. */
 function textOf(kind: FieldKind, value: unknown): string | undefined {
@@ -262,7 +268,7 @@ function versionOf(document: object, name: string): number {
   const version = typeof stated === 'string' || typeof stated === 'number' ? Number(stated) : Number.NaN;
   if (Number.isInteger(version) && version >= 1 && version <= VERSION_MAX) return version;
   throw new UsageError(
-    `version of ${name} is ${JSON.stringify(stated) ?? 'missing'}`,
+    `version of ${name} is ${stated === undefined ? 'missing' : valueText(stated)}`,
     `it must be one of "1" to "${VERSION_MAX}"`,
   );
 }

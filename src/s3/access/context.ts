@@ -110,7 +110,13 @@ export class AuthorizationContext {
         return value === undefined ? undefined : [value];
       }
       case 'request':
-        return REQUEST_KEYS[name as KeyName<'request'>]({ request, operation, details, tagKey, nowMs });
+        return REQUEST_KEYS[name as KeyName<'request'>]({
+          request: details.request ?? request,
+          operation,
+          details,
+          tagKey,
+          nowMs,
+        });
       case undefined:
         return undefined;
     }

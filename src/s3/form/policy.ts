@@ -1,6 +1,7 @@
 /** The policy of a form: what its fields and its file may be. Specified in "Creating a POST policy" of the S3 reference. Pure. */
 import { PUT_SIZE_MAX } from '../../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../format/index.js';
+import { parseJson, SchemaError } from '../../schema/index.js';
 import { S3Error } from '../errors.js';
 
 interface FieldCondition {
@@ -61,7 +62,7 @@ function isMet({ operator, field, value }: FieldCondition, fields: ReadonlyMap<s
 }
 
 function parsePolicy(text: string): Policy {
-  const document = parseJson(Buffer.from(text, 'base64').toString());
+  const document = policyJson(Buffer.from(text, 'base64').toString());
   if (!isRecord(document)) throw invalid('Invalid JSON.');
   const { expiration, conditions } = document;
   if (expiration === undefined) throw invalid('Policy missing expiration.');
@@ -71,18 +72,19 @@ function parsePolicy(text: string): Policy {
   const fieldConditions: FieldCondition[] = [];
   let size: SizeRange = { min: 0, max: PUT_SIZE_MAX };
   for (const condition of conditions as unknown[]) {
-    if (Array.isArray(condition) && isWord(condition[0], 'content-length-range')) size = parseSizeRange(condition);
+    if (Array.isArray(condition) && isWord(condition[0], 'content-length-range'))
+      size = parseSizeRange(condition, size);
     else fieldConditions.push(Array.isArray(condition) ? parseCondition(condition) : parseSimpleCondition(condition));
   }
   return { expiresMs: nsToMs(expires), conditions: fieldConditions, size };
 }
 
 /** S3 knows one escape more than JSON: `\$`. */
-function parseJson(text: string): unknown {
+function policyJson(text: string): unknown {
   try {
-    return JSON.parse(text.replace(/\\(.)/gs, (pair, escaped) => (escaped === '$' ? '$' : pair)));
-  } catch {
-    throw invalid('Invalid JSON.');
+    return parseJson(text.replace(/\\(.)/gs, (pair, escaped) => (escaped === '$' ? '$' : pair)));
+  } catch (error) {
+    throw error instanceof SchemaError ? invalid(`Invalid JSON (${error.message}).`) : error;
   }
 }
 
@@ -112,11 +114,14 @@ function parseSimpleCondition(condition: unknown): FieldCondition {
   return { operator: 'eq', field: field.toLowerCase(), value };
 }
 
-function parseSizeRange(condition: readonly unknown[]): SizeRange {
-  const [, min, max] = condition.map((value) => (/^\d{1,15}$/.test(String(value)) ? Number(value) : undefined));
+/** Every condition must hold, so a second range narrows the first. */
+function parseSizeRange(condition: readonly unknown[], before: SizeRange): SizeRange {
+  const [, min, max] = condition.map((value) =>
+    typeof value !== 'object' && /^\d{1,15}$/.test(String(value as string | number)) ? Number(value) : undefined,
+  );
   if (condition.length !== 3 || min === undefined || max === undefined)
     throw invalid(`Invalid content-length-range: ${JSON.stringify(condition)}`);
-  return { min, max: Math.min(max, PUT_SIZE_MAX) };
+  return { min: Math.max(min, before.min), max: Math.min(max, before.max) };
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {

@@ -8,10 +8,11 @@ import {
   childText,
   element,
   malformed,
-  parseRoot,
+  parseDocument,
   wrap,
   xmlDocument,
   type XmlElement,
+  type XmlSchema,
 } from '../../xml/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
 import { presentedVersion } from '../answer/presented.js';
@@ -153,12 +154,31 @@ function verifyIntegrity(body: RequestBody, claims: BodyClaims, bytes: Buffer): 
   if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
 }
 
+/** A misspelt VersionId must not be ignored: the current version would be deleted instead. */
+const DELETE_SCHEMA: XmlSchema = {
+  roots: ['Delete'],
+  children: {
+    Quiet: 'boolean',
+    'Object*': {
+      Key: 'text',
+      VersionId: 'text',
+      ETag: 'text',
+      LastModifiedTime: 'text',
+      Size: 'integer',
+      // Programs that marshal MinIO's own request type send these, and MinIO ignores them.
+      DeleteMarkerReplicationStatus: 'text',
+      VersionPurgeStatus: 'text',
+      VersionPurgeStatuses: 'text',
+    },
+  },
+};
+
 function parseDelete(bytes: Buffer): { targets: Target[]; isQuiet: boolean } {
-  const root = parseRoot(bytes, 'Delete');
+  const root = parseDocument(bytes, DELETE_SCHEMA);
   const entries = root.children.filter((entry) => entry.name === 'Object');
   if (entries.length === 0 || entries.length > LIST_KEYS_MAX)
     throw malformed(`It must name 1 to ${LIST_KEYS_MAX} objects.`);
-  return { targets: entries.map(parseTarget), isQuiet: childText(root, 'Quiet')?.trim().toLowerCase() === 'true' };
+  return { targets: entries.map(parseTarget), isQuiet: /^(true|1)$/i.test(childText(root, 'Quiet')?.trim() ?? '') };
 }
 
 function parseTarget(entry: XmlElement): Target {

@@ -1,56 +1,49 @@
-/** PutObject of a tar archive whose files become objects, each as if it had been sent by itself. */
-import { Readable } from 'node:stream';
-import { createGunzip } from 'node:zlib';
-import type { Header } from 'tar-stream';
+/** PutObject of a tar archive whose files become objects, each as if it had been sent in a request of its own. */
+import { PUT_SIZE_MAX, shortened } from '../../base/index.js';
 import { InlineDigest } from '../../hash/index.js';
+import { neededFor } from '../access/access.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
 import { checkKey } from '../parameters/values.js';
-import type { ArchiveWish, WriteParameters } from '../parameters/write.js';
+import { writeParameters, type ArchiveWish, type WriteParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
+import { encodeHeaderText, headerValue } from '../request/headers.js';
+import { Query } from '../request/query.js';
+import type { RawRequest } from '../request/request.js';
+import { tarEntries, type TarEntry } from '../request/tar.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { putObject } from './put-object.js';
 
-/** What a client says of its bytes is about the archive. */
+/** The checksums of the request describe the archive, not its files. */
 const NO_CLAIMS: BodyClaims = { md5: undefined, checksums: new Map(), algorithm: undefined };
 
-/** @throws what a PUT of a file does, unless that is to be passed over; files before it are objects then */
+/** PAX records in which MinIO's SDKs and its batch replication send the headers and the version id of a file. */
+const METADATA_PREFIX = 'minio.metadata.';
+const VERSION_ID = 'minio.versionId';
+
+/** The headers that describe an object. Batch replication also sends response headers, such as ETag and Date. */
+const OBJECT_HEADER =
+  /^(?:content-(?:type|disposition|encoding|language)|cache-control|expires|x-(?:amz|minio)-meta-.*|x-amz-(?:tagging|storage-class|acl|object-lock-.*|server-side-encryption(?:-aws-kms-key-id|-context)?))$/s;
+const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
+/** As much as the headers of a request may have. */
+const METADATA_BYTES_MAX = 8 * 1024;
+
+/** @throws what the PUT of a file throws, unless errors are to be ignored; the files before it stay */
 export async function extractArchive(
   context: S3Context,
   request: S3Request<UploadBody>,
-  parameters: WriteParameters,
-  wish: ArchiveWish,
+  { claims }: WriteParameters,
+  archive: ArchiveWish,
 ): Promise<S3Response> {
-  const { extract } = await import('tar-stream');
-  const source = Readable.from(unpacked(verified(request.body, parameters.claims)), { objectMode: false });
-  const archive = extract();
-  let failure: Error | undefined;
-  source.on('error', (error) => archive.destroy((failure = error)));
-  try {
-    for await (const entry of source.pipe(archive)) {
-      const key = keyOf(entry.header, wish);
-      if (key !== undefined)
-        await putFile(
-          context,
-          request,
-          parameters,
-          key,
-          entry as AsyncIterable<Uint8Array>,
-          entry.header.size ?? 0,
-        ).catch((error: unknown) => {
-          if (!wish.ignoresErrors) throw error;
-        });
-      entry.resume();
+  for await (const entry of tarEntries(verified(request.body, claims))) {
+    const key = keyOf(entry, archive);
+    if (key === undefined) continue;
+    try {
+      await putFile(context, request, archive, key, entry);
+    } catch (error) {
+      if (!archive.ignoresErrors) throw error;
     }
-  } catch (error) {
-    if (failure !== undefined) throw failure;
-    // The reader's own words: what it throws has no code.
-    if (error instanceof Error && error.constructor === Error)
-      throw new S3Error('InvalidArgument', `The body cannot be read as a tar archive: ${error.message}.`);
-    throw error;
-  } finally {
-    source.destroy();
   }
   return { status: 200 };
 }
@@ -58,31 +51,58 @@ export async function extractArchive(
 async function putFile(
   context: S3Context,
   request: S3Request<UploadBody>,
-  parameters: WriteParameters,
+  archive: ArchiveWish,
   key: string,
-  file: AsyncIterable<Uint8Array>,
-  size: number,
+  entry: TarEntry,
 ): Promise<void> {
   const { bucket, permission, signal } = request;
+  const size = entry.header.size ?? 0;
   checkKey(key);
-  if (!(await permission.may('PutObject', bucket, key))) throw new S3Error('AccessDenied');
+  if (size > PUT_SIZE_MAX) throw new S3Error('EntityTooLarge');
+  if (isSparse(entry))
+    throw new S3Error('NotImplemented', `${key} is a sparse file or of an unknown type. Run tar without --sparse.`);
+  const own = fileRequest(archive.request, key, entry);
+  for (const action of neededFor(own, 'PutObject'))
+    if (!(await permission.may(action, bucket, key, { request: own }))) throw new S3Error('AccessDenied');
   const body = {
     uploadSize: () => size,
-    stream: () => file,
+    stream: () => entry.content,
     sha256Hex: undefined,
     trailerNames: [],
     trailers: new Map(),
   };
-  const metaUser = new Map(parameters.metaUser);
   const tell: S3Request['tell'] = (name, about) => request.tell(name, about);
-  await putObject(
-    context,
-    { bucket, key, body, permission, signal, tell },
-    { ...parameters, metaUser, claims: NO_CLAIMS },
-  );
+  const parameters = { ...writeParameters(own), claims: NO_CLAIMS };
+  await putObject(context, { bucket, key, body, permission, signal, tell }, parameters);
 }
 
-/** Throws at its end where the archive is not what the client said. */
+/** The request that would upload this file alone: the file's own headers override those of the archive. */
+function fileRequest(outer: RawRequest, key: string, { header, pax }: TarEntry): RawRequest {
+  const headers: Record<string, string> = {};
+  for (const name of Object.keys(outer.message.headers)) headers[name] = headerValue(outer, name) ?? '';
+  let bytes = 0;
+  for (const [record, value] of Object.entries(pax)) {
+    const name = record.slice(METADATA_PREFIX.length).toLowerCase();
+    if (!record.startsWith(METADATA_PREFIX) || !OBJECT_HEADER.test(name)) continue;
+    if (!HEADER_NAME.test(name))
+      throw new S3Error('InvalidArgument', `${JSON.stringify(shortened(name))} of ${key} is not a valid header name.`);
+    if ((bytes += name.length + value.length) > METADATA_BYTES_MAX) throw new S3Error('MetadataTooLarge');
+    headers[name] = encodeHeaderText(value);
+  }
+  let { query } = outer.target;
+  const versionId = pax[VERSION_ID] ?? '';
+  if (versionId !== '' && versionId !== 'null') {
+    // A version from another server keeps its time, which orders it among the other versions.
+    query = new Query([['versionId', versionId]]);
+    const modTimeMs = pax['mtime'] === undefined ? header.mtime?.getTime() : Number(pax['mtime']) * 1000;
+    const modTime = new Date(modTimeMs ?? NaN);
+    if (modTime.getTime() > 0) headers['x-minio-source-mtime'] = modTime.toISOString();
+  }
+  const message = { headers, rawHeaders: Object.entries(headers).flat(), socket: outer.message.socket };
+  return { method: outer.method, target: { ...outer.target, key, query }, message };
+}
+
+/** Throws at its end if the archive does not match the checksums of the request. */
 async function* verified(body: UploadBody, claims: BodyClaims): AsyncGenerator<Uint8Array, void> {
   const upload = receiveUpload(body, claims);
   const digest = new InlineDigest(upload.body.digests ?? []);
@@ -93,32 +113,17 @@ async function* verified(body: UploadBody, claims: BodyClaims): AsyncGenerator<U
   upload.verify(digest.values());
 }
 
-async function* unpacked(bytes: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
-  const first = await bytes.next();
-  if (first.done === true) return;
-  const all = (async function* () {
-    yield first.value;
-    yield* bytes;
-  })();
-  const [a = 0, b = 0] = first.value;
-  if (a === 0x1f && b === 0x8b) {
-    const gunzip = createGunzip();
-    const packed = Readable.from(all, { objectMode: false });
-    packed.on('error', (error) => gunzip.destroy(error));
-    yield* packed.pipe(gunzip) as AsyncIterable<Uint8Array>;
-  } else if ((a === 0x28 && b === 0xb5) || a === 0xff || (a === 0x42 && b === 0x5a) || a === 0x04)
-    throw new S3Error(
-      'NotImplemented',
-      'Archives are unpacked as they are, or compressed with gzip; not zstd, S2, bzip2 or LZ4.',
-    );
-  else yield* all;
+/** The data of a sparse file is not its content. The reader has no name for GNU tar's type of it. */
+function isSparse({ header, pax }: TarEntry): boolean {
+  return (header.type ?? null) === null || Object.keys(pax).some((record) => record.startsWith('GNU.sparse.'));
 }
 
-/** undefined for what is no file: links, and folders where these are not wanted. */
-function keyOf({ name, type }: Header, { prefix, withFolders }: ArchiveWish): string | undefined {
+/** Undefined for links and devices, and for directories if those are not wanted. */
+function keyOf(entry: TarEntry, { prefix, withFolders }: ArchiveWish): string | undefined {
+  const { name, type } = entry.header;
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   const isFolder = type === 'directory';
-  if (parts.length === 0 || (isFolder && !withFolders) || (!isFolder && type !== 'file' && type !== 'contiguous-file'))
-    return undefined;
+  const isFile = type === 'file' || type === 'contiguous-file' || isSparse(entry);
+  if (parts.length === 0 || !(isFolder ? withFolders : isFile)) return undefined;
   return [...(prefix === '' ? [] : [prefix]), ...parts].join('/') + (isFolder ? '/' : '');
 }

@@ -14,6 +14,8 @@ export interface ArchiveWish {
   readonly withFolders: boolean;
   /** Files that cannot be stored are left out. */
   readonly ignoresErrors: boolean;
+  /** The request without the headers that describe the archive. Its other headers apply to every file. */
+  readonly request: RawRequest;
 }
 
 /** PutObject. */
@@ -52,7 +54,8 @@ export function putParameters(request: RawRequest): PutParameters {
   const { method, target, message } = request;
   const { rawHeaders, socket } = message;
   const headers = Object.fromEntries(Object.entries(message.headers).filter(([name]) => !ARCHIVE_HEADER.test(name)));
-  return { ...writeParameters({ method, target, message: { headers, rawHeaders, socket } }), archive };
+  const shared = { method, target, message: { headers, rawHeaders, socket } };
+  return { ...writeParameters(shared), archive: { ...archive, request: shared } };
 }
 
 /** PostObject: a form's fields are its headers. */

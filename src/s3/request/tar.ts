@@ -1,0 +1,106 @@
+/** Reads a tar archive from a request body. Whatever is wrong with the archive is the client's error, never a 500. */
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import type { Header } from 'tar-stream';
+import { ByteFeed, decodeFrames } from '../../content/index.js';
+import { S3Error } from '../errors.js';
+
+export interface TarEntry {
+  readonly header: Header;
+  /** The records of its PAX extended header. */
+  readonly pax: Readonly<Record<string, string>>;
+  /** To be read before the next entry. What is left of it is skipped. */
+  readonly content: AsyncIterable<Uint8Array>;
+}
+
+const BLOCK_BYTES = 512;
+
+/** The first bytes of compressed streams, in hex. */
+const COMPRESSIONS = [
+  ['gzip', /^1f8b08/],
+  ['S2', /^ff060000/],
+  ['zstd', /^(28b52ffd|5.2a4d18)/],
+  ['LZ4', /^04224d18/],
+  ['bzip2', /^425a683[1-9]/],
+] as const;
+
+/**
+ * @param body plain, or compressed with gzip or S2; its buffers must stay valid
+ * @throws S3Error InvalidArgument, NotImplemented, and what `body` throws; so does the content of an entry
+ */
+export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry, void> {
+  const { extract } = await import('tar-stream');
+  const archive = extract();
+  /** The first error of the request or the decompressor. The tar reader reports only that its stream ended. */
+  let failure: Error | undefined;
+  const fromRequest = mapErrors(body, (error) => (failure ??= error));
+  const explain = (error: Error): Error => (failure ??= error instanceof S3Error ? error : unreadable(error));
+  const source = Readable.from(decompressed(fromRequest), { objectMode: false });
+  source.on('error', (error) => archive.destroy(explain(error)));
+  try {
+    for await (const entry of mapErrors(source.pipe(archive), explain)) {
+      const { header } = entry;
+      if (!Number.isSafeInteger(header.size) || (header.size ?? 0) < 0)
+        throw unreadable(new Error('a size is invalid'));
+      const chunks = mapErrors(entry as AsyncIterable<Uint8Array>, explain);
+      // Without `return`, so that a reader that gives up does not destroy the whole archive.
+      const content = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
+      yield { header, pax: (header as { pax?: TarEntry['pax'] | null }).pax ?? {}, content };
+      while ((await chunks.next()).done !== true);
+    }
+    if (failure !== undefined) throw failure;
+  } finally {
+    archive.destroy();
+    source.destroy();
+  }
+}
+
+async function* mapErrors<T>(items: AsyncIterable<T>, map: (error: Error) => Error): AsyncGenerator<T, void> {
+  try {
+    yield* items;
+  } catch (error) {
+    throw map(error instanceof Error ? error : new Error(String(error)));
+  }
+}
+
+function unreadable({ message }: Error): S3Error {
+  return new S3Error('InvalidArgument', `The body cannot be read as a tar archive: ${message.replace(/\.$/, '')}.`);
+}
+
+async function* decompressed(body: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
+  let start = Buffer.alloc(0);
+  while (start.length < BLOCK_BYTES) {
+    const step = await body.next();
+    if (step.done === true) break;
+    start = Buffer.concat([start, step.value]);
+  }
+  const all = (async function* () {
+    yield start;
+    yield* body;
+  })();
+  const compression = compressionOf(start);
+  if (compression === undefined) yield* all;
+  else if (compression === 'gzip') {
+    const [packed, gunzip] = [Readable.from(all, { objectMode: false }), createGunzip()];
+    packed.on('error', (error) => gunzip.destroy(error));
+    try {
+      yield* packed.pipe(gunzip) as AsyncIterable<Uint8Array>;
+    } finally {
+      packed.destroy();
+    }
+  } else if (compression === 'S2') {
+    // The decoder frees each chunk when the next one is requested.
+    for await (const chunk of decodeFrames(new ByteFeed(all))) yield Buffer.from(chunk);
+  } else
+    throw new S3Error(
+      'NotImplemented',
+      `Archives compressed with ${compression} are not supported. Send the archive uncompressed, or use gzip or S2.`,
+    );
+}
+
+/** A plain archive begins with the name of its first file, which may look like the start of a compressed stream. */
+function compressionOf(start: Buffer): (typeof COMPRESSIONS)[number][0] | undefined {
+  if (start.toString('latin1', 257, 262) === 'ustar') return undefined;
+  const hex = start.toString('hex', 0, 4);
+  return COMPRESSIONS.find(([, pattern]) => pattern.test(hex))?.[0];
+}
