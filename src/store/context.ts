@@ -21,10 +21,12 @@ import { notFoundError } from './quorum.js';
 import { findVersion, type FoundVersion } from './read/read-version.js';
 import type { ObjectInfo, Tiers } from './types.js';
 
-/** What operations tell healing on their way; it never holds them up. */
+/** How operations report objects that need a heal. */
 export interface HealNotices {
   /** Some drive lacks what it should have of an object, or has it damaged (then `deep`). */
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
+  /** Heals an object without delay. Resolves when the attempt has ended. Absent where another process heals. */
+  healNow?(set: ErasureSet, volume: string, path: string): Promise<void>;
 }
 
 /** MinIO is emptying a pool, and will move what is written there meanwhile; or it has, and what is written there is lost with the drives. */

@@ -34,6 +34,7 @@ export class BackgroundHeals {
     options.notices.listen((object) => {
       const heal = this.#heal(object).finally(() => this.#underWay.delete(heal));
       this.#underWay.add(heal);
+      return heal;
     });
   }
 
@@ -74,7 +75,7 @@ export class BackgroundHeals {
   async #heal(object: DamagedObject): Promise<void> {
     const { notices, queue, schedule, heal, onFailure } = this.options;
     try {
-      await sleep(schedule, DELAY_MS, this.#stopped.signal);
+      if (object.isUrgent !== true) await sleep(schedule, DELAY_MS, this.#stopped.signal);
       await queue.run(object.set, object.volume === SYSTEM_VOLUME ? 'system' : 'read', async () => {
         notices.take(object);
         this.count(await heal(object));

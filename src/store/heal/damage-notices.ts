@@ -15,11 +15,13 @@ export interface DamagedObject {
   readonly path: string;
   /** How it is to be looked at. */
   scan: HealScan;
+  /** True where a request waits for the heal. */
+  readonly isUrgent?: boolean;
 }
 
 export class DamageNotices implements HealNotices {
   readonly #waiting = new Map<string, DamagedObject>();
-  #onNew: ((object: DamagedObject) => void) | undefined;
+  #onNew: ((object: DamagedObject) => Promise<void>) | undefined;
 
   /** Objects that wait. */
   get count(): number {
@@ -35,13 +37,17 @@ export class DamageNotices implements HealNotices {
     }
     if (this.#waiting.size >= WAITING_MAX) return;
     this.#waiting.set(nameOf(object), object);
-    this.#onNew?.(object);
+    void this.#onNew?.(object);
+  }
+
+  async healNow(set: ErasureSet, volume: string, path: string): Promise<void> {
+    await this.#onNew?.({ set, volume, path, scan: 'normal', isUrgent: true });
   }
 
   /** Tells of every object that waits, and of each that comes. */
-  listen(onNew: (object: DamagedObject) => void): void {
+  listen(onNew: (object: DamagedObject) => Promise<void>): void {
     this.#onNew = onNew;
-    for (const object of this.#waiting.values()) onNew(object);
+    for (const object of this.#waiting.values()) void onNew(object);
   }
 
   /** The object waits no more: what is noticed from here on is something new. */

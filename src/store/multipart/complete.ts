@@ -1,5 +1,5 @@
 /** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
-import { PART_SIZE_MIN, StorageError } from '../../base/index.js';
+import { PART_SIZE_MIN, StorageError, withLimit } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
@@ -26,6 +26,8 @@ import { UPLOAD_TARGET_KEY, findUpload, notFound, removeUpload, uploadLock, type
 
 /** Metadata that only unfinished uploads have (which checksums the parts carry). */
 const UPLOAD_ONLY_META = new Set(['x-minio-multipart-checksum', 'x-minio-multipart-checksum-type']);
+/** How long the response waits for missing shards to be rebuilt; the heal of a large object continues afterwards. */
+const HEAL_WAIT_MS = 2000;
 const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 
 type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
@@ -75,7 +77,26 @@ async function complete(
     commit(context, upload, chosen, verdict, options, lock),
   );
   await tidy(context, upload, chosen);
+  await restoreRedundancy(context, upload, chosen);
   return info;
+}
+
+/**
+ * Uploads are not healed, so a drive that was replaced during one lacks its parts although it is online and healthy.
+ * The object would have less redundancy than its storage class promises until the next pass of the heal journal.
+ */
+async function restoreRedundancy(
+  { lanes, notices }: StoreContext,
+  { set, ref }: Upload,
+  chosen: readonly AgreedPart[],
+): Promise<void> {
+  const isLacking = set.drives.some(
+    (drive, slot) =>
+      drive?.state === 'online' && !lanes.isOverdue(drive) && chosen.some(({ slots }) => !slots.includes(slot)),
+  );
+  if (!isLacking) return;
+  if (notices.healNow === undefined) notices.damaged(set, ref.bucket, ref.path, 'normal');
+  else await withLimit(notices.healNow(set, ref.bucket, ref.path), HEAL_WAIT_MS);
 }
 
 /** What an upload of a release before 2021 is completed from: all that the client names, verified and in today's form. */

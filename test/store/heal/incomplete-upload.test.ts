@@ -1,3 +1,5 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { completeUpload } from '../../../src/store/multipart/complete.js';
@@ -55,4 +57,25 @@ describe('an upload of which different drives missed different parts', () => {
     for (const slot of [0, 1, 2]) life.naughty[slot]!.pretend('offline');
     expect((await life.get('large')).equals(WHOLE)).toBe(true);
   });
+});
+
+it('completes an upload with full redundancy where a drive was replaced after its parts were written', async () => {
+  await using life = await Life.begin(4);
+  const healing = healingOf(life);
+  const bytes = content(700_000);
+  const versioning = (): Promise<'unversioned'> => Promise.resolve('unversioned');
+  const { uploadId } = await createUpload(life.context, BUCKET, 'key', {
+    versioning: 'unversioned',
+    metaUser: new Map(),
+    storageClass: 'REDUCED_REDUNDANCY',
+  });
+  const part = await putPart(life.context, BUCKET, 'key', uploadId, 1, body(bytes), { judge: judgeByMd5, versioning });
+  await life.idle();
+  rmSync(join(life.paths[3]!, '.minio.sys/multipart'), { recursive: true });
+  await completeUpload(life.context, BUCKET, 'key', uploadId, [part], { judge: () => ({ etag: 'x' }), versioning });
+  // The heal journal was never started.
+  await healing.noticed.idle();
+  life.naughty[0]!.pretend('offline');
+  expect((await life.get('key')).equals(bytes)).toBe(true);
+  await healing.close();
 });
