@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /** Drives of a cluster that lived through a lot, in the hands of a real MinIO, which takes no loopback addresses for machines. Needs root. */
 import { ListBucketsCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';

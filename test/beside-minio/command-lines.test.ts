@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /**
  * mc and mts do the same command lines, each on a real MinIO of its own, and mc once more on a server of mts:
  *

@@ -112,7 +112,7 @@ async function expectAll(s3: S3Client, expected: ReadonlyMap<string, Expected>):
 it('MinIO and mts read, copy and go on with what the other encrypted, and MinIO finds nothing to heal', () =>
   takeTurns(OWN_KEY));
 
-it.skipIf(KES === undefined)('they do so with the keys of a KES server', async () => {
+it.skipIf(KES === undefined)('they do so with the keys of a KES server', { tags: ['exhaustive'] }, async () => {
   using folder = temporaryFolder('kes');
   await using kes = await startKes(KES ?? '', folder.toString());
   await takeTurns(kes.env);

@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /** What databases keep of events is of one kind, whichever server tells them. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';

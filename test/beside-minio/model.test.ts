@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /** The random steps that a bucket of mts and its model agree on (test/store/model), told to MinIO and to mts by S3. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

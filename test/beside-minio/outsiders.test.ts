@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /** Users of an OpenID provider and of an LDAP directory: what one server gave them is good on the other. */
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';

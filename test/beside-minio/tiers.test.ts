@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 /** What a MinIO with a KMS moved to another MinIO is read by mts. */
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';

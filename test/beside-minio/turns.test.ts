@@ -1,3 +1,4 @@
+// @module-tag exhaustive
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../e2e/server-process.js';

@@ -61,8 +61,3 @@ it('boto3 gets S3', async () => {
 it('mts gets S3', async () => {
   expect(await run(process.execPath, MTS, 'ls', 'srv')).toContain('papers/');
 });
-
-const MC = process.env['MTS_MC'] ?? '';
-it.skipIf(MC === '')('mc gets S3 (with MTS_MC=/path/to/mc)', async () => {
-  expect(await run(MC, 'ls', 'srv')).toContain('papers/');
-});
