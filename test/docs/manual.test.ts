@@ -11,8 +11,7 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const filesIn = (directory: string, extension: string): string[] =>
   readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith(extension));
 
-/** incidents.md only redirects to troubleshooting.md. */
-const pages = filesIn('docs', '.md').filter((name) => !['README.md', 'incidents.md'].includes(name));
+const pages = filesIn('docs', '.md').filter((name) => name !== 'README.md');
 const writtenPages = pages.filter((name) => name !== 'commands.md').map((name) => `docs/${name}`);
 
 it('the index links to every page', () => {
