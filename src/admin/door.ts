@@ -276,14 +276,15 @@ function unknownCall(path: string): AdminError {
   const call = path.replace(/^v[13]\//, '').slice(0, 100);
   return new AdminError(
     'XMinioAdminVersionMismatch',
-    `This server does not know the admin call "${call}"${call === path ? '; it serves those of version v3' : ''}.`,
+    'This server does not support the admin call ' +
+      `"${call}"${call === path ? '; only API version v3 is supported' : ''}.`,
   );
 }
 
 function hangUpSignal(response: ServerResponse, closing: AbortSignal): AbortSignal {
   const abort = new AbortController();
   const stop = (): void => {
-    if (!response.writableFinished) abort.abort(new Error('the client hung up'));
+    if (!response.writableFinished) abort.abort(new Error('the client disconnected'));
   };
   if (response.destroyed) stop();
   else response.once('close', stop);

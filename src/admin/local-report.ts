@@ -47,7 +47,7 @@ export async function localReport(facts: LocalNodeFacts): Promise<NodeReport> {
   return {
     endpoint,
     state: 'online',
-    reason: hasJournal ? '' : 'has not said in time which changes drives missed; look again',
+    reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
     version,
     startedMs,
     nowMs: clock.now(),

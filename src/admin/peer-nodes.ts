@@ -46,7 +46,7 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
     if (typeof payload !== 'string' || !Object.hasOwn(control, payload))
       throw new StorageError(
         'drive-not-found',
-        `this node does not know the action ${JSON.stringify(payload)}: it runs an older release`,
+        `this node does not support the action ${JSON.stringify(payload)}: it runs an older release`,
       );
     setTimeout(() => control[payload as ServiceAction](), ANSWERED_MS);
     return true;
@@ -117,7 +117,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
         drives.map((drive) => ({
           ...drive,
           state: 'offline' as const,
-          remark: drive.remark === '' ? `its node does not answer: ${why}` : drive.remark,
+          remark: drive.remark === '' ? `its node is not responding: ${why}` : drive.remark,
         })),
         now(),
       );

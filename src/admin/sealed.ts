@@ -24,7 +24,7 @@ export async function readSealedText(request: AdminRequest): Promise<string> {
     if (!(error instanceof UnsealError)) throw error;
     throw new AdminError(
       'XMinioAdminConfigBadJSON',
-      'The body is not sealed with the secret key that signed the call.',
+      'The request body is not encrypted with the secret key that signed the request.',
     );
   }
 }
@@ -69,14 +69,14 @@ function asBadJson<T>(read: () => T): T {
 export function textIn(members: Members, name: string): string | undefined {
   const value = members[name];
   if (value === undefined || value === null || value === '') return undefined;
-  if (typeof value !== 'string') throw new AdminError('XMinioAdminConfigBadJSON', `"${name}" must be text.`);
+  if (typeof value !== 'string') throw new AdminError('XMinioAdminConfigBadJSON', `"${name}" must be a string.`);
   return value;
 }
 
 export function textsIn(members: Members, name: string): readonly string[] {
   const value = members[name] ?? [];
   if (!Array.isArray(value) || !value.every((item) => typeof item === 'string'))
-    throw new AdminError('XMinioAdminConfigBadJSON', `"${name}" must be a list of texts.`);
+    throw new AdminError('XMinioAdminConfigBadJSON', `"${name}" must be a list of strings.`);
   return value;
 }
 

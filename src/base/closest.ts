@@ -23,7 +23,7 @@ export function suggestion(typed: string, names: readonly string[]): string {
   const related = folded.filter((name) => word.length > 2 && (name.includes(word) || word.includes(name)));
   const meant = closest(word, folded) ?? (related.length === 1 ? related[0] : undefined);
   if (meant !== undefined) return `did you mean "${names[folded.indexOf(meant)]}"?`;
-  if (names.length === 0) return 'none is allowed here';
+  if (names.length === 0) return 'no value is allowed here';
   const listed = names.slice(0, LISTED_NAMES_MAX).join(', ');
   return `expected ${names.length > 1 ? 'one of ' : ''}${listed}${names.length > LISTED_NAMES_MAX ? ', ...' : ''}`;
 }

@@ -8,7 +8,7 @@ import { UsageError } from './errors.js';
 /** More drives than any machine room has: a slip of the finger must not fill the memory. */
 const DRIVES_MAX = 65_536;
 const RANGE = /\{([0-9a-z]*)\.\.\.([0-9a-z]*)\}/;
-const SYNTAX_HINT = 'write a range as {N...M} with three dots, N not above M, for instance /mnt/drive{1...4}';
+const SYNTAX_HINT = 'write a range as {N...M} with three dots and N no greater than M, for example /mnt/drive{1...4}';
 
 interface Expansion {
   readonly labels: readonly string[];
@@ -33,13 +33,13 @@ export function expandRanges(argument: string): Expansion {
     const count = ranges.reduce((product, range) => product * range.length, 1);
     if (count > DRIVES_MAX)
       throw new UsageError(
-        `"${argument}" stands for ${count} drives, more than the ${DRIVES_MAX} that are possible`,
+        `"${argument}" expands to ${count} drives; the maximum is ${DRIVES_MAX}`,
         'check the ranges',
       );
   }
   const [leftmost] = ranges;
   if (leftmost === undefined || [...fixed, rest].some(hasRange)) {
-    throw new UsageError(`"${argument}" holds a range that cannot be read`, SYNTAX_HINT);
+    throw new UsageError(`"${argument}" contains an invalid range`, SYNTAX_HINT);
   }
   let labels = [''];
   // Built from the right, each step putting the range further left inside: it then varies fastest.
@@ -54,7 +54,10 @@ function rangeLabels(argument: string, startText: string, endText: string): stri
   const start = boundOf(argument, startText);
   const end = boundOf(argument, endText);
   if (start.value > end.value) {
-    throw new UsageError(`the range {${startText}...${endText}} in "${argument}" starts above its end`, SYNTAX_HINT);
+    throw new UsageError(
+      `the start of the range {${startText}...${endText}} in "${argument}" is greater than its end`,
+      SYNTAX_HINT,
+    );
   }
   if (end.value - start.value >= DRIVES_MAX) {
     throw new UsageError(

@@ -56,7 +56,7 @@ export class PlaceReceiver {
   bytesOf(chunk: Uint8Array | SharedPlace): Uint8Array {
     if (chunk instanceof Uint8Array) return chunk;
     const buffer = this.#kept[chunk.memory];
-    assert(buffer, 'a thread is sent a memory before places in it');
+    assert(buffer, 'a thread receives a shared buffer before any reference into it');
     return new Uint8Array(buffer, chunk.offset, chunk.length);
   }
 }

@@ -44,7 +44,7 @@ export function spellBooleans(argv: readonly string[], flags: Readonly<Record<st
     if (flag?.type !== 'boolean' || isValue || (end >= 0 && index > end)) return text;
     const isOn = BOOLEANS[value];
     if (isOn === undefined)
-      throw new UsageError(`Invalid boolean value \`${value}\` for --${word}.`, 'It is on or off: true or false.');
+      throw new UsageError(`Invalid boolean value \`${value}\` for --${word}.`, 'Use true or false.');
     return isOn ? `--${flag.name}` : `--no-${flag.name}`;
   });
 }

@@ -54,8 +54,8 @@ const SCHEMA: XmlSchema = {
 export function parseCors(bytes: Uint8Array, source: DocumentSource = 'new'): readonly CorsRule[] {
   const { children } = parseDocument(bytes, SCHEMA, source);
   if (children.length === 0 || children.some(({ name }) => name !== 'CORSRule'))
-    throw malformed('It must hold CORSRule elements, and nothing else.');
-  if (children.length > RULES_MAX) throw contradictory(`There can be at most ${RULES_MAX} CORS rules.`);
+    throw malformed('The configuration must contain only CORSRule elements, and at least one.');
+  if (children.length > RULES_MAX) throw contradictory(`A configuration can have at most ${RULES_MAX} CORS rules.`);
   return children.map(parseRule);
 }
 
@@ -65,18 +65,19 @@ function parseRule(rule: XmlElement): CorsRule {
   const [origins, methods] = [texts('AllowedOrigin'), texts('AllowedMethod')];
   const [headers, exposedHeaders] = [texts('AllowedHeader'), texts('ExposeHeader')];
   if (origins.length === 0 || methods.length === 0)
-    throw malformed('A CORSRule needs an AllowedOrigin and an AllowedMethod.');
+    throw malformed('A CORSRule requires an AllowedOrigin and an AllowedMethod.');
   const unknown = methods.find((method) => !METHODS.includes(method));
   if (unknown !== undefined)
     throw contradictory(
       `AllowedMethod cannot be ${JSON.stringify(shortened(unknown))}; ${suggestion(unknown, METHODS)}`,
     );
   if ([...origins, ...headers].some((pattern) => pattern.split('*').length > 2))
-    throw contradictory('AllowedOrigin and AllowedHeader can have one * at most.');
-  if (exposedHeaders.some((name) => name.includes('*'))) throw contradictory('ExposeHeader cannot have a *.');
+    throw contradictory('AllowedOrigin and AllowedHeader can contain at most one * wildcard.');
+  if (exposedHeaders.some((name) => name.includes('*')))
+    throw contradictory('ExposeHeader cannot contain a * wildcard.');
   const id = childText(rule, 'ID');
   if (id !== undefined && id.length > ID_LENGTH_MAX)
-    throw contradictory(`The ID of a CORSRule can have ${ID_LENGTH_MAX} characters at most.`);
+    throw contradictory(`The ID of a CORSRule can have at most ${ID_LENGTH_MAX} characters.`);
   const maxAge = childText(rule, 'MaxAgeSeconds')?.trim();
   if (maxAge !== undefined && !/^\d{1,9}$/.test(maxAge)) throw malformed('MaxAgeSeconds must be a whole number.');
   return {

@@ -35,16 +35,16 @@ const SCHEMA: XmlSchema = {
 export function parseEncryption(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultEncryption {
   const rules = parseDocument(bytes, SCHEMA, source).children.filter(({ name }) => name === 'Rule');
   const [rule] = rules;
-  if (rule === undefined || rules.length > 1) throw malformed('There must be one rule.');
+  if (rule === undefined || rules.length > 1) throw malformed('The configuration must contain exactly one rule.');
   if (source === 'new' && child(rule, 'BlockedEncryptionTypes')?.children.some(({ text }) => text.trim() === 'SSE-C'))
     throw new StorageError('document-unserved', 'Blocking SSE-C with BlockedEncryptionTypes is not supported.');
   const action = child(rule, 'ApplyServerSideEncryptionByDefault');
   const algorithm = action && childText(action, 'SSEAlgorithm');
   const keyId = (action && childText(action, 'KMSMasterKeyID')) || undefined;
   if (algorithm !== 'AES256' && algorithm !== 'aws:kms') throw malformed('SSEAlgorithm must be AES256 or aws:kms.');
-  if (algorithm === 'AES256' && keyId !== undefined) throw malformed('KMSMasterKeyID is for aws:kms only.');
+  if (algorithm === 'AES256' && keyId !== undefined) throw malformed('KMSMasterKeyID is allowed only with aws:kms.');
   if (algorithm === 'aws:kms' && (keyId === undefined || keyId.trim() !== keyId))
-    throw malformed('KMSMasterKeyID must name a key.');
+    throw malformed('KMSMasterKeyID must specify a key.');
   return { algorithm, keyId };
 }
 

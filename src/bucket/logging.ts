@@ -63,12 +63,12 @@ export function parseLogging(bytes: Uint8Array, source: DocumentSource = 'new'):
 
 function partitionOf(format: XmlElement | undefined): DateSource | undefined {
   const [kind, ...more] = format?.children ?? [];
-  if (more.length > 0) throw malformed('TargetObjectKeyFormat takes one format.');
+  if (more.length > 0) throw malformed('TargetObjectKeyFormat must contain exactly one format.');
   if (kind === undefined || kind.name === 'SimplePrefix') return undefined;
-  if (kind.name !== 'PartitionedPrefix') throw malformed('The format is SimplePrefix or PartitionedPrefix.');
+  if (kind.name !== 'PartitionedPrefix') throw malformed('The format must be SimplePrefix or PartitionedPrefix.');
   const text = childText(kind, 'PartitionDateSource')?.trim() ?? 'DeliveryTime';
   const source = DATE_SOURCES.find((name) => name === text);
-  if (source === undefined) throw malformed(`PartitionDateSource is one of ${DATE_SOURCES.join(', ')}.`);
+  if (source === undefined) throw malformed(`PartitionDateSource must be one of ${DATE_SOURCES.join(', ')}.`);
   return source;
 }
 

@@ -47,12 +47,12 @@ const QUEUE: XmlChildren = {
 export function parseNotification(bytes: Uint8Array, region = ''): readonly NotificationRule[] {
   const root = parseRoot(bytes, 'NotificationConfiguration');
   const other = root.children.find(({ name }) => name !== 'QueueConfiguration');
-  if (other !== undefined)
-    throw contradictory(`${other.name} is not served: events go to the targets of QueueConfiguration.`);
+  if (other !== undefined) throw contradictory(`${other.name} is not supported: use QueueConfiguration.`);
   checkChildren(root, { 'QueueConfiguration*': QUEUE }, root.name);
   const rules = root.children.map((entry) => parseRule(entry, region));
   const texts = rules.map((rule) => JSON.stringify(rule));
-  if (new Set(texts).size < texts.length) throw contradictory(`The same rule is there twice. ${OVERLAP}`);
+  if (new Set(texts).size < texts.length)
+    throw contradictory(`The configuration contains a duplicate rule. ${OVERLAP}`);
   return rules;
 }
 
@@ -60,16 +60,17 @@ function parseRule(entry: XmlElement, region: string): NotificationRule {
   const events = entry.children.filter(({ name }) => name === 'Event').map(({ text }) => text.trim());
   if (events.length === 0) throw malformed('A QueueConfiguration needs an Event.');
   const unknown = events.find((name) => !isEventPattern(name));
-  if (unknown !== undefined) throw contradictory(`There is no event ${JSON.stringify(unknown.slice(0, 80))}.`);
-  if (new Set(events).size < events.length) throw contradictory('A rule names an event twice.');
+  if (unknown !== undefined) throw contradictory(`Unknown event type ${JSON.stringify(unknown.slice(0, 80))}.`);
+  if (new Set(events).size < events.length) throw contradictory('A rule contains a duplicate event type.');
   const arn = childText(entry, 'Queue')?.trim() ?? '';
   const [, itsRegion = '', target] = ARN.exec(arn) ?? [];
   if (target === undefined)
     throw contradictory(
-      `Queue is ${JSON.stringify(arn.slice(0, 200))}, not the ARN of a target: arn:minio:sqs:REGION:NAME:KIND, such as arn:minio:sqs::primary:webhook.`,
+      `Queue ${JSON.stringify(arn.slice(0, 200))} is not a valid target ARN: expected ` +
+        'arn:minio:sqs:REGION:NAME:TYPE, such as arn:minio:sqs::primary:webhook.',
     );
   if (itsRegion !== '' && region !== '' && itsRegion !== region)
-    throw contradictory(`The target is in the region ${itsRegion.slice(0, 80)}, the bucket in ${region}.`);
+    throw contradictory(`The target is in the region ${itsRegion.slice(0, 80)}, but the bucket is in ${region}.`);
   const key = child(child(entry, 'Filter') ?? entry, 'S3Key');
   return {
     id: childText(entry, 'Id') ?? childText(entry, 'ID') ?? '',
@@ -83,8 +84,9 @@ function filterIn(rules: readonly XmlElement[]): KeyFilter {
   const values = new Map<string, string>();
   for (const rule of rules) {
     const name = childText(rule, 'Name')?.trim().toLowerCase() ?? '';
-    if (name !== 'prefix' && name !== 'suffix') throw contradictory('A FilterRule is named prefix or suffix.');
-    if (values.has(name)) throw contradictory(`A filter has one ${name} at most.`);
+    if (name !== 'prefix' && name !== 'suffix')
+      throw contradictory('The name of a FilterRule must be prefix or suffix.');
+    if (values.has(name)) throw contradictory(`A filter can have at most one ${name} rule.`);
     values.set(name, checkFilterValue(childText(rule, 'Value') ?? ''));
   }
   return { prefix: values.get('prefix') ?? '', suffix: values.get('suffix') ?? '' };
@@ -96,7 +98,7 @@ const FILTER_LENGTH_MAX = 1024;
 export function checkFilterValue(value: string): string {
   const isOdd = value.includes('\\') || value.split('/').some((name) => name === '.' || name === '..');
   if (isOdd || value.length > FILTER_LENGTH_MAX)
-    throw contradictory(`No key begins or ends with ${JSON.stringify(value.slice(0, 80))}.`);
+    throw contradictory(`${JSON.stringify(value.slice(0, 80))} is not a valid key prefix or suffix.`);
   return value;
 }
 

@@ -51,7 +51,7 @@ export function parseObjectLock(bytes: Uint8Array, source: DocumentSource = 'new
   if (!isRetentionMode(mode)) throw malformed('Mode must be GOVERNANCE or COMPLIANCE.');
   const given = (['Days', 'Years'] as const).filter((unit) => childText(retention, unit) !== undefined);
   const [unit] = given;
-  if (unit === undefined || given.length > 1) throw malformed('Either Days or Years must be given.');
+  if (unit === undefined || given.length > 1) throw malformed('Specify either Days or Years.');
   const text = childText(retention, unit)?.trim() ?? '';
   if (!/^[+-]?\d+$/.test(text)) throw malformed(`${unit} must be a whole number.`);
   const count = Number(text);
@@ -104,7 +104,8 @@ export function checkObjectLock(
     if (lock === undefined || lock.length === 0 || isWhole(versioning ?? current.get('VersioningConfigXML'))) return;
     throw new StorageError(
       'bucket-locked',
-      `Object lock needs all versions of all keys: first turn versioning on for the whole bucket ${bucket}.`,
+      `Object lock requires versioning: first enable versioning for the bucket ${bucket}, without excluded ` +
+        'prefixes.',
       { bucket },
     );
   }
@@ -112,7 +113,8 @@ export function checkObjectLock(
   if (isLifted || (versioning !== undefined && !isWhole(versioning)))
     throw new StorageError(
       'bucket-locked',
-      `The bucket ${bucket} has object lock: neither that nor the versioning of all its keys can be taken back.`,
+      `The bucket ${bucket} has object lock enabled: object lock cannot be disabled, and versioning cannot be ` +
+        'suspended or restricted.',
       { bucket },
     );
 }

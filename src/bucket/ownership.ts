@@ -26,7 +26,9 @@ export function parseOwnership(bytes: Uint8Array, source: DocumentSource = 'new'
   const [rule, ...more] = parseDocument(bytes, SCHEMA, source).children;
   const ownership = rule?.name === 'Rule' ? childText(rule, 'ObjectOwnership')?.trim() : undefined;
   if (more.length > 0 || !isObjectOwnership(ownership))
-    throw malformed(`It must hold one Rule, whose ObjectOwnership is one of ${OWNERSHIPS.join(', ')}.`);
+    throw malformed(
+      `The configuration must contain one Rule, whose ObjectOwnership is one of ${OWNERSHIPS.join(', ')}.`,
+    );
   return ownership;
 }
 

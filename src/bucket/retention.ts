@@ -44,7 +44,7 @@ export function parseRetention(bytes: Uint8Array, source: DocumentSource = 'new'
   if (mode === '' && (until === '' || until.startsWith('0001-01-01T'))) return undefined;
   if (!isRetentionMode(mode)) throw malformed('Mode must be GOVERNANCE or COMPLIANCE.');
   const untilMs = retentionTime(until);
-  if (untilMs === undefined) throw malformed('RetainUntilDate must be a date and time as in 2030-01-31T00:00:00Z.');
+  if (untilMs === undefined) throw malformed('RetainUntilDate must be a timestamp such as 2030-01-31T00:00:00Z.');
   return { mode, untilMs };
 }
 

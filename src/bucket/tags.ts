@@ -18,7 +18,7 @@ const COUNT_MAX = { object: 10, bucket: 50 };
 const KEY_LENGTH_MAX = 128;
 const VALUE_LENGTH_MAX = 256;
 const LETTERS = /^[A-Za-z0-9 +\-=._:/@]*$/;
-const LETTERS_HINT = 'Letters and digits of ASCII, blanks and + - = . _ : / @ are allowed.';
+const LETTERS_HINT = 'Allowed characters are ASCII letters, digits, spaces and + - = . _ : / @.';
 
 export type Tag = readonly [key: string, value: string];
 
@@ -45,7 +45,7 @@ export function taggingDocument(tags: readonly Tag[]): string {
 /** The tags, sorted: they are a set, and S3 shows it so. Throws tags-too-many, tag-invalid. */
 export function checkTags(tags: readonly Tag[], of: 'object' | 'bucket'): readonly Tag[] {
   if (tags.length > COUNT_MAX[of])
-    throw new StorageError('tags-too-many', `There can be at most ${COUNT_MAX[of]} tags.`);
+    throw new StorageError('tags-too-many', `At most ${COUNT_MAX[of]} tags are allowed.`);
   const keys = new Set<string>();
   for (const [key, value] of tags) {
     if (key === '' || key.length > KEY_LENGTH_MAX || !LETTERS.test(key))

@@ -14,12 +14,12 @@ export const UNSERVED_RULES: readonly UnservedRule[] = [
   {
     document: 'LifecycleConfigXML',
     asks: /<(\w+:)?(NoncurrentVersion)?Transition\b/,
-    meaning: 'transitions of the lifecycle: nothing is moved to a tier',
+    meaning: 'lifecycle transitions: objects are not moved to a tier',
   },
   {
     document: 'ReplicationConfigXML',
     asks: /<(\w+:)?Rule\b/,
-    meaning: 'replication: changes stay here; let MinIO resync them (mc replicate resync)',
+    meaning: 'replication: changes are not replicated; resync them with MinIO (mc replicate resync)',
   },
 ];
 

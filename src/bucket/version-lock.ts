@@ -56,7 +56,7 @@ export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypa
 /** The lock with what is said anew of it. Throws retention-past, and object-locked where that would shorten a retention that holds. */
 export function changedLock(current: VersionLock, change: VersionLock, asking: Asking): VersionLock {
   if (change.retention !== undefined && !holds(change.retention, asking.nowMs))
-    throw new StorageError('retention-past', 'The time until which an object is to be retained must be in the future.');
+    throw new StorageError('retention-past', 'The retain until date must be in the future.');
   return replicatedLock(current, change, asking);
 }
 
@@ -72,7 +72,8 @@ export function replicatedLock(
     if (after?.mode !== before.mode || after.untilMs < before.untilMs)
       throw new StorageError(
         'object-locked',
-        `The version is ${lockText(current)}: that can be made longer, not shorter or other`,
+        `The version is ${lockText(current)}: the retention can be extended, but not shortened or changed to ` +
+          'another mode',
       );
   }
   return { ...current, ...change };

@@ -60,10 +60,10 @@ export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new
     .filter(({ name }) => name === 'ExcludedPrefixes')
     .map((entry) => childText(entry, 'Prefix') ?? '');
   if (source === 'new' && excludedPrefixes.includes(''))
-    throw malformed('ExcludedPrefixes needs a Prefix: an empty one would turn versioning off for every key.');
+    throw malformed('ExcludedPrefixes requires a Prefix: an empty prefix would disable versioning for every key.');
   if (excludedPrefixes.length > PREFIXES_MAX) throw malformed(`At most ${PREFIXES_MAX} prefixes can be excluded.`);
   if (excludedPrefixes.length > 0 && status === 'Suspended')
-    throw malformed('Prefixes can be excluded only where versioning is enabled.');
+    throw malformed('Prefixes can be excluded only when versioning is enabled.');
   const folders = childText(root, 'ExcludeFolders')?.trim().toLowerCase() ?? 'false';
   if (folders !== 'true' && folders !== 'false') throw malformed('ExcludeFolders must be true or false.');
   return { status, excludedPrefixes, excludesFolders: folders === 'true' };

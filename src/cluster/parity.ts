@@ -39,15 +39,16 @@ export function storageClasses(request: StorageClassRequest): StorageClasses {
     parityOf('MINIO_STORAGE_CLASS_STANDARD', request.standard) ?? defaultParity(request.setSizes[0] ?? 1);
   if (standard > largestParity) {
     throw new UsageError(
-      `parity ${standard} of the STANDARD storage class is more than a set of ${smallest} drives can carry (at most ${largestParity})`,
+      `parity ${standard} of the STANDARD storage class is too high for an erasure set of ${smallest} drives ` +
+        `(at most ${largestParity})`,
       `choose EC:${largestParity} or less, or use larger sets`,
     );
   }
   const reduced = parityOf('MINIO_STORAGE_CLASS_RRS', request.reduced) ?? Math.min(1, standard);
   if (reduced > standard) {
     throw new UsageError(
-      `parity ${reduced} of the REDUCED_REDUNDANCY storage class is above parity ${standard} of STANDARD`,
-      `choose EC:${standard} or less for it`,
+      `parity ${reduced} of the REDUCED_REDUNDANCY storage class exceeds parity ${standard} of STANDARD`,
+      `choose EC:${standard} or less for REDUCED_REDUNDANCY`,
     );
   }
   return { standard, reduced };
@@ -58,8 +59,8 @@ function parityOf(variable: string, text: string | undefined): number | undefine
   const match = /^EC:(\d{1,2})$/.exec(text);
   if (match === null)
     throw new UsageError(
-      `${variable} is "${text}", which is not a parity`,
-      'write EC: and the number of parity drives, for instance EC:2',
+      `${variable} is "${text}", which is not a valid parity`,
+      'use EC: followed by the number of parity drives, for example EC:2',
     );
   return Number(match[1]);
 }

@@ -37,7 +37,10 @@ export function resetLines(stored: StoredSettings, text: string): Edit {
     const keys = rest.split(/\s+/).filter((key) => key !== '');
     for (const key of keys) if (settingNamed(place.subsystem, key) === undefined) throw unknownKey(place, key);
     if (place.target !== MAIN_TARGET && before[place.subsystem.name]?.[place.target] === undefined)
-      throw new UsageError(`there is no ${nameOf(place)}`, 'look at those that there are');
+      throw new UsageError(
+        `${nameOf(place)} is not configured`,
+        'list the configured targets with `mts admin config get`',
+      );
     return {
       stored: withoutValues(before, place.subsystem.name, place.target, keys.length === 0 ? undefined : keys),
       idle: [],
@@ -62,7 +65,7 @@ function editLines(
     places.push(place);
     idle.push(...done.idle);
   }
-  if (places.length === 0) throw new UsageError('there is no setting in this', 'write SUBSYSTEM KEY=VALUE');
+  if (places.length === 0) throw new UsageError('the input contains no settings', 'use the form SUBSYSTEM KEY=VALUE');
   return { stored: after, places, idle };
 }
 
@@ -74,7 +77,8 @@ function valuesIn(place: Place, text: string): Map<string, string> {
   let found = begin.exec(text);
   const before = text.slice(0, found?.index).trim();
   if (before !== '') throw unknownKey(place, before.split(/[=\s]/)[0] ?? '');
-  if (found === null) throw new UsageError(`nothing is said of ${nameOf(place)}`, 'write KEY=VALUE after it');
+  if (found === null)
+    throw new UsageError(`no settings specified for ${nameOf(place)}`, 'add KEY=VALUE after the subsystem name');
   const values = new Map<string, string>();
   while (found !== null) {
     const [, key = ''] = found;
@@ -115,8 +119,8 @@ function checkWhole(stored: StoredSettings, place: Place): void {
   const missing = subsystem.settings.filter((setting) => setting.isRequired === true && valueOf(setting) === '');
   if (missing.length > 0)
     throw new UsageError(
-      `${nameOf(place)} needs ${missing.map(({ key }) => key).join(' and ')}`,
-      enable === undefined ? 'set it as well' : 'set it as well, or enable=off',
+      `${nameOf(place)} requires ${missing.map(({ key }) => key).join(' and ')}`,
+      enable === undefined ? 'add the missing settings' : 'add the missing settings, or set enable=off',
     );
 }
 
@@ -127,6 +131,6 @@ function unknownKey(place: Place, key: string): UsageError {
   const meant = closest(key, keys);
   return new UsageError(
     `${place.subsystem.name} has no setting ${quoted(key)}`,
-    meant === undefined ? `it has ${keys.join(', ')}` : `write ${meant}`,
+    meant === undefined ? `valid settings are ${keys.join(', ')}` : `did you mean ${meant}?`,
   );
 }

@@ -18,12 +18,12 @@ export function placeNamed(text: string): Place {
     const names = SUBSYSTEMS.map((one) => one.name);
     const meant = closest(name, names);
     throw new UsageError(
-      `there are no settings called ${quoted(name)}`,
-      meant === undefined ? `there are ${names.join(', ')}` : `write ${meant}`,
+      `unknown configuration subsystem ${quoted(name)}`,
+      meant === undefined ? `valid subsystems are ${names.join(', ')}` : `did you mean ${meant}?`,
     );
   }
   if (target !== MAIN_TARGET && subsystem.hasTargets !== true)
-    throw new UsageError(`there is one ${name}, without a name after it`, `write ${name}`);
+    throw new UsageError(`${name} does not support named targets`, `did you mean ${name}?`);
   return { subsystem, target };
 }
 
@@ -32,7 +32,7 @@ export const nameOf = ({ subsystem, target }: Place): string =>
 
 /** Addresses may have passwords in them. */
 export const shown = ({ isSecret, type }: Setting, text: string): string =>
-  isSecret === true || (/^ur[il]$/.test(type) && text.includes('@')) ? 'something else' : quoted(text);
+  isSecret === true || (/^ur[il]$/.test(type) && text.includes('@')) ? 'an invalid value' : quoted(text);
 
 export const quoted = (text: string): string => JSON.stringify(cut(text));
 

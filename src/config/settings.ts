@@ -105,8 +105,7 @@ function placeOf(name: SettingName): { readonly subsystem: Subsystem; readonly s
   const [subsystemName = '', key = ''] = name.split('.');
   const subsystem = subsystemNamed(subsystemName);
   const setting = subsystem && settingNamed(subsystem, key);
-  if (subsystem === undefined || setting === undefined)
-    throw new Error(`assertion failed: there is no setting ${name}`);
+  if (subsystem === undefined || setting === undefined) throw new Error(`assertion failed: unknown setting ${name}`);
   return { subsystem, setting };
 }
 

@@ -10,28 +10,31 @@ const TYPES = {
   path: { isRight: () => true, wanted: '' },
   csv: {
     isRight: (text: string) => text.split(',').every((item) => item.trim() !== ''),
-    wanted: 'a list with commas between its items, none of them empty',
+    wanted: 'a comma-separated list without empty items',
   },
   number: { isRight: (text: string) => /^\d{1,19}$/.test(text), wanted: 'a whole number of 0 or more' },
   count: { isRight: (text: string) => /^0*[1-9]\d{0,18}$/.test(text), wanted: 'a whole number of 1 or more' },
-  duration: { isRight: (text: string) => DURATION.test(text), wanted: 'a time such as 30s, 10m or 1h30m' },
+  duration: { isRight: (text: string) => DURATION.test(text), wanted: 'a duration such as 30s, 10m or 1h30m' },
   url: {
     isRight: (text: string) => isUrl(text, /^https?:$/),
-    wanted: 'an address that begins with http:// or https://',
+    wanted: 'a URL that begins with http:// or https://',
   },
   uri: { isRight: (text: string) => isUrl(text, /^[a-z][a-z0-9+.-]*:$/), wanted: 'an address such as tcp://HOST:PORT' },
   address: {
     isRight: (text: string) => /^(\[[\da-fA-F:.]+\]|[^\s:/?#@[\]]+)(:\d{1,5})?$/.test(text),
     wanted: 'HOST:PORT',
   },
-  parity: { isRight: (text: string) => /^EC:\d{1,2}$/.test(text), wanted: 'EC: and a number of drives, such as EC:2' },
+  parity: {
+    isRight: (text: string) => /^EC:\d{1,2}$/.test(text),
+    wanted: 'EC: followed by a number of drives, such as EC:2',
+  },
   region: {
     isRight: (text: string) => /^[a-zA-Z][a-zA-Z0-9_-]+$/.test(text),
-    wanted: 'a letter, then letters, digits, hyphens and underscores',
+    wanted: 'a letter followed by letters, digits, hyphens and underscores',
   },
   'site name': {
     isRight: (text: string) => /^[a-z][a-z0-9-]+$/.test(text),
-    wanted: 'a small letter, then small letters, digits and hyphens',
+    wanted: 'a lowercase letter followed by lowercase letters, digits and hyphens',
   },
   'on|off|months': {
     isRight: (text: string) => /^(on|off|0*[1-9]\d{0,3}m)$/.test(text),

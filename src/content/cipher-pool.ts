@@ -84,7 +84,7 @@ class CipherThread {
       if (this.#waiters.length === 0) this.#worker.unref();
     });
     this.#worker.on('error', (cause) => this.#fail(new Error('a cipher thread failed', { cause })));
-    this.#worker.on('exit', () => this.#fail(new Error('a cipher thread ended')));
+    this.#worker.on('exit', () => this.#fail(new Error('a cipher thread exited')));
   }
 
   get pendingCount(): number {

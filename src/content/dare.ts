@@ -25,7 +25,7 @@ export const PACKAGE_BYTES = PAYLOAD_BYTES + OVERHEAD_BYTES;
 /** Bytes that a sealed stream of this size holds. Throws content-corrupt for a size that none has. */
 export function openedSize(sealedSize: number): number {
   const rest = sealedSize % PACKAGE_BYTES;
-  if (rest > 0 && rest <= OVERHEAD_BYTES) throw damaged('its size is none that an encrypted object can have');
+  if (rest > 0 && rest <= OVERHEAD_BYTES) throw damaged('its size is not valid for an encrypted object');
   return sealedSize - Math.ceil(sealedSize / PACKAGE_BYTES) * OVERHEAD_BYTES;
 }
 
@@ -110,9 +110,9 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
 function openOne(sealed: Buffer, key: Uint8Array, place: Omit<PackagePlace, 'key'>): readonly Uint8Array[] {
   const { number } = place;
   const version = sealed[0];
-  if (version !== 0x20 && version !== 0x10) throw damaged(`package ${number} has no known form`);
+  if (version !== 0x20 && version !== 0x10) throw damaged(`package ${number} has an unknown format`);
   if (sealed.readUInt16LE(2) + 1 + OVERHEAD_BYTES !== sealed.length)
-    throw damaged(`package ${number} has another length than its place`);
+    throw damaged(`package ${number} has an unexpected length`);
   const nonce = version === 0x20 ? nonce2(sealed, place) : nonce1(sealed, number);
   const decipher = decipherOf(sealed[1], key, nonce);
   decipher.setAAD(sealed.subarray(0, 4), { plaintextLength: sealed.length - OVERHEAD_BYTES });
@@ -121,7 +121,7 @@ function openOne(sealed: Buffer, key: Uint8Array, place: Omit<PackagePlace, 'key
   try {
     decipher.final();
   } catch (cause) {
-    throw damaged(`package ${number} does not open with its key`, cause);
+    throw damaged(`package ${number} failed authentication`, cause);
   }
   return opened;
 }
@@ -141,24 +141,26 @@ function nonce2(sealed: Buffer, { streamNonce, number, isEnd }: Omit<PackagePlac
   const nonce = Buffer.from(sealed.subarray(4, HEADER_BYTES));
   const isLast = ((nonce[0] ?? 0) & 0x80) !== 0;
   if (isLast !== isEnd)
-    throw damaged(isEnd ? 'it ends before its last package' : `package ${number} says that it is the last`);
+    throw damaged(
+      isEnd ? 'the stream ends before the final package' : `package ${number} is unexpectedly marked as final`,
+    );
   if (streamNonce.some((byte, i) => byte !== (i === 0 ? (nonce[0] ?? 0) & 0x7f : nonce[i])))
-    throw damaged(`package ${number} is of another stream`);
+    throw damaged(`package ${number} belongs to another stream`);
   nonce.writeUInt32LE((nonce.readUInt32LE(8) ^ number) >>> 0, 8);
   return nonce;
 }
 
 function nonce1(sealed: Buffer, number: number): Buffer {
-  if (sealed.readUInt32LE(4) !== number) throw damaged(`package ${number} is of another place`);
+  if (sealed.readUInt32LE(4) !== number) throw damaged(`package ${number} is out of sequence`);
   return sealed.subarray(4, HEADER_BYTES);
 }
 
 function decipherOf(cipher: number | undefined, key: Uint8Array, nonce: Uint8Array) {
   if (cipher === 0) return createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   if (cipher === 1) return createDecipheriv('chacha20-poly1305', key, nonce, { authTagLength: TAG_BYTES });
-  throw damaged(`cipher ${cipher ?? '?'} is not known`);
+  throw damaged(`unknown cipher ${cipher ?? '?'}`);
 }
 
 export function damaged(why: string, cause?: unknown): StorageError {
-  return new StorageError('content-corrupt', `The encrypted content is damaged: ${why}`, { cause });
+  return new StorageError('content-corrupt', `The encrypted content is corrupted: ${why}`, { cause });
 }

@@ -24,7 +24,7 @@ export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolea
   if (value === undefined) return false;
   const name = Buffer.from(value).toString('latin1');
   if (name !== S2 && name !== SNAPPY)
-    throw new StorageError('content-unknown', `The object is compressed by "${name}", which is not known`);
+    throw new StorageError('content-unknown', `The object is compressed with the unknown algorithm "${name}"`);
   return true;
 }
 
@@ -57,7 +57,7 @@ export function clientParts(stored: StoredObject): ClientPart[] {
     if (!compressed) return { number, storedSize, index, size: isEncrypted ? openedSize(storedSize) : storedSize };
     // When MinIO restores an object from a tier, it records the compressed size as the part's actual size.
     const size = (stored.parts.length === 1 ? toldSize(stored) : undefined) ?? actualSize;
-    if (size < 0) throw new StorageError('content-corrupt', `The size of part ${number} is not known`);
+    if (size < 0) throw new StorageError('content-corrupt', `The size of part ${number} is unknown`);
     return { number, storedSize, index, size };
   });
 }

@@ -49,7 +49,7 @@ export function encryptionKind(metaSys: Metadata): EncryptionKind | undefined {
       if (findName(metaSys, PREFIX + SEALED_KEY_NAMES[kind]) !== undefined) return kind;
     throw new StorageError(
       'content-unknown',
-      'The object is encrypted in a form that is not known: its sealed key is missing',
+      'The object uses an unknown encryption format: its sealed key is missing',
     );
   }
   return undefined;
@@ -86,18 +86,21 @@ export async function openObjectKey(
   if (algorithm === SEAL_ALGORITHM) sealingKey = sealingKeyOf(outer, iv, kind, path);
   else if (algorithm === 'DARE-SHA256') sealingKey = createHash('sha256').update(outer).update(iv).digest();
   else
-    throw new StorageError('content-unknown', `The object's key is sealed by "${algorithm ?? ''}", which is not known`);
+    throw new StorageError(
+      'content-unknown',
+      `The object's key is sealed with the unknown algorithm "${algorithm ?? ''}"`,
+    );
   try {
     const opened = openSealed(sealed, sealingKey);
     if (opened.length === KEY_BYTES) return opened;
   } catch (cause) {
-    throw new StorageError('key-wrong', `The key given is not the one that ${path} was encrypted with`, {
+    throw new StorageError('key-wrong', `The provided key is not the one that ${path} was encrypted with`, {
       bucket,
       key,
       cause,
     });
   }
-  throw new StorageError('content-corrupt', `The key of ${path} has a wrong length`, { bucket, key });
+  throw new StorageError('content-corrupt', `The key of ${path} has an invalid length`, { bucket, key });
 }
 
 /** The object as its keys are bound to it. As Go's path.Join has it: folders without their slash. */
@@ -126,7 +129,7 @@ function customerKey({ customer }: ContentKeys, path: string): Uint8Array {
   if (customer !== undefined) return customer;
   throw new StorageError(
     'customer-key-missing',
-    `${path} was encrypted with a key of its client (SSE-C), which must be given to read it`,
+    `${path} is encrypted with a customer-provided key (SSE-C), which is required to read it`,
   );
 }
 
@@ -159,7 +162,7 @@ function boundContext(metaSys: Metadata, bucket: string, path: string): KmsConte
   } catch {
     // Said below.
   }
-  throw new StorageError('content-corrupt', `The KMS context kept with ${path} cannot be read`);
+  throw new StorageError('content-corrupt', `The KMS context stored with ${path} cannot be read`);
 }
 
 function textOf(metaSys: Metadata, name: string): string | undefined {
@@ -170,6 +173,6 @@ function textOf(metaSys: Metadata, name: string): string | undefined {
 function bytesOf(metaSys: Metadata, name: string): Uint8Array {
   const text = textOf(metaSys, name);
   if (text === undefined)
-    throw new StorageError('content-corrupt', `The metadata of an encrypted object lacks ${name}`);
+    throw new StorageError('content-corrupt', `The metadata of an encrypted object is missing ${name}`);
   return Buffer.from(text, 'base64');
 }

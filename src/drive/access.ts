@@ -18,16 +18,18 @@ export function accessAdvice(paths: readonly string[], root: string, refusal: Re
       const stat = lstatSync(at, { throwIfNoEntry: false });
       if (stat === undefined) break;
       const refused = refusal(at, stat.isDirectory());
-      if (refused === 'EPERM') return `it is marked as unchangeable: chattr -R -i ${shellWord(at)}`;
+      if (refused === 'EPERM') return `the immutable attribute is set; run: chattr -R -i ${shellWord(at)}`;
       if (refused !== undefined)
-        return stat.uid === uid ? `its mode forbids it: chmod -R u+rwX ${shellWord(at)}` : ownership(uid, at);
+        return stat.uid === uid
+          ? `the file mode denies access; run: chmod -R u+rwX ${shellWord(at)}`
+          : ownership(uid, at);
     }
   }
   return ownership(uid, root);
 }
 
 const ownership = (uid: number | undefined, path: string): string =>
-  `let the user that runs the server own the drive: chown -R ${userName(uid)}: ${shellWord(path)}`;
+  `make the user that runs the server the owner of the drive: chown -R ${userName(uid)}: ${shellWord(path)}`;
 
 function refusalNow(path: string, isFolder: boolean): ReturnType<Refusal> {
   try {

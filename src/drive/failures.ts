@@ -24,7 +24,7 @@ const CODES: Readonly<Record<string, DriveErrorCode>> = {
 
 const ADVICE: Partial<Record<DriveErrorCode, string>> = {
   'drive-full': 'free some space or inodes',
-  'drive-read-only': 'mount it writable again; a file system often turns read-only after an I/O error',
+  'drive-read-only': 'remount the drive read-write; a file system often becomes read-only after an I/O error',
   'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
 };
 

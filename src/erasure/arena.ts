@@ -60,7 +60,7 @@ export class Arena {
   constructor({ sizeBytes = ARENA_SIZE_DEFAULT, reservedBytes = 0 }: ArenaOptions = {}) {
     this.#slotsStart = Math.ceil(reservedBytes / PAGE_SIZE) * PAGE_SIZE;
     this.#slotCount = Math.floor(sizeBytes / SLOT_SIZE);
-    assert(this.#slotCount >= 1, `an arena has room for one slab of ${SLOT_SIZE} bytes`);
+    assert(this.#slotCount >= 1, `an arena fits one slab of ${SLOT_SIZE} bytes`);
     const pages = Math.ceil((this.#slotsStart + this.#slotCount * SLOT_SIZE) / WASM_PAGE_SIZE);
     // All of it at once: address space costs nothing, and a memory that never grows keeps one buffer for ever.
     this.memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });

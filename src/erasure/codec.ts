@@ -87,6 +87,6 @@ export function chooseBody(wanted: string | undefined): BodyName {
     case 'reference':
       return wanted;
     default:
-      throw new UsageError(`MTS_ERASURE is ${wanted}`, 'Set it to simd, wasm or reference, or leave it out.');
+      throw new UsageError(`MTS_ERASURE is ${wanted}`, 'Set it to simd, wasm or reference, or unset it.');
   }
 }

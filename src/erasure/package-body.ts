@@ -98,7 +98,7 @@ class PackageCodec implements Codec {
 
   #encode(address: number, size: number): void {
     const result = this.#exports.encode(address, this.#shardCount * size, this.dataShards, this.parityShards);
-    assert(result === RESULT_OK, `the wasm package encodes (it answered ${result})`);
+    assert(result === RESULT_OK, `the wasm package encodes (it returned ${result})`);
   }
 
   #rebuild(address: number, size: number, shards: readonly (Uint8Array | undefined)[]): void {
@@ -112,7 +112,7 @@ class PackageCodec implements Codec {
       flags,
       this.#shardCount,
     );
-    assert(result === RESULT_OK, `the wasm package reconstructs (it answered ${result})`);
+    assert(result === RESULT_OK, `the wasm package reconstructs (it returned ${result})`);
     // Parity that is missing follows from the data, parity that is there comes out the same.
     if (shards.slice(this.dataShards).includes(undefined)) this.#encode(address, size);
   }

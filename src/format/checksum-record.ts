@@ -68,7 +68,7 @@ export function encodeChecksumRecord(record: ChecksumRecord): Uint8Array {
 function decodeOne(cursor: Cursor): ChecksumRecord {
   const flags = cursor.uvarint();
   const known = ALGORITHMS.find((candidate) => candidate.bit === (flags & ALGORITHM_BITS));
-  if (known === undefined) throw corrupt(`a checksum record is of the unknown type ${flags}`);
+  if (known === undefined) throw corrupt(`a checksum record has the unknown type ${flags}`);
   const { algorithm, size } = known;
   const checksum = cursor.bytes(size);
   const record = {
@@ -80,7 +80,7 @@ function decodeOne(cursor: Cursor): ChecksumRecord {
   if ((flags & MULTIPART) === 0) return record;
   const partCount = cursor.uvarint();
   if (partCount > PART_NUMBER_MAX)
-    throw corrupt(`a checksum record is of ${partCount} parts; ${PART_NUMBER_MAX} are the most`);
+    throw corrupt(`a checksum record has ${partCount} parts; the maximum is ${PART_NUMBER_MAX}`);
   if ((flags & INCLUDES_PARTS) === 0) return { ...record, partCount };
   return { ...record, partCount, parts: Array.from({ length: partCount }, () => cursor.bytes(size)) };
 }
@@ -99,7 +99,7 @@ class Cursor {
 
   bytes(count: number): Uint8Array {
     const end = this.#offset + count;
-    if (end > this.#bytes.length) throw corrupt('a checksum record is cut off');
+    if (end > this.#bytes.length) throw corrupt('a checksum record is truncated');
     const bytes = this.#bytes.subarray(this.#offset, end);
     this.#offset = end;
     return bytes;
@@ -112,7 +112,7 @@ class Cursor {
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    throw corrupt('a checksum record has a number beyond 2^28');
+    throw corrupt('a checksum record contains a number above 2^28');
   }
 }
 

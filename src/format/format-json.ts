@@ -56,29 +56,28 @@ export function generationName(generation: FormatGeneration): string {
 export function decodeFormatJson(bytes: Uint8Array): FormatJson {
   const document = parseObject(bytes);
   const version = textOf(document, 'version');
-  if (version !== '1') throw corrupt(`format.json is of version "${shorten(version)}"; "1" is the only one there is`);
+  if (version !== '1') throw corrupt(`format.json has the unsupported version "${shorten(version)}"; expected "1"`);
   const format = textOf(document, 'format');
   const deploymentId = idOf(document, 'id', 'the deployment');
   if (format === 'fs') return decodeFs(document, deploymentId);
   if (format !== 'xl' && format !== 'xl-single')
-    throw corrupt(`format.json names the backend "${shorten(format)}"; fs, xl and xl-single are known`);
+    throw corrupt(`format.json has the unknown backend "${shorten(format)}"; expected fs, xl or xl-single`);
   const xl = objectOf(document, 'xl');
   const xlVersion = textOf(xl, 'version');
   if (xlVersion === '1') return decodeXl1(xl);
   if (xlVersion !== '2' && xlVersion !== '3')
-    throw corrupt(`format.json is of the erasure format version "${shorten(xlVersion)}"; 1 to 3 are known`);
+    throw corrupt(`format.json has the unsupported erasure format version "${shorten(xlVersion)}"; expected 1 to 3`);
   const driveId = idOf(xl, 'this', 'this drive');
   // Both were blanked, or neither: anything else is damage.
-  if (driveId === '' && (deploymentId !== '' || xl['this'] === undefined))
-    throw corrupt('format.json does not say which drive this is');
+  if (driveId === '' && (deploymentId !== '' || xl['this'] === undefined)) throw corrupt('format.json has no drive ID');
   const sets = setsOf(xl['sets']);
   const isSingle = format === 'xl-single';
   if (isSingle && (sets.length !== 1 || sets[0]?.length !== 1))
-    throw corrupt('format.json says that the drive is alone, and lists others');
+    throw corrupt('format.json declares a single drive but lists several');
   checkMembership(driveId, sets);
   const algorithm = textOf(xl, 'distributionAlgo');
   if (!isAlgorithm(algorithm))
-    throw corrupt(`format.json names the unknown distribution algorithm "${shorten(algorithm)}"`);
+    throw corrupt(`format.json has the unknown distribution algorithm "${shorten(algorithm)}"`);
   return { generation: xlVersion === '2' ? 'xl 2' : 'xl 3', isSingle, deploymentId, driveId, sets, algorithm };
 }
 
@@ -116,7 +115,7 @@ type JsonObject = Readonly<Record<string, unknown>>;
 function decodeFs(document: JsonObject, deploymentId: string): FormatJson {
   const version = textOf(objectOf(document, 'fs'), 'version');
   if (version !== '1' && version !== '2')
-    throw corrupt(`format.json is of the FS format version "${shorten(version)}"; 1 and 2 are known`);
+    throw corrupt(`format.json has the unsupported FS format version "${shorten(version)}"; expected 1 or 2`);
   return {
     generation: version === '1' ? 'fs 1' : 'fs 2',
     isSingle: true,
@@ -137,18 +136,18 @@ function decodeXl1(xl: JsonObject): FormatJson {
 
 function checkMembership(driveId: string, sets: readonly (readonly string[])[]): void {
   if (driveId !== '' && !sets.some((set) => set.includes(driveId)))
-    throw corrupt(`format.json gives the drive the id ${driveId}, which is not in its own table of drives`);
+    throw corrupt(`format.json has the drive ID ${driveId}, which is not in its own drive list`);
 }
 
 function setsOf(value: unknown): string[][] {
-  if (!Array.isArray(value) || value.length === 0) throw corrupt('format.json has no table of drives');
+  if (!Array.isArray(value) || value.length === 0) throw corrupt('format.json has no drive list');
   const seen = new Set<string>();
   const sets = value.map((set: unknown) => {
     if (!Array.isArray(set) || set.length === 0 || set.length > SET_DRIVES_MAX)
-      throw corrupt(`format.json lists a set that is not 1 to ${SET_DRIVES_MAX} drives`);
+      throw corrupt(`format.json lists a set that does not have 1 to ${SET_DRIVES_MAX} drives`);
     return set.map((id: unknown) => {
       const text = typeof id === 'string' ? id.toLowerCase() : '';
-      if (!isUuid(text)) throw corrupt('format.json lists a drive whose id is not a UUID');
+      if (!isUuid(text)) throw corrupt('format.json lists a drive whose ID is not a UUID');
       if (seen.has(text) && text !== OFFLINE_DRIVE_ID) throw corrupt(`format.json lists the drive ${text} twice`);
       seen.add(text);
       return text;
@@ -181,13 +180,13 @@ function isAlgorithm(text: string): text is FormatAlgorithm {
 
 function objectOf(parent: JsonObject, name: string): JsonObject {
   const value = parent[name];
-  if (!isObject(value)) throw corrupt(`format.json has no member "${name}"`);
+  if (!isObject(value)) throw corrupt(`format.json has no field "${name}"`);
   return value;
 }
 
 function textOf(parent: JsonObject, name: string): string {
   const value = parent[name];
-  if (typeof value !== 'string') throw corrupt(`format.json has no member "${name}"`);
+  if (typeof value !== 'string') throw corrupt(`format.json has no field "${name}"`);
   return value;
 }
 
@@ -195,7 +194,7 @@ function textOf(parent: JsonObject, name: string): string {
 function idOf(parent: JsonObject, name: string, what: string): string {
   const value = parent[name] ?? '';
   if (value === '') return '';
-  if (typeof value !== 'string' || !isUuid(value)) throw corrupt(`format.json gives ${what} an id that is not a UUID`);
+  if (typeof value !== 'string' || !isUuid(value)) throw corrupt(`the ID of ${what} in format.json is not a UUID`);
   return value.toLowerCase();
 }
 

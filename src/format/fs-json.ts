@@ -29,10 +29,12 @@ export function decodeFsJson(bytes: Uint8Array): FsJson {
   const document = JsonDocument.parse(bytes, 'fs.json');
   const version = document.text('version');
   if (!VERSIONS.includes(version))
-    throw corrupt(`fs.json is of version "${version.slice(0, 20)}"; ${VERSIONS.join(', ')} are known`);
+    throw corrupt(
+      `fs.json has the unsupported version "${version.slice(0, 20)}"; expected one of ${VERSIONS.join(', ')}`,
+    );
   const parts = document.objects('parts').map((part): ObjectPart => {
     const number = part.size('number');
-    if (number < 1) throw corrupt(`fs.json has a part ${number}`);
+    if (number < 1) throw corrupt(`fs.json has the invalid part number ${number}`);
     const etag = part.optionalText('etag');
     return {
       number,

@@ -108,7 +108,7 @@ export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
     else return false;
     return true;
   });
-  if (!reader.isAtEnd) throw corrupt('.healing.bin goes on after its end');
+  if (!reader.isAtEnd) throw corrupt('.healing.bin has trailing data');
   return { ...place, counters, ...progress };
 }
 

@@ -43,7 +43,7 @@ export class JsonDocument {
 
   text(name: string): string {
     const value = this.#member(name);
-    if (typeof value !== 'string') throw this.#wrong(name, 'a text');
+    if (typeof value !== 'string') throw this.#wrong(name, 'a string');
     return value;
   }
 
@@ -84,7 +84,7 @@ export class JsonDocument {
     const { members } = this.object(name);
     return new Map(
       Object.entries(members).map(([key, value]) => {
-        if (typeof value !== 'string') throw this.#wrong(name, 'an object of texts');
+        if (typeof value !== 'string') throw this.#wrong(name, 'an object with string values');
         return [key, value];
       }),
     );
@@ -102,7 +102,7 @@ export class JsonDocument {
   }
 
   #wrong(name: string, wanted: string): Error {
-    return corrupt(`${this.where} has a member ${name} that is not ${wanted}`);
+    return corrupt(`${this.where} has a field ${name} that is not ${wanted}`);
   }
 }
 

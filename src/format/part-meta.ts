@@ -70,9 +70,9 @@ function isArray([tag = 0]: Uint8Array): boolean {
 
 /** Leaves the reader before the only part. */
 function enterUploadRecord(reader: MsgpackReader): void {
-  if (reader.arrayLength() <= PARTS_AT) throw corrupt('a part.N.meta has no place for its part');
+  if (reader.arrayLength() <= PARTS_AT) throw corrupt('a part.N.meta has no part list');
   for (let i = 0; i < PARTS_AT; i++) reader.skip();
-  if (reader.arrayLength() !== 1) throw corrupt('a part.N.meta is not of one part');
+  if (reader.arrayLength() !== 1) throw corrupt('a part.N.meta does not describe exactly one part');
 }
 
 /** As RELEASE.2025-10-15 writes it. */

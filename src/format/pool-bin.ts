@@ -42,7 +42,7 @@ export function decodePoolBin(bytes: Uint8Array): PoolState[] {
   eachMember(reader, (name) => {
     if (name === 'v') {
       const version = reader.int();
-      if (version !== 1) throw corrupt(`pool.bin is of version ${version}; 1 is the only one known`);
+      if (version !== 1) throw corrupt(`pool.bin has the unsupported version ${version}; expected 1`);
       return true;
     }
     if (name !== 'pls') return false;

@@ -20,7 +20,7 @@ export function decodeUploadsJson(bytes: Uint8Array): OldUpload[] {
     const uploadId = upload.text('uploadId');
     const initiatedNs = rfc3339ToNs(upload.text('initiated'));
     if (!isUuid(uploadId) || initiatedNs === undefined)
-      throw corrupt('uploads.json lists an upload without an id or a time');
+      throw corrupt('uploads.json lists an upload without an ID or a timestamp');
     return upload.isTrue('deleted') ? [] : [{ uploadId, initiatedNs }];
   });
 }

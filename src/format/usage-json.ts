@@ -113,7 +113,7 @@ function encodeBucket({
 export function decodeUsageJson(bytes: Uint8Array): UsageJson {
   const document = objectOf(parse(bytes));
   const lastUpdateMs = Date.parse(String(document['lastUpdate']));
-  if (Number.isNaN(lastUpdateMs)) throw corrupt('.usage.json does not say when it was written');
+  if (Number.isNaN(lastUpdateMs)) throw corrupt('.usage.json has no timestamp');
   const buckets = Object.entries(objectOf(document['bucketsUsageInfo'])).map(
     ([name, value]) => [name, decodeBucket(objectOf(value))] as const,
   );

@@ -56,11 +56,12 @@ export function decodeXlJson(bytes: Uint8Array): XlJson {
   const document = JsonDocument.parse(bytes, 'xl.json');
   const version = document.text('version');
   if (version !== '1.0.0' && version !== '1.0.1')
-    throw corrupt(`xl.json is of version "${version.slice(0, 20)}"; 1.0.0 and 1.0.1 are known`);
-  if (document.text('format') !== 'xl') throw corrupt('xl.json is not of the format "xl"');
+    throw corrupt(`xl.json has the unsupported version "${version.slice(0, 20)}"; expected 1.0.0 or 1.0.1`);
+  if (document.text('format') !== 'xl') throw corrupt('xl.json does not have the format "xl"');
   const stat = document.object('stat');
   const modTimeNs = rfc3339ToNs(stat.text('modTime'));
-  if (modTimeNs === undefined || modTimeNs <= 0n || modTimeNs >= 2n ** 63n) throw corrupt('xl.json has no mod time');
+  if (modTimeNs === undefined || modTimeNs <= 0n || modTimeNs >= 2n ** 63n)
+    throw corrupt('xl.json has no modification time');
   const coding = document.object('erasure');
   const erasure = checkLayout({
     dataShards: coding.size('data'),
@@ -70,7 +71,7 @@ export function decodeXlJson(bytes: Uint8Array): XlJson {
   });
   const shardIndex = coding.size('index');
   if (!erasure.distribution.includes(shardIndex))
-    throw corrupt(`xl.json is of shard ${shardIndex} of ${erasure.distribution.length}`);
+    throw corrupt(`xl.json has the invalid shard index ${shardIndex} for ${erasure.distribution.length} shards`);
   const checksums = new Map(
     coding.objects('checksum').map((checksum) => [checksum.text('name'), fileHashOf(checksum)]),
   );
@@ -91,7 +92,7 @@ export function decodeXlJson(bytes: Uint8Array): XlJson {
 
 function partOf(part: JsonDocument, checksums: ReadonlyMap<string, FileHash | undefined>): XlJsonPart {
   const number = part.size('number');
-  if (number < 1) throw corrupt(`xl.json has a part ${number}`);
+  if (number < 1) throw corrupt(`xl.json has the invalid part number ${number}`);
   return {
     number,
     size: part.size('size'),
@@ -105,7 +106,7 @@ function fileHashOf(checksum: JsonDocument): FileHash | undefined {
   const name = checksum.text('algorithm');
   if (name === FRAMED) return undefined;
   const algorithm = (Object.keys(FILE_HASH_SIZES) as FileHashAlgorithm[]).find((known) => known === name);
-  if (algorithm === undefined) throw corrupt(`xl.json names the unknown bitrot algorithm "${name.slice(0, 20)}"`);
+  if (algorithm === undefined) throw corrupt(`xl.json has the unknown bitrot algorithm "${name.slice(0, 20)}"`);
   const hash = new Uint8Array(Buffer.from(checksum.text('hash'), 'hex'));
   if (hash.length !== FILE_HASH_SIZES[algorithm])
     throw corrupt(`xl.json has a ${algorithm} hash of ${hash.length} bytes`);

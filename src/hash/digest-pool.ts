@@ -74,7 +74,7 @@ class DigestThread {
     this.#worker.unref();
     this.#worker.on('message', (answer: DigestAnswer) => this.#take(answer));
     this.#worker.on('error', (cause) => this.#fail(new Error('a digest thread failed', { cause })));
-    this.#worker.on('exit', () => this.#fail(new Error('a digest thread ended')));
+    this.#worker.on('exit', () => this.#fail(new Error('a digest thread exited')));
   }
 
   get streamCount(): number {
@@ -104,7 +104,7 @@ class DigestThread {
 
   async finish(stream: number): Promise<DigestValues> {
     const values = await this.#ask({ kind: 'finish', stream });
-    assert(values, 'the answer to a finish carries the values');
+    assert(values, 'the response to a finish request contains the digests');
     return values;
   }
 
@@ -126,7 +126,7 @@ class DigestThread {
         return;
       }
       const stream = this.#streams.get(request.stream);
-      assert(stream && !stream.isEnded, 'a digest takes nothing more after its end');
+      assert(stream && !stream.isEnded, 'a finished digest receives no more data');
       if (request.kind === 'finish') stream.isEnded = true;
       stream.waiters.push({ resolve, reject });
       if (this.#unansweredCount++ === 0) this.#worker.ref();
@@ -137,7 +137,7 @@ class DigestThread {
   #take(answer: DigestAnswer): void {
     const stream = this.#streams.get(answer.stream);
     const waiter = stream?.waiters.shift();
-    assert(stream && waiter, 'a digest thread answers only what it was asked');
+    assert(stream && waiter, 'a digest thread responds only to pending requests');
     if (stream.isEnded && stream.waiters.length === 0) this.#streams.delete(answer.stream);
     if (--this.#unansweredCount === 0) this.#worker.unref();
     waiter.resolve(answer.values);

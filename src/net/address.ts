@@ -17,8 +17,8 @@ export function parseListenAddress(text: string): ListenAddress {
   const port = Number(match?.[3] ?? Number.NaN);
   if (match === null || match[3] === '' || port > 65_535) {
     throw new UsageError(
-      `"${text}" is no address to listen on: it must be HOST:PORT or :PORT, with a port from 0 to 65535`,
-      'write for instance --address :9000 or --address 127.0.0.1:9000',
+      `"${text}" is not a valid listen address: expected HOST:PORT or :PORT, with a port from 0 to 65535`,
+      'use, for example, --address :9000 or --address 127.0.0.1:9000',
     );
   }
   const host = match[1] ?? match[2] ?? '';

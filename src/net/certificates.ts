@@ -38,7 +38,7 @@ export async function loadCertificate(folder: string, password?: string): Promis
       if (other !== undefined) others.push(other);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      unused.push(`${error.message}: clients that ask for it get another certificate`);
+      unused.push(`${error.message}: clients that request this certificate receive a different one`);
     }
   }
   return { ...pair, ...(others.length > 0 && { others }), ...(unused.length > 0 && { unused }) };
@@ -52,7 +52,7 @@ async function loadPair(folder: string, password: string | undefined): Promise<K
   if (cert === undefined || key === undefined) {
     throw new UsageError(
       `${folder} has ${cert === undefined ? 'private.key but no public.crt' : 'public.crt but no private.key'}`,
-      'put both files there for TLS, or neither for plain http',
+      'provide both files for TLS, or neither for plain HTTP',
     );
   }
   try {
@@ -62,7 +62,8 @@ async function loadPair(folder: string, password: string | undefined): Promise<K
   } catch (error) {
     throw new UsageError(
       `${certPath} and ${keyPath} cannot be used for TLS: ${error instanceof Error ? error.message : String(error)}`,
-      'both must be PEM files, the key of the certificate that comes first in public.crt; MINIO_CERT_PASSWD has the password of the key, if it has one',
+      'both must be PEM files, and the key must match the first certificate in public.crt; if the key is ' +
+        'encrypted, set MINIO_CERT_PASSWD',
     );
   }
 }
@@ -86,8 +87,8 @@ export async function requireCertificate(folder: string, password?: string): Pro
   const certificate = await loadCertificate(folder, password);
   if (certificate !== undefined) return certificate;
   throw new UsageError(
-    `there is no public.crt and private.key in ${folder}`,
-    'correct the folder that is given for certificates, or leave it out for plain http',
+    `public.crt and private.key were not found in ${folder}`,
+    'correct the certificate directory, or omit it to use plain HTTP',
   );
 }
 
@@ -121,7 +122,7 @@ export function isSameCertificate(one: Certificate, other: Certificate): boolean
 export function certificateFault({ cert }: Certificate, nowMs: number): string | undefined {
   const { validFrom, validTo } = new X509Certificate(cert);
   if (Date.parse(validTo) < nowMs) return `expired on ${new Date(validTo).toISOString()}`;
-  return Date.parse(validFrom) > nowMs ? `is valid only from ${new Date(validFrom).toISOString()} on` : undefined;
+  return Date.parse(validFrom) > nowMs ? `is not valid before ${new Date(validFrom).toISOString()}` : undefined;
 }
 
 async function readIfThere(path: string): Promise<Buffer | undefined> {
@@ -132,7 +133,7 @@ async function readIfThere(path: string): Promise<Buffer | undefined> {
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
     throw new UsageError(
       `${path} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
-      'let the user that runs the server read it',
+      'make it readable by the user that runs the server',
     );
   }
 }

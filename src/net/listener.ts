@@ -310,15 +310,15 @@ function listenFailure(error: NodeJS.ErrnoException, host: string | undefined, p
       );
     case 'EACCES':
       return new UsageError(
-        `this user may not listen on ${where}`,
-        'choose a port above 1023 with --address, for instance --address :9000',
+        `this user is not permitted to listen on ${where}`,
+        'choose a port above 1023 with --address, for example --address :9000',
       );
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return new UsageError(
-        `${host ?? 'the address'} is no address of this machine`,
-        `listen on all addresses with --address :${port}, or name one that this machine has`,
+        `${host ?? 'the address'} is not assigned to this machine`,
+        `listen on all addresses with --address :${port}, or specify an address of this machine`,
       );
     default:
       return error;

@@ -137,7 +137,7 @@ class Door {
         if (message.url !== '/' && message.url !== '*')
           throw new S3Error(
             'BadRequest',
-            'OPTIONS asks for a page of another origin: it needs the headers Origin and Access-Control-Request-Method.',
+            'A CORS preflight (OPTIONS) request requires the Origin and Access-Control-Request-Method headers.',
           );
         // A balancer looks whether somebody answers.
         await this.#send(exchange, { status: 200 });
@@ -292,7 +292,7 @@ class Door {
       await this.#send(exchange, errorResponse(s3Error, context));
     } catch (failure) {
       if (!(failure instanceof HungUp))
-        this.#options.log.error('an error could not be answered', { requestId, cause: failure });
+        this.#options.log.error('sending an error response failed', { requestId, cause: failure });
       response.destroy();
     }
   }
@@ -366,7 +366,7 @@ class DoorRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
       const abort = new AbortController();
       this.#abort = abort;
       const onClose = (): void => {
-        if (!this.response.writableFinished) abort.abort(new S3Error('IncompleteBody', 'The client hung up.'));
+        if (!this.response.writableFinished) abort.abort(new S3Error('IncompleteBody', 'The client disconnected.'));
       };
       if (this.response.destroyed) onClose();
       else this.response.once('close', onClose);

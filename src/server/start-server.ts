@@ -81,8 +81,8 @@ async function drivesOf(
   if (typeof drives !== 'number') return { drives, remove: () => Promise.resolve() };
   if (!Number.isInteger(drives) || drives < 1)
     throw new UsageError(
-      `${drives} temporary drives were asked for`,
-      'ask for 1, or for a number of drives that sets of 2 to 16 can be made of',
+      `invalid number of temporary drives: ${drives}`,
+      'use 1, or a number of drives that can be divided into erasure sets of 2 to 16',
     );
   const root = await mkdtemp(join(tmpdir(), 'mts-'));
   const names =

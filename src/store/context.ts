@@ -66,11 +66,15 @@ export interface ObjectRef {
 export function objectRef(bucket: string, key: string, versionId?: string): ObjectRef {
   checkObjectName(bucket, key);
   if (versionId !== undefined && !VERSION_ID.test(versionId)) {
-    throw new StorageError('version-id-invalid', `"${versionId}" is not a version id: "null" or a UUID is expected`, {
-      bucket,
-      key,
-      versionId,
-    });
+    throw new StorageError(
+      'version-id-invalid',
+      `"${versionId}" is not a valid version ID: expected "null" or a UUID`,
+      {
+        bucket,
+        key,
+        versionId,
+      },
+    );
   }
   return { bucket, key, path: encodeObjectPath(key), versionId: versionId?.toLowerCase() };
 }
@@ -201,7 +205,7 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const index = choosePool(spaces, size, context.random.fraction());
   const chosen = pools.find((pool) => pool.index === index);
   if (chosen === undefined)
-    throw new StorageError('storage-full', `No pool has room for ${bucket}/${key}`, { bucket, key });
+    throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
   return setFor(chosen, path);
 }
 

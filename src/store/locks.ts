@@ -36,7 +36,7 @@ export function requireLocks(bucket: string, { objectLockEnabled }: BucketSettin
   if (objectLockEnabled) return;
   throw new StorageError(
     'lock-unavailable',
-    `The bucket ${bucket} has no object lock, which only new buckets can get: nothing in it can be locked.`,
+    `Objects in the bucket ${bucket} cannot be locked because object lock is not enabled for it.`,
     { bucket },
   );
 }

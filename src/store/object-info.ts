@@ -22,7 +22,7 @@ export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
   const info = versionInfo(ref, found);
   if (info.kind === 'object' && !isPurged(info.metaSys)) return info;
   const { bucket, key } = ref;
-  const why = info.kind === 'object' ? 'waits for its removal to be replicated' : 'is a delete marker';
+  const why = info.kind === 'object' ? 'is pending delete replication' : 'is a delete marker';
   throw new StorageError('delete-marker', `${bucket}/${key} is deleted: version ${info.versionId} ${why}`, {
     bucket,
     key,

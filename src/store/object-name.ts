@@ -19,14 +19,14 @@ export function checkObjectName(bucket: string, key: string): void {
     );
   };
   if (key === '') invalid('it is empty');
-  if (Buffer.byteLength(key) > KEY_BYTES_MAX) tooLong(`${KEY_BYTES_MAX} bytes are the most`);
-  if (key.includes('\0')) invalid('it holds a NUL character');
-  if (!key.isWellFormed()) invalid('it is not Unicode text');
+  if (Buffer.byteLength(key) > KEY_BYTES_MAX) tooLong(`the maximum is ${KEY_BYTES_MAX} bytes`);
+  if (key.includes('\0')) invalid('it contains a NUL character');
+  if (!key.isWellFormed()) invalid('it is not valid Unicode');
   const path = encodeObjectPath(key);
   for (const name of path.split('/')) {
-    if (name === '') invalid('a part between slashes is empty');
-    if (name === '.' || name === '..') invalid(`"${name}" is not a name`);
+    if (name === '') invalid('it has an empty path segment');
+    if (name === '.' || name === '..') invalid(`"${name}" is not allowed as a path segment`);
     if (name.length * 3 > NAME_BYTES_MAX && Buffer.byteLength(name) > NAME_BYTES_MAX)
-      tooLong(`${NAME_BYTES_MAX} bytes between slashes are the most`);
+      tooLong(`the maximum for a path segment is ${NAME_BYTES_MAX} bytes`);
   }
 }

@@ -49,7 +49,8 @@ export async function rememberPools(context: StoreContext): Promise<void> {
       } catch (error) {
         if (!isStorageError(error)) throw error;
         context.log.warn(
-          `"${pool.commandLine}" cannot keep which pools there are, so a later start may not notice that one is missing: ${error.message}`,
+          `the pool list cannot be saved on "${pool.commandLine}", so a missing pool may go undetected at the ` +
+            `next start: ${error.message}`,
           { pool: index + 1 },
         );
       }

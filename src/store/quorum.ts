@@ -65,31 +65,32 @@ export function requireWriteQuorum(
   };
   const isBecauseOf = (...codes: StorageErrorCode[]): boolean => outcomes.length - count(...codes) < quorum;
   if (isBecauseOf('volume-not-found'))
-    throw new StorageError('bucket-not-found', `There is no bucket ${named.bucket}`, details);
+    throw new StorageError('bucket-not-found', `The bucket ${named.bucket} does not exist`, details);
   if (isBecauseOf('file-name-invalid')) {
     throw new StorageError(
       'object-name-invalid',
-      `The drives cannot store the key ${named.key}: it is not a valid file name, or their file system ignores letter case and holds another spelling of it`,
+      `The drives cannot store the key ${named.key}: it is not a valid file name, or their file system ignores letter case and already stores it under another spelling`,
       details,
     );
   }
   if (isBecauseOf('file-access-denied', 'file-exists')) {
     throw new StorageError(
       'object-name-invalid',
-      `A file of another object stands where ${named.key} would go; choose another name`,
+      `The name ${named.key} conflicts with a file of another object; choose a different name`,
       details,
     );
   }
   if (isBecauseOf('drive-full')) {
     throw new StorageError(
       'storage-full',
-      `${what} failed: only ${outcomes.length - count('drive-full')} of ${outcomes.length} drives have room, ${quorum} are needed`,
+      `${what} failed: only ${outcomes.length - count('drive-full')} of ${outcomes.length} drives have free ` +
+        `space, ${quorum} are required`,
       details,
     );
   }
   throw new StorageError(
     'write-quorum',
-    `${what} reached ${succeeded} of ${outcomes.length} drives, ${quorum} are needed`,
+    `${what} succeeded on only ${succeeded} of ${outcomes.length} drives, ${quorum} are required`,
     details,
   );
 }
@@ -138,7 +139,10 @@ export function decideVersion(says: readonly DriveSays[], versionId: string | un
     largest = Math.max(largest, count);
     if (needs === undefined) continue;
     if (count + unknown >= needs.write) {
-      return { kind: 'unknown', why: `${count} of ${size} drives hold it, ${needs.read} must, ${unknown} cannot say` };
+      return {
+        kind: 'unknown',
+        why: `found on ${count} of ${size} drives, ${needs.read} required, ${unknown} unavailable`,
+      };
     }
   }
   const isHeld = (entry: XlVersionEntry): boolean => isWanted(entry, versionId) && deleted?.has(entry) !== true;
@@ -147,7 +151,7 @@ export function decideVersion(says: readonly DriveSays[], versionId: string | un
   const holders = size - absent - unknown;
   return {
     kind: 'unknown',
-    why: `${absent} of ${size} drives lack it, ${holders} hold versions that no quorum shares, ${unknown} cannot say`,
+    why: `missing on ${absent} of ${size} drives, ${holders} have versions without quorum, ${unknown} unavailable`,
   };
 }
 
@@ -347,9 +351,9 @@ function decodeOrUndefined(entry: XlVersionEntry): Version | undefined {
 /** The error of a key that is proven not to be there. */
 export function notFoundError({ bucket, key, versionId }: Named): StorageError {
   if (versionId === undefined)
-    return new StorageError('object-not-found', `There is no object ${key} in ${bucket}`, { bucket, key });
+    return new StorageError('object-not-found', `The object ${key} does not exist in ${bucket}`, { bucket, key });
   const name = versionId === NULL_VERSION_ID ? 'null version' : `version ${versionId}`;
-  return new StorageError('version-not-found', `There is no ${name} of ${key} in ${bucket}`, {
+  return new StorageError('version-not-found', `The ${name} of ${key} does not exist in ${bucket}`, {
     bucket,
     key,
     versionId,

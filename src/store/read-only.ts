@@ -32,7 +32,7 @@ export function readOnlyStore(store: Store, why: string): Store {
 /** Every change, refused with `store-read-only`; what a server does by itself does nothing. */
 export function refusedChanges(why: string): Changes {
   const refuse = (): Promise<never> =>
-    Promise.reject(new StorageError('store-read-only', `Nothing can be changed here: ${why}`));
+    Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`));
   return {
     makeBucket: refuse,
     updateBucket: refuse,

@@ -15,7 +15,7 @@ export async function sleep(schedule: Schedule, delayMs: number, signal: AbortSi
   await new Promise<void>((resolve, reject) => {
     const stop = (): void => {
       cancel();
-      reject(new StorageError('aborted', 'The work was stopped'));
+      reject(new StorageError('aborted', 'The operation was stopped'));
     };
     const cancel = schedule(() => {
       signal.removeEventListener('abort', stop);

@@ -46,11 +46,11 @@ export class RemoteTiers implements Tiers {
         yield chunk;
       }
     } catch (error) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The client went away');
+      if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
       throw away(name, error);
     }
     if (count !== length)
-      throw away(name, new Error(`${place.Endpoint} gave ${count} of ${length} bytes of ${object}`));
+      throw away(name, new Error(`${place.Endpoint} returned ${count} of ${length} bytes of ${object}`));
   }
 
   async #tier(name: string): Promise<OpenTier> {
@@ -58,13 +58,14 @@ export class RemoteTiers implements Tiers {
     if (tier === undefined)
       throw new StorageError(
         'object-on-tier',
-        `Its data is in tier ${name}, of which these drives do not say where it is`,
+        `The object's data is in tier ${name}, which is not configured on these drives`,
       );
     const { type, place } = tier;
     if ((type !== 'S3' && type !== 'MinIO') || place.AccessKey === '')
       throw new StorageError(
         'object-on-tier',
-        `Its data is in tier ${name}, which only MinIO can read: serve these drives with MinIO and run "mc ilm restore" to bring it back to them`,
+        `The object's data is in tier ${name}, which only MinIO can read: serve these drives with MinIO and ` +
+          'run "mc ilm restore" to restore it to the drives',
       );
     const identity = `${name} ${JSON.stringify(place)}`;
     const known = this.#open.get(identity);
@@ -106,4 +107,4 @@ export class RemoteTiers implements Tiers {
 
 /** Clients hear no address; the log has the cause. */
 const away = (name: string, cause: unknown): StorageError =>
-  new StorageError('tier-away', `Its data is in tier ${name}, which does not give it now`, { cause });
+  new StorageError('tier-away', `The object's data is in tier ${name}, which is currently unavailable`, { cause });

@@ -45,13 +45,13 @@ export async function* readEventMessages(bytes: AsyncIterable<Uint8Array>): Asyn
       waiting = waiting.subarray(length);
     }
   }
-  if (waiting.length > 0) throw new Error('the answer ends within a message');
+  if (waiting.length > 0) throw new Error('the response ends in the middle of a message');
 }
 
 function readMessage(message: Buffer): EventMessage {
   const end = message.length - 4;
   if (end < 12 || crc32(message.subarray(0, end)) !== message.readUInt32BE(end))
-    throw new Error('a message of the answer is damaged');
+    throw new Error('the response contains a corrupted message');
   const headers: Record<string, string> = {};
   const headersEnd = 12 + message.readUInt32BE(4);
   for (let at = 12; at < headersEnd;) {

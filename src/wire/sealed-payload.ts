@@ -73,7 +73,7 @@ function sealAll(cipher: ChunkCipher, plain: Uint8Array): Buffer[] {
 /** Throws UnsealError. */
 export async function unsealPayload(secret: string, sealed: Uint8Array): Promise<Buffer> {
   const kind = kindOf(sealed);
-  if (kind === undefined) throw new UnsealError('The body is not a sealed one.');
+  if (kind === undefined) throw new UnsealError('The body is not an encrypted admin payload.');
   const key = await deriveKey(kind, secret, sealed.subarray(0, SALT_SIZE));
   const cipher = new ChunkCipher(kind, key, sealed.subarray(SALT_SIZE + 1, HEADER_SIZE));
   return openAll(cipher, sealed.subarray(HEADER_SIZE));
@@ -128,7 +128,7 @@ class ChunkCipher {
   }
 
   open(chunk: Uint8Array, counter: number, isLast: boolean): Buffer {
-    if (chunk.length < TAG_SIZE) throw new UnsealError('The sealed body ends too early.');
+    if (chunk.length < TAG_SIZE) throw new UnsealError('The encrypted body is truncated.');
     const text = chunk.subarray(0, chunk.length - TAG_SIZE);
     const decipher = createDecipheriv(this.#algorithm as 'aes-256-gcm', this.key, this.#nonceOf(counter), {
       authTagLength: TAG_SIZE,
@@ -138,7 +138,7 @@ class ChunkCipher {
     try {
       return Buffer.concat([decipher.update(text), decipher.final()]);
     } catch {
-      throw new UnsealError('The body was sealed with another secret, or was changed on its way.');
+      throw new UnsealError('The body was encrypted with a different secret key, or was modified in transit.');
     }
   }
 

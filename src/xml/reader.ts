@@ -50,7 +50,7 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
     throw new StorageError('document-malformed', `${NOT_WELL_FORMED} (line ${parser.line}: ${problem})`);
   });
   parser.on('doctype', () => {
-    throw malformed('A document type is not accepted.');
+    throw malformed('DOCTYPE declarations are not allowed.');
   });
   parser.on('opentag', (tag) => builder.open(tag.name));
   parser.on('closetag', () => builder.close());
@@ -113,7 +113,7 @@ function tooMany(): StorageError {
 }
 
 function tooLong(): StorageError {
-  return malformed(`Something in it is longer than ${TEXT_LENGTH_MAX} bytes.`);
+  return malformed(`A name or value is longer than ${TEXT_LENGTH_MAX} bytes.`);
 }
 
 /** The only child of that name, undefined where there is none. Throws document-malformed where there are several. */
@@ -153,6 +153,6 @@ function decodeUtf8(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch {
-    throw malformed('It is not UTF-8.');
+    throw malformed('The document is not valid UTF-8.');
   }
 }

@@ -22,7 +22,7 @@ const roomWhere = (fault: StorageError): AdminRoom =>
 const request = { who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
 
 it('leaves out a bucket that somebody removes meanwhile, and no other that cannot be read', async () => {
-  const gone = new StorageError('bucket-not-found', 'There is no bucket gone');
+  const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
   expect(await accountInfo(roomWhere(gone), request)).toMatchObject({ json: { Buckets: [{ name: 'kept' }] } });
   const away = new StorageError('read-quorum', 'Too few drives answer');
   await expect(accountInfo(roomWhere(away), request)).rejects.toBe(away);

@@ -45,7 +45,7 @@ describe('the report of a node', () => {
 
   it('does not pass for whole where nobody knows yet what its drives missed', async () => {
     expect((await reportWith(() => Promise.resolve([]))).reason).toBe('');
-    const unknown = 'has not said in time which changes drives missed; look again';
+    const unknown = "did not report the drives' missed writes in time; retry the request";
     expect((await reportWith(() => new Promise(() => undefined))).reason).toBe(unknown);
     expect((await reportWith(() => Promise.reject(new Error('a drive hangs')))).reason).toBe(unknown);
   });

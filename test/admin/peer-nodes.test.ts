@@ -138,7 +138,7 @@ describe('the nodes of a cluster', () => {
           path: '/e1',
           state: 'offline',
           slot: 2,
-          remark: 'its node does not answer: m2:9000 does not answer',
+          remark: 'its node is not responding: m2:9000 does not answer',
         },
       ],
     });

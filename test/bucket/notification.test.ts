@@ -39,7 +39,7 @@ describe('who is told of an event', () => {
   it.each([
     ['no event', rule('')],
     ['an event that there is not', rule('<Event>s3:ObjectCreated:Upload</Event>')],
-    ['an event twice', rule(PUT + PUT)],
+    ['a duplicate event type', rule(PUT + PUT)],
     ['a rule twice', rule(PUT) + rule(PUT)],
     ['another filter', rule(filter(['infix', 'a']) + PUT)],
     ['two prefixes', rule(filter(['prefix', 'a'], ['prefix', 'b']) + PUT)],

@@ -52,7 +52,7 @@ describe('a new document', () => {
     [bucket.parsePublicAccessBlock, 'PublicAccessBlockConfiguration/BlockPublicACLs', 'true', '"BlockPublicAcls"?'],
     [bucket.parseCors, 'CORSConfiguration/CORSRule/AllowedOrigins', '*', 'did you mean "AllowedOrigin"?'],
     [bucket.parseVersioning, 'VersioningConfiguration', enabled + xml('ExcludedPrefixes', 'a/'), 'expected elements'],
-    [bucket.parseVersioning, 'VersioningConfiguration', enabled + xml('ExcludedPrefixes', ''), 'needs a Prefix'],
+    [bucket.parseVersioning, 'VersioningConfiguration', enabled + xml('ExcludedPrefixes', ''), 'requires a Prefix'],
     [bucket.parseLogging, 'BucketLoggingStatus/LogingEnabled', '', 'did you mean "LoggingEnabled"?'],
     [bucket.parseOwnership, 'OwnershipControls/Rule/ObjectOwnership', 'ObjectWritter', '"ObjectWriter"?'],
     [bucket.parseNotification, 'NotificationConfiguration/QueueConfiguration/Filter/Key', '', '"S3Key"?'],

@@ -28,10 +28,10 @@ describe('parity', () => {
   });
   it.each([
     ['EC:3', undefined, 'at most 2'],
-    ['EC:1', 'EC:2', 'above parity 1'],
-    ['3', undefined, 'not a parity'],
-    ['EC:', undefined, 'not a parity'],
-    [undefined, 'EC:x', 'not a parity'],
+    ['EC:1', 'EC:2', 'exceeds parity 1'],
+    ['3', undefined, 'not a valid parity'],
+    ['EC:', undefined, 'not a valid parity'],
+    [undefined, 'EC:x', 'not a valid parity'],
   ])('STANDARD %s with RRS %s is refused for sets of 4', (standard, reduced, words) => {
     expect(() => storageClasses({ setSizes: [4], standard, reduced })).toThrow(words);
   });

@@ -194,7 +194,7 @@ describe('admin quarantine', () => {
     });
     expect(await run('admin', 'quarantine', 'restore', 'loc', 'nosuch')).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('Nothing with this id is in the quarantine') as string,
+      stderr: expect.stringContaining('No quarantine entry with this ID exists') as string,
     });
   });
 });

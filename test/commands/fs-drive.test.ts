@@ -20,7 +20,7 @@ test('an FS drive says so when it is served, and mts ls, cp, cat and admin info 
       MINIO_ROOT_USER: accessKey,
       MINIO_ROOT_PASSWORD: secretKey,
     });
-    expect(server.output).toMatch(/^NOTE: .* has the FS format version 1 .*READ ONLY.*mts convert /m);
+    expect(server.output).toMatch(/^NOTE: .* uses FS format version 1 .*READ ONLY.*mts convert /m);
     const environment = { MC_HOST_old: `http://${accessKey}:${secretKey}@127.0.0.1:${server.port}` };
     const listed = await runMts(['ls', '-r', '--json', `old/${Bucket}`], environment);
     expect(listed.objects.map(({ key, size, etag }) => [key, size, etag])).toEqual(

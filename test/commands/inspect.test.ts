@@ -67,7 +67,7 @@ describe('format inspect', () => {
     const { code, stderr } = await run('format', 'inspect', '/data{4...1}');
     expect({ code, stderr }).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('starts above its end') as string,
+      stderr: expect.stringContaining('is greater than its end') as string,
     });
   });
 });

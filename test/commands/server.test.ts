@@ -153,7 +153,9 @@ describe('mts server', () => {
       drivesOffline: 0,
       rootUser: 'minioadmin',
     });
-    expect(records.some(({ level, msg }) => level === 'warn' && String(msg).includes('default keys'))).toBe(true);
+    expect(records.some(({ level, msg }) => level === 'warn' && String(msg).includes('default credentials'))).toBe(
+      true,
+    );
     expect(server.stderr).toBe('');
   });
 
@@ -219,11 +221,11 @@ describe('mts server', () => {
     expect(await subject(port!)).toBe('localhost-one');
     write(two);
     server.child.kill('SIGHUP');
-    await server.says(/was loaded again/);
+    await server.says(/was reloaded/);
     expect(await subject(port!)).toBe('localhost-two');
     writeFileSync(join(certs, 'public.crt'), 'garbage');
     server.child.kill('SIGHUP');
-    await server.says(/the old certificate stays in use/);
+    await server.says(/the previous certificate remains in use/);
     expect(await subject(port!)).toBe('localhost-two');
   });
 
@@ -231,7 +233,7 @@ describe('mts server', () => {
     const server = start(['server', ...ADDRESS, 'd{1...4}']);
     const [, url] = await server.says(URL_LINE);
     renameSync(join(root, 'd2'), join(root, 'away'));
-    await server.says(/WARN.*d2 went offline: .*gone.*mount it again/);
+    await server.says(/WARN.*d2 went offline: .*is missing.*remount the drive/);
     expect((await fetch(`${url!}/minio/health/cluster`)).status).toBe(200);
     renameSync(join(root, 'away'), join(root, 'd2'));
     await server.says(/d2 is back online/);
@@ -240,16 +242,16 @@ describe('mts server', () => {
 
 describe('mts server refuses to start, with 1 and what to do', () => {
   it.each([
-    ['without a drive', ['server'], {}, /no drive is given.*mts server \.\/data/],
+    ['without a drive', ['server'], {}, /no drives specified.*mts server \.\/data/],
     ['on the root folder', ['server', '/'], {}, /root endpoint/],
     ['with a malformed range', ['server', 'd{1..4}'], {}, /\{N\.\.\.M\}/],
     ['with 17 drives', ['server', 'd{1...17}'], {}, /17 drives/],
-    ['with a bad address', ['server', '--address', '9000', 'd'], {}, /no address to listen on/],
+    ['with a bad address', ['server', '--address', '9000', 'd'], {}, /not a valid listen address/],
     [
       'with an address of another machine',
       ['server', '--address', '198.51.100.7:0', 'd'],
       {},
-      /no address of this machine/,
+      /not assigned to this machine/,
     ],
     [
       'with a short password',
@@ -310,7 +312,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
         await server.exited;
       }
       const before = readFileSync(join(root, 'a1/.minio.sys/format.json'), 'utf8');
-      expect(run(['server', 'a{1...2}']).stderr).toMatch(/pool of 4 drives, but "a\{1\.\.\.2\}" gives 2/);
+      expect(run(['server', 'a{1...2}']).stderr).toMatch(/pool of 4 drives, but "a\{1\.\.\.2\}" specifies 2/);
       const mixed = run(['server', '--json', 'a1', 'a2', 'b3', 'b4']);
       expect(mixed.status).toBe(1);
       expect(JSON.parse(mixed.stdout)).toMatchObject({

@@ -79,7 +79,7 @@ describe('config.json', () => {
       environment: { ...KEYS, MINIO_BROWSER: 'on' },
       faults: [],
     });
-    expect(dropped).toEqual([expect.stringMatching(/^logger\.console\.enable: the log goes/)]);
+    expect(dropped).toEqual([expect.stringMatching(/^logger\.console\.enable: the log is written/)]);
     const settings = new Settings({}, stored);
     expect(settings.text('site.region')).toBe('us-east-1');
     expect(settings.targets('notify_nats')).toEqual(['_']);
@@ -125,19 +125,19 @@ describe('config.json', () => {
       },
     });
     expect(faults).toEqual([
-      'credential.accessKey is 5; it must be a text',
-      'credential.secretKey is something else; it must be a text',
-      'browsr is no field of version 18; browser is one',
+      'credential.accessKey is 5; it must be a string',
+      'credential.secretKey is an invalid value; it must be a string',
+      'browsr is not a valid field in version 18; did you mean browser?',
       'notify.redis.1.enable is "perhaps"; it must be true or false',
       'notify.redis.1.address is "redis:port:x"; it must be HOST:PORT',
-      'notify.nsq.1.enable is no field of version 18',
-      'notify.webhook.2 is on, but has nothing for endpoint; it must be an address that begins with http:// or https://',
+      'notify.nsq.1.enable is not a valid field in version 18',
+      'notify.webhook.2 is enabled, but endpoint is not set; it must be a URL that begins with http:// or https://',
     ]);
   });
 
   it.each([
-    ['{"version":"18",\n"credential":{"secretKey":"minio123"', 'is no JSON'],
-    ['[]', 'has no settings'],
+    ['{"version":"18",\n"credential":{"secretKey":"minio123"', 'is not valid JSON'],
+    ['[]', 'contains no settings'],
     ['{}', 'version of config.json is missing'],
     ['{"version":"34"}', 'version of config.json is "34"'],
   ])('%s is refused, and no secret is told', (text, message) => {

@@ -61,16 +61,16 @@ describe('what is typed', () => {
   });
 
   it.each([
-    ['apy requests_max=1', 'there are no settings called "apy"'],
-    ['api:x requests_max=1', 'there is one api'],
-    ['api', 'nothing is said of api'],
+    ['apy requests_max=1', 'unknown configuration subsystem "apy"'],
+    ['api:x requests_max=1', 'api does not support named targets'],
+    ['api', 'no settings specified for api'],
     ['api request_max=1', 'api has no setting "request_max"'],
     ['api requests_max=many', 'api requests_max is "many"'],
     ['api replication_max_workers=501', 'api replication_max_workers is "501"'],
     ['api stale_uploads_expiry=3', 'api stale_uploads_expiry is "3"'],
     ['notify_webhook:a endpoint=hooks', 'endpoint is "hooks"'],
-    ['notify_webhook:a queue_limit=5', 'notify_webhook:a needs endpoint'],
-    ['notify_amqp:a url=amqp//me:secret@host', 'url is something else'],
+    ['notify_webhook:a queue_limit=5', 'notify_webhook:a requires endpoint'],
+    ['notify_amqp:a url=amqp//me:secret@host', 'url is an invalid value'],
     ['storage_class standard=2', 'standard is "2"'],
     ['# api requests_max=1', 'no setting'],
   ])('is refused where it is wrong: %s', (text, message) => {
@@ -86,7 +86,7 @@ describe('what is typed', () => {
     const settings = new Settings({}, resetLines(stored, 'api root_access\nnotify_webhook:a').stored);
     expect([settings.text('api.root_access'), settings.text('api.requests_max')]).toEqual(['on', '5']);
     expect(settings.targets('notify_webhook')).toEqual(['_']);
-    expect(() => resetLines(stored, 'notify_webhook:b')).toThrow('there is no notify_webhook:b');
+    expect(() => resetLines(stored, 'notify_webhook:b')).toThrow('notify_webhook:b is not configured');
   });
 
   it('is named where this server does not act on it', () => {

@@ -100,7 +100,7 @@ describe('encrypted packages', () => {
     await expect(openRange(swapped, 0, 140_000)).rejects.toMatchObject(corrupt);
     const mixed = Buffer.concat([sealed.subarray(0, PACKAGE_BYTES), seal(plain, key).subarray(PACKAGE_BYTES)]);
     await expect(openRange(mixed, 0, 140_000)).rejects.toMatchObject(corrupt);
-    expect(() => openSealed(sealed, Buffer.alloc(32))).toThrow(/does not open/);
+    expect(() => openSealed(sealed, Buffer.alloc(32))).toThrow(/failed authentication/);
   });
 
   it('open in a thread where many lie in shared memory, and there too nothing is given that is damaged', async () => {

@@ -51,7 +51,7 @@ describe('the key of an object that a MinIO server encrypted', () => {
     const other = parseKmsKey(`other:${randomBytes(32).toString('base64')}`);
     await expect(openObjectKey('SSE-S3', metaSys, name, { kms: other })).rejects.toMatchObject({
       code: 'kms-key-missing',
-      message: expect.stringContaining('holds the key "other"') as string,
+      message: expect.stringContaining('contains the key "other"') as string,
     });
     const namesake = parseKmsKey(`fixture-key:${randomBytes(32).toString('base64')}`);
     await expect(openObjectKey('SSE-S3', metaSys, name, { kms: namesake })).rejects.toMatchObject({

@@ -22,7 +22,7 @@ describe('what gives the server access to files that are refused to it', () => {
 
   it('is another mode of the topmost folder in the way, where that is its own', () => {
     expect(accessAdvice(moved, root, refused)).toBe(
-      `its mode forbids it: chmod -R u+rwX '${root}/bucket/it'\\''s mine'`,
+      `the file mode denies access; run: chmod -R u+rwX '${root}/bucket/it'\\''s mine'`,
     );
   });
 
@@ -35,6 +35,6 @@ describe('what gives the server access to files that are refused to it', () => {
 
   it('is to unmark what not even its owner may change', () => {
     const marked = (path: string): 'EPERM' | undefined => (path.startsWith(folder) ? 'EPERM' : undefined);
-    expect(accessAdvice(moved, root, marked)).toMatch(/unchangeable: chattr -R -i '/);
+    expect(accessAdvice(moved, root, marked)).toMatch(/immutable attribute is set; run: chattr -R -i '/);
   });
 });

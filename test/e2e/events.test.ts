@@ -58,7 +58,7 @@ describe('events of a server with two request workers', () => {
   const put = (Key: string): Promise<unknown> => s3.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: Key }));
 
   it('reach a web address by the rules of the bucket, and whoever listens', async () => {
-    await expect(tell('another')).rejects.toThrow(/Set up are: arn:minio:sqs::PRIMARY:webhook/);
+    await expect(tell('another')).rejects.toThrow(/Configured targets: arn:minio:sqs::PRIMARY:webhook/);
     await tell('PRIMARY');
     const heard: string[] = [];
     const client = new MinioClient({

@@ -246,7 +246,7 @@ it('an FS drive among others is refused, and nothing is written to any of them',
   const before = fixture.drives.map(snapshotOf);
   const others = [1, 2, 3].map((number) => join(folder.toString(), `new${number}`));
   await expect(startServer({ drives: [...fixture.layout, ...others] })).rejects.toThrow(
-    /FS format version 2 .*cannot be one of several/,
+    /FS format version 2 .*cannot be combined with other drives/,
   );
   for (const other of others) mkdirSync(other);
   fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));

@@ -189,12 +189,12 @@ describe('a request worker that is killed', { tags: ['long'] }, () => {
     for (let killed = 1; killed <= 3; killed++) {
       await sleep(300);
       process.kill(workersOf(server)[0]!, 'SIGKILL');
-      while (countOf(/request worker \d serves again/g) < killed) await sleep(50);
+      while (countOf(/request worker \d is serving again/g) < killed) await sleep(50);
     }
     isOver = true;
     await clients;
     for (const [Key, content] of written) expect(sha256(await contentOf(s3, Key)), Key).toBe(content);
-    expect(countOf(/request worker \d ended \(SIGKILL\) and is started again/g)).toBe(3);
+    expect(countOf(/request worker \d exited \(SIGKILL\) and is being restarted/g)).toBe(3);
     expect(await server.end('SIGTERM')).toBe(0);
   });
 });

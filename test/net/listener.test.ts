@@ -252,7 +252,7 @@ describe('an address', () => {
 
   it('that this machine does not have is refused', async () => {
     await expect(listen({ address: { host: '198.51.100.7', port: 0 }, handler: ok })).rejects.toThrow(
-      '198.51.100.7 is no address of this machine',
+      '198.51.100.7 is not assigned to this machine',
     );
   });
 });
@@ -294,7 +294,7 @@ describe('certificates', () => {
     const certificate = { cert: Buffer.from(one.cert), key: Buffer.from(one.key) };
     const faultIn = (year: number) => certificateFault(certificate, Date.UTC(year, 0));
     expect([faultIn(2026), faultIn(2030), faultIn(2127)]).toEqual([
-      expect.stringMatching(/^is valid only from 2026-/),
+      expect.stringMatching(/^is not valid before 2026-/),
       undefined,
       expect.stringMatching(/^expired on 2126-/),
     ]);

@@ -257,7 +257,7 @@ it.each(['2025-content', '2025-sse'])(
       .flatMap(({ objects }) => Object.values(objects).flat())
       .filter(({ sse }) => sse !== undefined);
     expect(without.failures).toHaveLength(sealed.length);
-    for (const { reason } of without.failures) expect(reason).toMatch(/MINIO_KMS_SECRET_KEY|key of its client/);
+    for (const { reason } of without.failures) expect(reason).toMatch(/MINIO_KMS_SECRET_KEY|customer-provided key/);
     expect(await run(fixture, { target: exactPlace, keys })).toMatchObject({
       failures: [],
       doneCount: without.versionCount,

@@ -96,7 +96,7 @@ describe('encrypted and compressed objects', () => {
             sse === undefined
               ? ''
               : (expect.stringContaining(
-                  sse === 'SSE-C' ? 'key of its client' : 'MINIO_KMS_SECRET_KEY is not set',
+                  sse === 'SSE-C' ? 'customer-provided key' : 'MINIO_KMS_SECRET_KEY is not set',
                 ) as string),
         });
         expect(of(wrong), key).toMatchObject({

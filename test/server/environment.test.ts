@@ -79,7 +79,7 @@ describe('a file that is not there', () => {
     };
     const keys = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator123' };
     expect(await rootKeys({ ...image, ...keys })).toMatchObject({ accessKey: 'operator' });
-    await expect(rootKeys(image)).rejects.toThrow('the keys that everybody knows');
+    await expect(rootKeys(image)).rejects.toThrow('the default credentials');
   });
 });
 

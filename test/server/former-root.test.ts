@@ -30,7 +30,7 @@ it('settings that the root user sealed open with his new keys, once these were t
   /** What the log says of sealed settings. */
   const complaints = async (server: OpenServer): Promise<string[]> => {
     await server.sayWhatIsUnserved({ isWhole: false });
-    return logged.splice(0).filter((message) => message.includes('another key sealed'));
+    return logged.splice(0).filter((message) => message.includes('encrypted with another key'));
   };
 
   const stranger = await open({});
@@ -40,7 +40,7 @@ it('settings that the root user sealed open with his new keys, once these were t
   const { accessKey, secretKey } = manifest.credentials;
   const heir = await open({ MINIO_ROOT_USER_OLD: accessKey, MINIO_ROOT_PASSWORD_OLD: secretKey });
   await expect
-    .poll(() => logged.filter((message) => message.includes('sealed anew')), { timeout: 60_000 })
+    .poll(() => logged.filter((message) => message.includes('re-encrypted')), { timeout: 60_000 })
     .toHaveLength(1);
   expect(await complaints(heir)).toEqual([]);
   await heir.close(0);

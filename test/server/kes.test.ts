@@ -97,7 +97,7 @@ it('what is encrypted waits for its KES server, and everything else goes on', as
 
   await kes.stop();
   server = await start(drive, kes);
-  const away = [503, expect.stringContaining('The KES server does not give its keys now')];
+  const away = [503, expect.stringContaining('The KES server is unavailable')];
   expect(await textOf(server.s3, 'plain')).toBe('open');
   expect(await refusal(server.s3.send(new GetObjectCommand({ Bucket, Key: 'sealed' })))).toEqual(away);
   expect((await refusal(server.s3.send(new HeadObjectCommand({ Bucket, Key: 'sealed' }))))[0]).toBe(503);
@@ -112,7 +112,7 @@ it('what is encrypted waits for its KES server, and everything else goes on', as
     'encryption-error': expect.stringContaining('ECONNREFUSED') as string,
   });
   await expect.poll(() => server.said.join('\n'), SOON).toContain('only the root user can authenticate');
-  expect(server.said.join('\n')).toContain('what is encrypted can neither be read nor written');
+  expect(server.said.join('\n')).toContain('encrypted objects cannot be read or written');
   expect((await refusal(server.alice.send(new ListObjectsV2Command({ Bucket }))))[0]).toBe(503);
 
   await kes.start();

@@ -67,14 +67,12 @@ describe('settings of MinIO', () => {
   it('are named where quotes around a value count as part of it, without the value', () => {
     const quoted = { MINIO_ROOT_PASSWORD: '"operator123"', MINIO_VOLUMES: '"/mnt/my disk"', MINIO_DOMAIN: "it's" };
     const { missed } = judge(quoted);
-    expect(missed).toEqual([expect.stringMatching(/^MINIO_ROOT_PASSWORD has quotes around its value/)]);
+    expect(missed).toEqual([expect.stringMatching(/^the value of MINIO_ROOT_PASSWORD is enclosed in quotes/)]);
     expect(missed.join()).not.toContain('operator123');
   });
 
   it('are named with what was meant where they are mistyped, and never lead to the default keys', () => {
     expect(judge({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([expect.stringContaining('MINIO_API_ROOT_ACCESS')]);
-    expect(() => judgeSettings({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow(
-      'the keys that everybody knows',
-    );
+    expect(() => judgeSettings({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow('the default credentials');
   });
 });

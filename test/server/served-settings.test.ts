@@ -24,7 +24,7 @@ it('what wants a restart stays as it was when the server started', async () => {
 });
 
 it.each([
-  ['no JSON', /make no sense/],
+  ['no JSON', /are invalid and are ignored/],
   ['{"api":{"_":[{"key":"stale_uploads_expiry","value":"soon"}]}}', /stale_uploads_expiry is "soon"/],
 ])('a server starts whatever is stored, and says what is wrong: %s', async (document, complaint) => {
   const { served, logged, documents, store } = open({ MINIO_SITE_REGION: 'eu-1' });

@@ -92,8 +92,8 @@ describe('the operator keys', () => {
   });
 
   it.each([
-    ['a user alone', { MINIO_ROOT_USER: 'operator' }, 'no password'],
-    ['a password alone', { MINIO_ROOT_PASSWORD: 'long enough' }, 'no user name'],
+    ['a user alone', { MINIO_ROOT_USER: 'operator' }, 'password is missing'],
+    ['a password alone', { MINIO_ROOT_PASSWORD: 'long enough' }, 'user name is missing'],
     ['a short user', { MINIO_ROOT_USER: 'ab', MINIO_ROOT_PASSWORD: 'long enough' }, 'at least 3'],
     ['a short password', { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'seven77' }, 'at least 8'],
     ['a user that breaks signatures', { MINIO_ROOT_USER: 'a/b=c', MINIO_ROOT_PASSWORD: 'long enough' }, 'signatures'],
@@ -254,6 +254,6 @@ it('a trial of lifecycle rules is warned of, and only a time sets its days', () 
   expect([day(), day('')]).toEqual([undefined, undefined]);
   expect(warnings).toEqual([]);
   expect(day('1m30s')).toBe(90_000);
-  expect(warnings).toEqual([expect.stringContaining('their days last 1m30s')]);
+  expect(warnings).toEqual([expect.stringContaining('a day in lifecycle rules lasts 1m30s')]);
   for (const text of ['soon', '10', '0s', '5ms']) expect(() => day(text)).toThrow(/MTS_LIFECYCLE_DAY is /);
 });

@@ -104,10 +104,10 @@ describe('startServer', () => {
       `port ${server.port} of 127.0.0.1 is in use`,
     );
     await expect(startServer({ drives, secretKey: 'short' })).rejects.toThrow('at least 8');
-    await expect(startServer({ drives, port: 70_000 })).rejects.toThrow('no address to listen on');
+    await expect(startServer({ drives, port: 70_000 })).rejects.toThrow('not a valid listen address');
     await expect(startServer({ drives: 0 })).rejects.toThrow('temporary drives');
     await expect(startServer({ drives: 17 })).rejects.toThrow('17 drives');
-    await expect(startServer({ drives: [] })).rejects.toThrow('no drive is given');
+    await expect(startServer({ drives: [] })).rejects.toThrow('no drives specified');
     expect(existsSync(drives[0]!)).toBe(false);
   });
 });

@@ -238,7 +238,7 @@ export class SimulatedPeer implements Peer {
   readonly clockOffsetMs = 0;
   readonly roundTripMs = 1;
   readonly #listeners = new Set<(state: PeerState) => void>();
-  #state: PeerState = { kind: 'connecting', why: 'it is being connected to' };
+  #state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
   #open: Connection | undefined;
   #count = 0;
   #isClosed = false;
@@ -270,8 +270,8 @@ export class SimulatedPeer implements Peer {
 
   close(): Promise<void> {
     this.#isClosed = true;
-    this.#open?.closeDialer('this node stops');
-    this.#set({ kind: 'closed', why: 'this node stops' });
+    this.#open?.closeDialer('this node is shutting down');
+    this.#set({ kind: 'closed', why: 'this node is shutting down' });
     return Promise.resolve();
   }
 

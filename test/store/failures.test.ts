@@ -72,7 +72,7 @@ describe('a write, where drives fail at one of its steps', () => {
       for (const drive of life.naughty) drive.behave();
       expect((await life.get('commit')).equals(NEW)).toBe(true);
     }
-    expect(life.warnings).toContain('a drive missed a change');
+    expect(life.warnings).toContain('a drive missed a write');
   });
 
   it('is not acknowledged where too few drives commit, and what is read then is one of the two, whole', async () => {

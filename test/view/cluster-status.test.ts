@@ -35,7 +35,7 @@ describe('the state of a cluster on a terminal', () => {
     [3, 'objects not scanned yet, 3 buckets; drives 25% full'],
   ])('does not take objects of %i buckets that nobody has counted yet for none', (count, sentence) => {
     const answers = cluster();
-    const objects = { count: 0, error: 'the objects were not counted yet' };
+    const objects = { count: 0, error: 'object usage has not been calculated yet' };
     const state = clusterState({
       ...answers,
       info: { ...answers.info, buckets: { count }, objects, usage: { size: 0 } },

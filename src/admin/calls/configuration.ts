@@ -23,7 +23,7 @@ import { readSealedText, sealedJson, sealedText, wanted } from '../sealed.js';
 import { wireTime } from '../wire.js';
 import { checkSettings } from './checked-settings.js';
 
-const IDLE = 'kept for MinIO: mts does not act on it';
+const IDLE = 'stored for MinIO only: mts ignores it';
 
 /** All subsystems, or the settings of one, by their names or by those that they have in the environment. */
 export function describeSettings(_room: AdminRoom, { query }: AdminRequest): AdminAnswer {
@@ -81,7 +81,7 @@ export async function showSettings(room: AdminRoom, request: AdminRequest): Prom
   const settings = await latest(room);
   const { subsystem, target } = refusing(() => placeNamed(name));
   const targets = settings.targets(subsystem.name);
-  if (!targets.includes(target)) throw new AdminError('XMinioConfigError', `There is no ${name.slice(0, 100)}.`);
+  if (!targets.includes(target)) throw new AdminError('XMinioConfigError', `${name.slice(0, 100)} is not configured.`);
   const shown = name.includes(':') ? [target] : targets;
   return sealedText(request, shown.map((one) => shownTarget(settings, { subsystem, target: one })).join(''));
 }
@@ -122,7 +122,7 @@ export async function restoreFromHistory(room: AdminRoom, request: AdminRequest)
   const id = wanted(request, 'restoreId');
   const text = await room.settings.pastText(id);
   if (text === undefined)
-    throw new AdminError('XMinioConfigError', `There is no change ${id.slice(0, 100)} to restore.`);
+    throw new AdminError('XMinioConfigError', `The configuration history has no entry ${id.slice(0, 100)} to restore.`);
   const done = await edit(room, (stored) => setLines(stored, text));
   await room.settings.forget(id);
   return changed(done);
@@ -144,7 +144,7 @@ async function edit(room: AdminRoom, make: (stored: StoredSettings) => Edit, typ
     await checkSettings(room, done.stored, done.places);
     return done.stored;
   }, typed);
-  if (done === undefined) throw new Error('assertion failed: a change that is stored was made');
+  if (done === undefined) throw new Error('assertion failed: a stored change has been applied');
   return done;
 }
 

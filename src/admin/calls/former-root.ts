@@ -4,7 +4,8 @@ import { AdminError } from '../errors.js';
 import { readSealed, textIn } from '../sealed.js';
 
 export async function adoptFormerRoot(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  if (!request.who.isOwner) throw new AdminError('XMinioAdminInvalidArgument', 'Only the root user can do this.');
+  if (!request.who.isOwner)
+    throw new AdminError('XMinioAdminInvalidArgument', 'Only the root user can perform this operation.');
   const members = await readSealed(request);
   const [accessKey, secretKey] = [textIn(members, 'accessKey'), textIn(members, 'secretKey')];
   if (accessKey === undefined || secretKey === undefined)

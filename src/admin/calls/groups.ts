@@ -21,7 +21,7 @@ export async function groupInfo({ changes }: AdminRoom, request: AdminRequest): 
 export async function updateMembers({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const update = await readPlain(request);
   const group = textIn(update, 'group');
-  if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The name of the group is missing.');
+  if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The group name is missing.');
   const members = textsIn(update, 'members');
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.groups.has(group), `The group ${group}`);

@@ -18,7 +18,7 @@ export async function heal(room: AdminRoom, request: AdminRequest): Promise<Admi
   const isForcedStart = query.has('forceStart');
   const isForcedStop = query.has('forceStop');
   if ((isForcedStart && isForcedStop) || (token !== '' && (isForcedStart || isForcedStop))) {
-    throw new AdminError('XMinioAdminInvalidArgument', 'clientToken, forceStart and forceStop cannot go together.');
+    throw new AdminError('XMinioAdminInvalidArgument', 'clientToken, forceStart and forceStop cannot be combined.');
   }
   const target = parsePath(request.rest);
   const sequences = sequencesOf(room);
@@ -163,7 +163,7 @@ function wireItem({ id, item }: NumberedItem): object {
 
 function sequencesOf({ sequences }: AdminRoom): HealSequences {
   if (sequences === undefined)
-    throw new AdminError('XMinioAdminVersionMismatch', 'A single drive has no others that it could be healed from.');
+    throw new AdminError('XMinioAdminVersionMismatch', 'Healing is not supported on a single-drive deployment.');
   return sequences;
 }
 

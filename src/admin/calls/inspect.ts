@@ -16,11 +16,11 @@ const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 
 export async function inspectData(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
   const { volume, file } = await wantedFile(request);
-  if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Name a volume and a file.');
+  if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify a volume and a file.');
   const files = await Promise.all(drivesOf(room).map((drive) => readFrom(drive, volume, file)));
   const found = files.flatMap((read) => ('bytes' in read ? [read] : []));
   if (found.reduce((sum, { bytes }) => sum + bytes.length, 0) > ANSWER_SIZE_MAX)
-    throw new AdminError('XMinioAdminInvalidArgument', 'The files are too large to be looked at this way.');
+    throw new AdminError('XMinioAdminInvalidArgument', 'The files are too large to inspect.');
   const manifest = files.map((read, index) => ({
     drive: read.drive,
     name: nameOf(read.drive, index, volume, file),

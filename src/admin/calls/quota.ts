@@ -35,10 +35,13 @@ function quotaIn(members: Members): Quota {
   if (rate > 0 || requests > 0)
     throw new AdminError(
       'XMinioAdminInvalidArgument',
-      'Buckets have no limits of rate or requests: leave "rate" and "requests" at 0.',
+      'Bucket rate and request limits are not supported: set "rate" and "requests" to 0.',
     );
   const type = quotatype || undefined;
   if (type !== 'hard' && (type !== undefined || quota + size > 0))
-    throw new AdminError('XMinioAdminInvalidArgument', 'The "quotatype" must be "hard": there are no other quotas.');
+    throw new AdminError(
+      'XMinioAdminInvalidArgument',
+      'The "quotatype" must be "hard": other quota types are not supported.',
+    );
   return { quota, size, rate: 0, requests: 0, ...(type === 'hard' && { quotatype: type }) };
 }

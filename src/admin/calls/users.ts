@@ -27,7 +27,10 @@ export async function addUser({ changes }: AdminRoom, request: AdminRequest): Pr
   const { who } = request;
   request.demand(['CreateUser'], { unlessDenied: name === who.accessKey });
   if (who.user === name && who.accessKey !== name)
-    throw new AdminError('XMinioAdminInvalidArgument', 'An access key cannot change the secret of its own user.');
+    throw new AdminError(
+      'XMinioAdminInvalidArgument',
+      'An access key cannot change the secret key of its parent user.',
+    );
   const members = await readSealed(request);
   const user = {
     secretKey: textIn(members, 'secretKey') ?? '',

@@ -18,7 +18,7 @@ export function bucketFamilies(room: AdminRoom, reports: readonly NodeReport[]):
     single(
       'gauge',
       'minio_usage_last_activity_nano_seconds',
-      'Time since objects were last counted, in nanoseconds.',
+      'Time since the last usage update, in nanoseconds.',
       { server },
       sinceMs * 1e6,
     ),
@@ -28,21 +28,21 @@ export function bucketFamilies(room: AdminRoom, reports: readonly NodeReport[]):
       const gauge = (name: string, help: string, value: number): Family =>
         single('gauge', `minio_bucket_${name}`, help, labels, value);
       return [
-        gauge('usage_total_bytes', 'Bytes of all object versions.', held?.size ?? 0),
-        gauge('usage_object_total', 'Objects.', held?.objects ?? 0),
-        gauge('usage_version_total', 'Object versions.', held?.versions ?? 0),
-        gauge('usage_deletemarker_total', 'Delete markers.', held?.deleteMarkers ?? 0),
-        gauge('quota_total_bytes', 'Quota; 0 for none.', 0),
+        gauge('usage_total_bytes', 'Total size of all object versions, in bytes.', held?.size ?? 0),
+        gauge('usage_object_total', 'Number of objects.', held?.objects ?? 0),
+        gauge('usage_version_total', 'Number of object versions.', held?.versions ?? 0),
+        gauge('usage_deletemarker_total', 'Number of delete markers.', held?.deleteMarkers ?? 0),
+        gauge('quota_total_bytes', 'Bucket quota in bytes; 0 if no quota is set.', 0),
         histogramFamily(
           'minio_bucket_objects_size_distribution',
-          'Object versions by size.',
+          'Distribution of object versions by size.',
           labels,
           SIZE_RANGES,
           held === undefined ? [] : [held.sizeHistogram],
         ),
         histogramFamily(
           'minio_bucket_objects_version_distribution',
-          'Objects by number of versions.',
+          'Distribution of objects by number of versions.',
           labels,
           VERSION_RANGES,
           held === undefined ? [] : [held.versionHistogram],
@@ -64,14 +64,14 @@ function trafficOf({ endpoint, traffic }: NodeReport, bucket: string): Family[] 
     single(
       'counter',
       'minio_bucket_traffic_received_bytes',
-      'Bytes of requests received.',
+      'Total request bytes received.',
       labels,
       total(({ receivedBytes }) => receivedBytes),
     ),
     single(
       'counter',
       'minio_bucket_traffic_sent_bytes',
-      'Bytes of answers sent.',
+      'Total response bytes sent.',
       labels,
       total(({ sentBytes }) => sentBytes),
     ),

@@ -14,18 +14,14 @@ export async function clusterFamilies(room: AdminRoom, reports: readonly NodeRep
   return [
     ...capacityFamilies(room, drives, gauge),
     ...driveFamilies(drives, gauge),
-    gauge('nodes_online_total', 'Nodes that answer.', reports.filter(({ state }) => state === 'online').length),
-    gauge(
-      'nodes_offline_total',
-      'Nodes that do not answer.',
-      reports.filter(({ state }) => state === 'offline').length,
-    ),
-    gauge('bucket_total', 'Buckets.', buckets.length),
+    gauge('nodes_online_total', 'Number of online nodes.', reports.filter(({ state }) => state === 'online').length),
+    gauge('nodes_offline_total', 'Number of offline nodes.', reports.filter(({ state }) => state === 'offline').length),
+    gauge('bucket_total', 'Number of buckets.', buckets.length),
     ...usageFamilies(room, server, gauge),
     ...healthFamilies(room, server),
     ...healFamilies(room, reports, server),
     ...(await kmsFamilies(room, reports, server)),
-    single('gauge', 'minio_software_version_info', 'Version of the server.', { ...server, version: room.version }, 1),
+    single('gauge', 'minio_software_version_info', 'Server version.', { ...server, version: room.version }, 1),
     single('gauge', 'minio_software_commit_info', 'Commit the server was built from.', { ...server, commit: '' }, 1),
   ];
 }
@@ -43,18 +39,22 @@ function capacityFamilies(room: AdminRoom, drives: readonly DriveReport[], gauge
   return [
     gauge(
       'capacity_raw_total_bytes',
-      'Capacity of all drives online.',
+      'Total raw capacity of the online drives, in bytes.',
       sum(spaces.map(({ totalBytes }) => totalBytes)),
     ),
-    gauge('capacity_raw_free_bytes', 'Free space of all drives online.', sum(spaces.map(({ freeBytes }) => freeBytes))),
+    gauge(
+      'capacity_raw_free_bytes',
+      'Free raw capacity of the online drives, in bytes.',
+      sum(spaces.map(({ freeBytes }) => freeBytes)),
+    ),
     gauge(
       'capacity_usable_total_bytes',
-      'Capacity for objects, parity taken off.',
+      'Total usable capacity excluding parity, in bytes.',
       Math.floor(usable(({ space }) => space?.totalBytes ?? 0)),
     ),
     gauge(
       'capacity_usable_free_bytes',
-      'Free space for objects, parity taken off.',
+      'Free usable capacity excluding parity, in bytes.',
       Math.floor(usable(({ space }) => space?.freeBytes ?? 0)),
     ),
   ];
@@ -63,9 +63,9 @@ function capacityFamilies(room: AdminRoom, drives: readonly DriveReport[], gauge
 function driveFamilies(drives: readonly DriveReport[], gauge: Gauge): Family[] {
   const online = drives.filter(({ state }) => state === 'ok').length;
   return [
-    gauge('drive_total', 'Drives.', drives.length),
-    gauge('drive_online_total', 'Drives online.', online),
-    gauge('drive_offline_total', 'Drives offline.', drives.length - online),
+    gauge('drive_total', 'Total number of drives.', drives.length),
+    gauge('drive_online_total', 'Number of online drives.', online),
+    gauge('drive_offline_total', 'Number of offline drives.', drives.length - online),
   ];
 }
 
@@ -75,20 +75,20 @@ function usageFamilies(room: AdminRoom, server: Labels, gauge: Gauge): Family[] 
   const buckets = [...usage.buckets.values()];
   const sinceMs = usage.lastUpdateMs === undefined ? 0 : room.clock.now() - usage.lastUpdateMs;
   return [
-    gauge('usage_total_bytes', 'Bytes of all object versions.', totals.size),
-    gauge('usage_object_total', 'Objects.', totals.objects),
-    gauge('usage_version_total', 'Object versions.', totals.versions),
-    gauge('usage_deletemarker_total', 'Delete markers.', totals.deleteMarkers),
+    gauge('usage_total_bytes', 'Total size of all object versions, in bytes.', totals.size),
+    gauge('usage_object_total', 'Number of objects.', totals.objects),
+    gauge('usage_version_total', 'Number of object versions.', totals.versions),
+    gauge('usage_deletemarker_total', 'Number of delete markers.', totals.deleteMarkers),
     histogramFamily(
       'minio_cluster_objects_size_distribution',
-      'Object versions by size.',
+      'Distribution of object versions by size.',
       server,
       SIZE_RANGES,
       buckets.map(({ sizeHistogram }) => sizeHistogram),
     ),
     histogramFamily(
       'minio_cluster_objects_version_distribution',
-      'Objects by number of versions.',
+      'Distribution of objects by number of versions.',
       server,
       VERSION_RANGES,
       buckets.map(({ versionHistogram }) => versionHistogram),
@@ -96,7 +96,7 @@ function usageFamilies(room: AdminRoom, server: Labels, gauge: Gauge): Family[] 
     single(
       'gauge',
       'minio_usage_last_activity_nano_seconds',
-      'Time since objects were last counted, in nanoseconds.',
+      'Time since the last usage update, in nanoseconds.',
       server,
       sinceMs * 1e6,
     ),
@@ -170,22 +170,24 @@ function healthFamilies(room: AdminRoom, server: Labels): Family[] {
     single(
       'gauge',
       'minio_cluster_health_status',
-      '1 where every set can take writes.',
+      '1 if every erasure set has write quorum, otherwise 0.',
       server,
       sets.every(({ online, write }) => online >= write) ? 1 : 0,
     ),
     single(
       'gauge',
       'minio_cluster_write_quorum',
-      'Drives that the largest set needs for writes.',
+      'Write quorum of the largest erasure set.',
       server,
       Math.max(...sets.map(({ write }) => write)),
     ),
-    perSet('status', '1 where the set can take writes.', ({ online, write }) => (online >= write ? 1 : 0)),
-    perSet('online_drives', 'Drives of the set that are online.', ({ online }) => online),
-    perSet('healing_drives', 'Drives of the set that are being healed.', ({ healing }) => healing),
-    perSet('read_quorum', 'Drives that the set needs for reads.', ({ read }) => read),
-    perSet('write_quorum', 'Drives that the set needs for writes.', ({ write }) => write),
+    perSet('status', '1 if the erasure set has write quorum, otherwise 0.', ({ online, write }) =>
+      online >= write ? 1 : 0,
+    ),
+    perSet('online_drives', 'Number of online drives in the erasure set.', ({ online }) => online),
+    perSet('healing_drives', 'Number of healing drives in the erasure set.', ({ healing }) => healing),
+    perSet('read_quorum', 'Read quorum of the erasure set.', ({ read }) => read),
+    perSet('write_quorum', 'Write quorum of the erasure set.', ({ write }) => write),
   ];
 }
 
@@ -201,14 +203,14 @@ function healFamilies(room: AdminRoom, reports: readonly NodeReport[], server: L
     single(
       'gauge',
       'minio_heal_time_last_activity_nano_seconds',
-      'Time since the last healing, in nanoseconds.',
+      'Time since the last healing activity, in nanoseconds.',
       server,
       lastMs === 0 ? 0 : Math.max(0, room.clock.now() - lastMs) * 1e6,
     ),
     single(
       'counter',
       'minio_heal_objects_total',
-      'Object versions looked at by the scanner of this cycle.',
+      'Object versions scanned in the current scan cycle.',
       { ...server, type: 'object' },
       scanner?.checked ?? 0,
     ),
@@ -242,14 +244,14 @@ async function kmsFamilies(
     single(
       'gauge',
       'minio_cluster_kms_online',
-      '1 where the key service answers; 0 where none is configured.',
+      '1 if the KMS is online; 0 if it is offline or not configured.',
       server,
       Number(faults.includes(undefined)),
     ),
-    counter('request_success', 'Requests to the key service that succeeded.', counts?.answered),
-    counter('request_error', 'Requests to the key service that were refused.', counts?.refused),
-    counter('request_failure', 'Requests to the key service that failed.', counts?.failed),
-    counter('uptime', 'Seconds the key service is up: not known, always 0.'),
+    counter('request_success', 'Number of KMS requests that succeeded.', counts?.answered),
+    counter('request_error', 'Number of KMS requests that were rejected.', counts?.refused),
+    counter('request_failure', 'Number of KMS requests that failed.', counts?.failed),
+    counter('uptime', 'KMS uptime in seconds; not available, always 0.'),
   ];
 }
 

@@ -36,7 +36,10 @@ export async function checkMetricsToken(message: IncomingMessage, authority: Aut
 }
 
 function refused(): S3Error {
-  return new S3Error('AccessDenied', 'Metrics need a token: make one with `mts admin prometheus generate ALIAS`.');
+  return new S3Error(
+    'AccessDenied',
+    'Metrics require a bearer token: generate one with `mts admin prometheus generate ALIAS`.',
+  );
 }
 
 function parse(part: string): Record<string, unknown> {

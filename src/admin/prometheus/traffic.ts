@@ -13,7 +13,7 @@ export function trafficFamilies({ endpoint, traffic }: NodeReport): Family[] {
     ...operationFamilies('minio_s3', operations, server),
     perOperation(
       'minio_s3_requests_errors_total',
-      'Requests answered with a status of 400 or above.',
+      'Number of requests with a 4xx or 5xx response.',
       'counter',
       operations,
       server,
@@ -21,17 +21,17 @@ export function trafficFamilies({ endpoint, traffic }: NodeReport): Family[] {
     ),
     perOperation(
       'minio_s3_requests_canceled_total',
-      'Requests that the client gave up.',
+      'Number of requests canceled by the client.',
       'counter',
       operations,
       server,
       ({ canceled }) => canceled,
     ),
-    single('gauge', 'minio_s3_requests_waiting_total', 'Requests that wait for a turn.', server, 0),
+    single('gauge', 'minio_s3_requests_waiting_total', 'Number of requests waiting in the queue.', server, 0),
     single(
       'gauge',
       'minio_s3_requests_incoming_total',
-      'Requests under way.',
+      'Number of requests in flight.',
       server,
       sum(all.map(({ inflight }) => inflight)),
     ),
@@ -39,7 +39,7 @@ export function trafficFamilies({ endpoint, traffic }: NodeReport): Family[] {
       single(
         'counter',
         `minio_s3_requests_rejected_${reason}_total`,
-        `Requests refused before they were routed (${reason}).`,
+        `Number of requests rejected before routing (${reason}).`,
         server,
         rejected[reason],
       ),
@@ -47,14 +47,14 @@ export function trafficFamilies({ endpoint, traffic }: NodeReport): Family[] {
     single(
       'counter',
       'minio_s3_traffic_received_bytes',
-      'Bytes of requests received.',
+      'Total request bytes received.',
       server,
       sum(all.map(({ receivedBytes }) => receivedBytes)),
     ),
     single(
       'counter',
       'minio_s3_traffic_sent_bytes',
-      'Bytes of answers sent.',
+      'Total response bytes sent.',
       server,
       sum(all.map(({ sentBytes }) => sentBytes)),
     ),
@@ -64,10 +64,17 @@ export function trafficFamilies({ endpoint, traffic }: NodeReport): Family[] {
 /** What is counted by operation for a node as for a bucket. */
 export function operationFamilies(prefix: string, operations: TrafficReport['operations'], labels: Labels): Family[] {
   return [
-    perOperation(`${prefix}_requests_total`, 'Requests.', 'counter', operations, labels, ({ requests }) => requests),
+    perOperation(
+      `${prefix}_requests_total`,
+      'Total number of requests.',
+      'counter',
+      operations,
+      labels,
+      ({ requests }) => requests,
+    ),
     perOperation(
       `${prefix}_requests_inflight_total`,
-      'Requests under way.',
+      'Number of requests in flight.',
       'gauge',
       operations,
       labels,
@@ -75,7 +82,7 @@ export function operationFamilies(prefix: string, operations: TrafficReport['ope
     ),
     perOperation(
       `${prefix}_requests_4xx_errors_total`,
-      'Requests answered with a status of 400 to 499.',
+      'Number of requests with a 4xx response.',
       'counter',
       operations,
       labels,
@@ -83,7 +90,7 @@ export function operationFamilies(prefix: string, operations: TrafficReport['ope
     ),
     perOperation(
       `${prefix}_requests_5xx_errors_total`,
-      'Requests answered with a status of 500 or above.',
+      'Number of requests with a 5xx response.',
       'counter',
       operations,
       labels,
@@ -91,7 +98,7 @@ export function operationFamilies(prefix: string, operations: TrafficReport['ope
     ),
     {
       name: `${prefix}_requests_ttfb_seconds_distribution`,
-      help: 'Requests by time to the first byte, cumulated.',
+      help: 'Cumulative distribution of requests by time to first byte.',
       type: 'gauge',
       samples: Object.entries(operations).flatMap(([name, { firstByte }]) =>
         cumulated(firstByte).map(([le, count]) => [{ ...labels, api: name.toLowerCase(), le }, count] as const),

@@ -19,7 +19,8 @@ const FORMAT_PATH = 'format.json';
 const TRACKER_PATH = 'buckets/.healing.bin';
 /** Where the format.json of an old release is kept when it is written anew; nobody else looks there. */
 const KEPT_PATH = 'mts/format.json.before';
-const FS_HINT = 'stop its server and bring its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
+const FS_HINT =
+  'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
 /** Asks a drive that has no identity attached what it is. Never rejects. */
 export async function askFormat(drive: Drive): Promise<FormatAnswer> {
@@ -50,7 +51,7 @@ export function formatAnswerOf(bytes: Uint8Array, isRootDevice: boolean): Format
     return { kind: 'old', generation: generationName(generation), hint: FS_HINT };
   const isCurrent = generation === 'xl 3' && driveId !== '' && deploymentId !== '';
   const oldGeneration =
-    driveId === '' ? 'a format.json that a release of 2025 left without an identity' : generationName(generation);
+    driveId === '' ? 'a format.json whose drive ID was erased by a 2025 release' : generationName(generation);
   return { kind: 'formatted', format, driveId, isEmpty: false, isRootDevice, ...(!isCurrent && { oldGeneration }) };
 }
 
@@ -148,8 +149,9 @@ export async function refuseHiding(drives: readonly Drive[], format: PoolFormat)
     const object = format.sets.length > 1 ? await anyObject(drive) : await objectOfElsewhere(drive, position, format);
     if (object === undefined) continue;
     throw new UsageError(
-      `the drive ${drive.endpoint} has objects (${object}), but no drive of its pool has the format.json that says where they belong`,
-      '`mts rescue format` with all drives writes it back; for a new deployment give empty drives',
+      `drive ${drive.endpoint} contains objects (${object}), but format.json is missing from every drive of ` +
+        'its pool',
+      'run `mts rescue format` with all drives to rebuild it, or use empty drives for a new deployment',
     );
   }
 }

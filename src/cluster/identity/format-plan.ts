@@ -71,21 +71,22 @@ function refuseUnlessAllNew(layout: NamedLayout, answers: readonly FormatAnswer[
     const path = layout.drives[index] ?? '';
     if (answer.kind === 'old')
       throw new UsageError(
-        `the drive ${path} holds the ${answer.generation}, without erasure coding, and cannot be one of several`,
+        `drive ${path} uses ${answer.generation}, which has no erasure coding, and cannot be combined with ` +
+          'other drives',
         answer.hint,
       );
     if (answer.kind === 'damaged') {
       throw new UsageError(
-        `the format.json of the drive ${path} is damaged (${answer.reason}), and no other drive tells what it should be`,
+        `format.json on drive ${path} is corrupted (${answer.reason}), and no other drive has a valid copy`,
         `restore ${path}/.minio.sys/format.json from a backup; it is never overwritten`,
       );
     }
     if (answer.kind === 'offline') {
       throw new DrivesMissingError(
-        `the drive ${path} cannot be used: ${answer.reason}`,
+        `drive ${path} cannot be used: ${answer.reason}`,
         layout.drives.length === 1
-          ? 'give a folder that this user can read and write'
-          : 'new drives are formatted only when all of them can be read and written',
+          ? 'specify a directory that this user can read and write'
+          : 'new drives are formatted only when all of them are readable and writable',
       );
     }
   });
@@ -111,7 +112,7 @@ function referenceFormat(layout: NamedLayout, answers: readonly FormatAnswer[]):
   );
   throw new UsageError(
     `the drives of "${layout.commandLine}" belong to different deployments, none with a majority (${sides.join('; ')})`,
-    'give the drives of one deployment only',
+    'specify the drives of only one deployment',
   );
 }
 
@@ -123,17 +124,20 @@ function checkGeometry(layout: NamedLayout, answers: readonly FormatAnswer[], fo
   const given = layout.drives.length;
   if (formatted !== given) {
     throw new UsageError(
-      `the drive ${witness} belongs to a pool of ${formatted} drive${formatted === 1 ? '' : 's'}, but "${layout.commandLine}" gives ${given}`,
+      `drive ${witness} belongs to a pool of ${formatted} drive${formatted === 1 ? '' : 's'}, but ` +
+        `"${layout.commandLine}" specifies ${given}`,
       given < formatted
-        ? `give all ${formatted} drives; one that is lost is named by the path where its replacement will be`
-        : `give the ${formatted} drive${formatted === 1 ? '' : 's'} of the pool; further drives become a pool of their own, as another argument with a range`,
+        ? `specify all ${formatted} drives; for a lost drive, use the path where its replacement will be mounted`
+        : `specify the ${formatted} drive${formatted === 1 ? '' : 's'} of the pool; to add drives, pass them as ` +
+            'a new pool in a separate argument with a range',
     );
   }
   const setSize = format.sets[0]?.length ?? 0;
   if (setSize !== layout.setSize) {
     throw new UsageError(
-      `the drive ${witness} is formatted with ${setSize} drives per erasure set, and these arguments make sets of ${layout.setSize}; that cannot be changed`,
-      `set MINIO_ERASURE_SET_DRIVE_COUNT=${setSize}, or give the arguments as they were when the drives were formatted`,
+      `drive ${witness} is formatted with ${setSize} drives per erasure set, but the arguments result in sets ` +
+        `of ${layout.setSize}; the set size cannot be changed`,
+      `set MINIO_ERASURE_SET_DRIVE_COUNT=${setSize}, or use the arguments that the drives were formatted with`,
     );
   }
 }
@@ -143,8 +147,9 @@ function refuseQuorum(layout: NamedLayout, answers: readonly FormatAnswer[], agr
     answer.kind === 'formatted' ? [] : [`${layout.drives[index] ?? ''}: ${stateOf(answer)}`],
   );
   throw new DrivesMissingError(
-    `only ${agreeing} of ${layout.drives.length} drives of "${layout.commandLine}" can be used, and at least ${Math.ceil(layout.drives.length / 2)} are needed (${problems.join('; ')})`,
-    'mount or repair the drives named, then start again; nothing was written',
+    `only ${agreeing} of ${layout.drives.length} drives of "${layout.commandLine}" are usable, but at least ` +
+      `${Math.ceil(layout.drives.length / 2)} are required (${problems.join('; ')})`,
+    'mount or repair the listed drives, then start the server again; nothing was written',
   );
 }
 
@@ -156,11 +161,11 @@ function stateOf(answer: FormatAnswer): string {
     case 'unformatted':
       return 'has no format.json';
     case 'missing':
-      return 'the folder does not exist';
+      return 'the directory does not exist';
     case 'old':
-      return `holds the ${answer.generation}`;
+      return `uses ${answer.generation}`;
     case 'damaged':
-      return `format.json is damaged (${answer.reason})`;
+      return `format.json is corrupted (${answer.reason})`;
     case 'offline':
       return answer.reason;
   }

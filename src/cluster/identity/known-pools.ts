@@ -45,15 +45,19 @@ export function checkPools(
   const unmounted = absent.filter((name) => empty.includes(name));
   const mistyped = empty.filter((name) => !absent.includes(name));
   const which =
-    absent.length === missingCount ? quoted(absent) : `${missingCount} of those that were given as ${quoted(absent)}`;
+    absent.length === missingCount
+      ? quoted(absent)
+      : `${missingCount} of the pools previously specified as ${quoted(absent)}`;
   const facts = [
     `this deployment has ${expected.length} pools, and ${missingCount === 1 ? 'one is' : `${missingCount} are`} missing: ${which}`,
     ...(unmounted.length === 0 ? [] : [`the drives of ${quoted(unmounted)} are empty`]),
-    ...(mistyped.length === 0 ? [] : [`${quoted(mistyped)} would be new, and was not formatted`]),
+    ...(mistyped.length === 0 ? [] : [`${quoted(mistyped)} would be a new pool and was not formatted`]),
   ];
   throw new UsageError(
     facts.join('; '),
-    `mount its drives, or give the path where they are now; only if they are lost for good, and the objects on them, start once with: mts server ${absent.map((name) => `--without-pool '${name}'`).join(' ')} ...`,
+    "mount the pool's drives or specify their current path; only if the drives and their objects are " +
+      'permanently lost, start once with: mts server ' +
+      `${absent.map((name) => `--without-pool '${name}'`).join(' ')} ...`,
   );
 }
 
@@ -68,6 +72,6 @@ function refuseTwice(known: readonly GivenPool[]): void {
   const first = tables.indexOf(tables[second] ?? '');
   throw new UsageError(
     `"${known[first]?.commandLine ?? ''}" and "${known[second]?.commandLine ?? ''}" are the same pool, or one is a copy of the other`,
-    'give each pool once',
+    'specify each pool only once',
   );
 }

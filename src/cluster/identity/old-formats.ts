@@ -22,7 +22,10 @@ export function unifyOldFormats(answers: readonly FormatAnswer[]): FormatAnswer[
     const place = answer.evidence ?? emptyPlace(answers, position, answer);
     const driveId = place === undefined ? undefined : sets[place.setIndex]?.[place.slot];
     if (driveId === undefined)
-      return { kind: 'damaged', reason: 'it names no drive, and no object on the drive tells its slot' };
+      return {
+        kind: 'damaged',
+        reason: 'it has no drive ID, and the slot cannot be derived from any object on the drive',
+      };
     return { ...answer, format, driveId };
   });
 }

@@ -25,7 +25,7 @@ export function refuseVanishedMounts(
     if (!answers.slice(first, first + layout.setSize).some(isOnOwnDevice)) return;
     throw new UsageError(
       `${vanishedMount(layout.drives[index] ?? '')}; it was not formatted`,
-      'mount it and start again; set MINIO_CI_CD=1 if it is meant to lie on the root device',
+      'mount the drive and start the server again, or set MINIO_CI_CD=1 to allow drives on the root device',
     );
   });
 }
@@ -36,5 +36,8 @@ export function isOnOwnDevice(answer: FormatAnswer): boolean {
 
 /** For people: how such a drive looks. */
 export function vanishedMount(path: string): string {
-  return `the drive ${path} is on the root device while others of its set are on devices of their own: its file system is probably not mounted`;
+  return (
+    `drive ${path} is on the root device while other drives of its set are on separate devices: its file system ` +
+    'is probably not mounted'
+  );
 }

@@ -123,7 +123,10 @@ export function placeOf(slot: number, setSize: number): SlotPlace {
 }
 
 function doubled(path: string, twin: string): string {
-  return `the drive ${path} has the same identity as ${twin} and is not used: one of the two was empty when it got it, the one with the younger .minio.sys/format.json; empty that one again, and both are used`;
+  return (
+    `drive ${path} has the same drive ID as ${twin} and is not used: the drive with the newer ` +
+    '.minio.sys/format.json was empty when it received the ID; wipe that drive to use both'
+  );
 }
 
 /** The condition of a drive that serves no slot, and whether it may be formatted. */
@@ -140,42 +143,45 @@ function judge(
     case 'formatted':
       return out(
         'foreign',
-        `the drive ${path} belongs to deployment ${answer.format.deploymentId || 'without an id'} and not to this one (${format.deploymentId}); nothing is written to it: give the right drive or empty this one`,
+        `drive ${path} belongs to deployment ${answer.format.deploymentId || 'without an ID'}, not to this ` +
+          `deployment (${format.deploymentId}); nothing is written to it: attach the correct drive or wipe this ` +
+          'one',
       );
     case 'unformatted':
       if (expected === undefined) {
         return out(
           'unformatted',
-          `the drive ${path} is empty and its slot is not certain, because the drives are not in their order; it is not used: give the drives in the order of the format`,
+          `drive ${path} is empty and is not used: its slot cannot be determined because the drives are out of ` +
+            'order; specify the drives in the order they were formatted in',
         );
       }
       if (answer.isRootDevice && !options.allowRootDrive && mates.some(isOnOwnDevice)) {
         return out(
           'unformatted',
-          `${vanishedMount(path)}; nothing is written to it: mount it, or set MINIO_CI_CD=1 if it is meant to lie there`,
+          `${vanishedMount(path)}; nothing is written to it: mount the drive, or set MINIO_CI_CD=1 to allow ` +
+            'drives on the root device',
         );
       }
       return {
         condition: 'unformatted',
         isToFormat: true,
-        remark: `the drive ${path} is empty; it replaces the previous drive and must be healed`,
+        remark: `drive ${path} is empty; it replaces the previous drive and must be healed`,
       };
     case 'missing':
       return out(
         'missing',
-        `the drive ${path} is offline: the folder does not exist; mount the drive, or make the folder if the drive is lost and is to start empty`,
+        `drive ${path} is offline: the directory does not exist; mount the drive, or create the directory to ` +
+          'replace a lost drive with an empty one',
       );
     case 'old':
-      return out(
-        'old',
-        `the drive ${path} holds the ${answer.generation} and is not used: give the right drive instead`,
-      );
+      return out('old', `drive ${path} uses ${answer.generation} and is ignored: specify the correct drive`);
     case 'damaged':
       return out(
         'damaged',
-        `the format.json of the drive ${path} is damaged (${answer.reason}); it is not used and nothing is written to it: if it is the right drive, remove .minio.sys/format.json to have it healed`,
+        `format.json on drive ${path} is corrupted (${answer.reason}); the drive is not used and nothing is ` +
+          'written to it: if it is the correct drive, remove .minio.sys/format.json to heal it',
       );
     case 'offline':
-      return out('offline', `the drive ${path} is offline: ${answer.reason}`);
+      return out('offline', `drive ${path} is offline: ${answer.reason}`);
   }
 }

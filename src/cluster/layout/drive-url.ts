@@ -13,7 +13,7 @@ export interface DriveUrl {
   readonly path: string;
 }
 
-const EXAMPLE = 'write for instance http://host:9000/mnt/drive1';
+const EXAMPLE = 'use a URL such as http://host:9000/mnt/drive1';
 
 export function isUrl(drive: string): boolean {
   return drive.includes('://');
@@ -25,14 +25,14 @@ export function pathOf(drive: string): string {
   if (isIP(host) !== 0 || isIP(drive) !== 0) {
     throw new UsageError(
       `"${drive}" begins with an address, but is missing scheme http or https`,
-      `write http://${drive} or https://${drive}; for a folder of that name, write ./${drive}`,
+      `use http://${drive} or https://${drive}; for a directory with that name, use ./${drive}`,
     );
   }
   const path = drive === '' ? '/' : resolve(drive);
   if (path === '/')
     throw new UsageError(
       `"${drive}" cannot be a drive: an empty or root endpoint is not supported`,
-      'name a folder of its own, for instance /mnt/drive1',
+      'specify a dedicated directory, for example /mnt/drive1',
     );
   return path;
 }
@@ -41,8 +41,8 @@ export function pathOf(drive: string): string {
 export function parseDriveUrl(drive: string): DriveUrl {
   if (/^[a-z]+:\/\/[^/]*@/.test(drive) || /[?#]/.test(drive)) {
     throw new UsageError(
-      'invalid URL endpoint format: a drive URL holds a user, a query or a fragment',
-      'a drive is scheme, host, port and path only, for instance http://host:9000/mnt/drive1',
+      'invalid URL endpoint format: a drive URL must not contain a user name, query or fragment',
+      'use only a scheme, host, port and path, for example http://host:9000/mnt/drive1',
     );
   }
   const port = /^[a-z]+:\/\/(?:\[[^\]]*\]|[^/:]*):([^/]*)/.exec(drive)?.[1];
@@ -53,7 +53,7 @@ export function parseDriveUrl(drive: string): DriveUrl {
     );
   }
   if (!/^https?:\/\//.test(drive))
-    throw new UsageError(`"${drive}": invalid URL endpoint format: it is neither an http nor an https URL`, EXAMPLE);
+    throw new UsageError(`"${drive}": invalid URL endpoint format: the scheme must be http or https`, EXAMPLE);
   if (/^https?:\/\/(?:[:/]|$)/.test(drive))
     throw new UsageError(`"${drive}": invalid URL endpoint format: empty host name`, EXAMPLE);
   if (!URL.canParse(drive))
@@ -62,7 +62,7 @@ export function parseDriveUrl(drive: string): DriveUrl {
   if (url.pathname === '' || /^\/+$/.test(url.pathname)) {
     throw new UsageError(
       `"${drive}": an empty or root path is not supported in URL endpoint`,
-      'name the folder, for instance http://host:9000/mnt/drive1',
+      'include the directory, for example http://host:9000/mnt/drive1',
     );
   }
   // What URL leaves out because it is the scheme's default was meant when it was typed.

@@ -55,7 +55,10 @@ interface TypedPool {
 /** Reads the drive arguments. Rejects with a UsageError that says which argument is wrong, why, and what to write instead. */
 export async function parseDriveArguments(args: readonly string[], options: EndpointOptions): Promise<ClusterLayout> {
   if (args.length === 0 || args.every((argument) => argument === '')) {
-    throw new UsageError('no drive is given', 'name a folder to keep objects in, for instance: mts server ./data');
+    throw new UsageError(
+      'no drives specified',
+      'specify a directory to store objects in, for example: mts server ./data',
+    );
   }
   checkRanges(args);
   const wanted = setDriveCount(options.setDriveCount);
@@ -94,7 +97,7 @@ function checkRanges(args: readonly string[]): void {
   if (ranged === undefined || plain === undefined) return;
   throw new UsageError(
     `all args must have ellipses for pool expansion: "${ranged}" has a range and "${plain}" has none; with several pools, every argument is a pool and needs a range`,
-    `give "${plain}" a range as well, or list all drives of one pool without ranges`,
+    `add a range to "${plain}", or list all drives of a single pool without ranges`,
   );
 }
 
@@ -103,8 +106,9 @@ function onePool(args: readonly string[], wanted: number | undefined): TypedPool
   if (args.length === 1) {
     if (isUrl(args[0] ?? ''))
       throw new UsageError(
-        `use path style endpoint for single node setup: "${withoutUser(commandLine)}" is a URL, but a single drive is given as a path`,
-        'write the path alone, for instance: mts server ./data',
+        `use path style endpoint for single node setup: "${withoutUser(commandLine)}" is a URL, but a single ` +
+          'drive must be specified as a path',
+        'specify only the path, for example: mts server ./data',
       );
     return { commandLine, drives: args, setSize: 1 };
   }
@@ -115,8 +119,9 @@ function rangedPool(argument: string, wanted: number | undefined): TypedPool {
   const { labels, leftmostLength } = expandRanges(argument);
   if (labels.length < 2) {
     throw new UsageError(
-      `incorrect number of endpoints provided: "${argument}" stands for one drive only, and a pool needs at least two`,
-      'make the range longer, or name a single drive without braces',
+      `incorrect number of endpoints provided: "${argument}" expands to one drive, but a pool requires at ` +
+        'least two',
+      'extend the range, or specify a single drive without braces',
     );
   }
   return {
@@ -130,7 +135,7 @@ function setDriveCount(text: string | undefined): number | undefined {
   if (text === undefined || text === '' || text === '0') return undefined;
   if (/^\d{1,3}$/.test(text)) return Number(text);
   throw new UsageError(
-    `MINIO_ERASURE_SET_DRIVE_COUNT is "${text}", which is not a number of drives`,
+    `MINIO_ERASURE_SET_DRIVE_COUNT is "${text}", which is not a valid drive count`,
     'set it to a number from 2 to 16, or unset it',
   );
 }
@@ -141,7 +146,7 @@ function commonStyle(drives: readonly string[]): 'path' | 'url' {
   if (url !== undefined && path !== undefined) {
     throw new UsageError(
       `mixed style endpoints are not supported: "${path}" is a path and "${withoutUser(url)}" is a URL`,
-      'give all drives as paths, or all as URLs',
+      'specify all drives as paths or all as URLs',
     );
   }
   return url === undefined ? 'path' : 'url';
@@ -161,8 +166,9 @@ function checkTwice(args: readonly string[]): void {
   const twice = args.find((argument, index) => args.indexOf(argument) !== index);
   if (twice !== undefined)
     throw new UsageError(
-      `the arguments have ${hasRange(twice) ? 'duplicate ellipses' : 'duplicate endpoints'}: "${twice}" is given twice`,
-      'name every drive once',
+      `the arguments have ${hasRange(twice) ? 'duplicate ellipses' : 'duplicate endpoints'}: "${twice}" is ` +
+        'specified twice',
+      'specify each drive only once',
     );
 }
 
@@ -173,8 +179,8 @@ function checkOverlap(drives: readonly DriveEndpoint[]): void {
     const key = keyOf(drive, drive.path);
     if (seen.has(key))
       throw new UsageError(
-        `duplicate endpoints found: the drive ${drive.name} is given twice`,
-        'name every drive once, in one pool only',
+        `duplicate endpoints found: drive ${drive.name} is specified twice`,
+        'specify each drive only once, in one pool',
       );
     seen.set(key, drive);
   }
@@ -184,8 +190,8 @@ function checkOverlap(drives: readonly DriveEndpoint[]): void {
       const parent = seen.get(keyOf(drive, path.slice(0, end)));
       if (parent !== undefined)
         throw new UsageError(
-          `the drive ${drive.name} lies inside the drive ${parent.name}, where it would look like a bucket`,
-          'give drives that are not inside one another',
+          `drive ${drive.name} is inside drive ${parent.name}, where it would appear as a bucket`,
+          'specify drives that are not nested',
         );
     }
   }

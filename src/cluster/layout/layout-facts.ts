@@ -34,7 +34,10 @@ export function layoutDifference(layout: ClusterLayout, node: string, facts: unk
       return `node ${node} has ${String(drives[position])} as drive ${position + 1}${which}, ${us} has ${pool.drives[position] ?? ''}; start all nodes with the same arguments in the same order`;
     }
     if (other?.setSize !== pool.setSize) {
-      return `node ${node} makes sets of ${String(other?.setSize)} drives${which}, ${us} of ${pool.setSize}; set MINIO_ERASURE_SET_DRIVE_COUNT alike on all nodes`;
+      return (
+        `node ${node} uses erasure sets of ${String(other?.setSize)} drives${which}, ${us} uses ${pool.setSize}; ` +
+        'set MINIO_ERASURE_SET_DRIVE_COUNT to the same value on all nodes'
+      );
     }
   }
   return undefined;

@@ -13,8 +13,8 @@ export function checkSubmounts(mounts: string, drives: readonly string[]): void 
     const inside = [...new Set(points.filter((point) => point.startsWith(`${drive}/`)))];
     if (inside.length === 0) continue;
     throw new UsageError(
-      `another file system is mounted inside the drive ${drive}, at ${inside.join(', ')}`,
-      'unmount it, or give drives that lie on one file system each',
+      `another file system is mounted inside drive ${drive}, at ${inside.join(', ')}`,
+      'unmount it, or specify drives that are each on a single file system',
     );
   }
 }

@@ -92,8 +92,10 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
   const [first, second] = own;
   if (first !== undefined && second !== undefined) {
     throw new UsageError(
-      `all local endpoints should not have different hostnames/ips: "${first.node.host}" and "${second.node.host}" both mean this server, which listens on ${describe(listen)}`,
-      `use one name for all drives of a server; to run several servers on one machine, give each its own --address, for instance --address ${hostPort(first.node.host, listen.port)}`,
+      `all local endpoints should not have different hostnames/ips: "${first.node.host}" and ` +
+        `"${second.node.host}" both resolve to this server, which listens on ${describe(listen)}`,
+      'use one host name for all drives of a server; to run several servers on one machine, give each its own ' +
+        `--address, for example --address ${hostPort(first.node.host, listen.port)}`,
     );
   }
   if (first !== undefined) return;
@@ -101,14 +103,17 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
   if (lost !== undefined)
     throw new UsageError(
       `lookup ${lost.node.host}: ${lost.failure ?? ''}; none of the other hosts is this server`,
-      'check the names of the drive URLs, /etc/hosts and the name server',
+      'check the host names in the drive URLs, /etc/hosts and DNS',
     );
   const ports = [...new Set(places.filter(({ isThisMachine }) => isThisMachine).map(({ node }) => node.port))];
   throw new UsageError(
-    `no drive URL names this server: local host not found in cluster setup (it listens on ${describe(listen)}; the URLs name ${places.map(({ node }) => node.name).join(', ')})`,
+    'no drive URL refers to this server: local host not found in cluster setup (the server listens on ' +
+      `${describe(listen)}; the URLs refer to ${places.map(({ node }) => node.name).join(', ')})`,
     ports.length > 0 && !ports.includes(listen.port)
-      ? `this machine is named with port ${ports.join(' and ')}: start the server with --address :${ports[0] ?? ''}`
-      : 'every server is started with the same arguments, in which its own host and port must occur; give a single server its drives as paths',
+      ? `the drive URLs refer to this machine with port ${ports.join(' and ')}: start the server with --address ` +
+          `:${ports[0] ?? ''}`
+      : 'start every server with the same arguments, which must include its own host and port; for a single ' +
+          'server, specify the drives as paths',
   );
 }
 
@@ -121,14 +126,15 @@ function checkSharedPaths(drives: readonly { readonly path: string; readonly pla
       if (other === place) continue;
       if (place.addresses.some((address) => other.addresses.includes(address))) {
         throw new UsageError(
-          `same path '${path}' can not be served by different port on same address: ${other.node.name} and ${place.node.name} are one host`,
-          'give each server on a host folders of its own',
+          `same path '${path}' can not be served by different port on same address: ${other.node.name} and ` +
+            `${place.node.name} are the same host`,
+          'use separate directories for each server on a host',
         );
       }
       if (place.isThisMachine && other.isThisMachine) {
         throw new UsageError(
           `path '${path}' cannot be served by different address on same server: ${other.node.name} and ${place.node.name} are both this machine`,
-          'give each server on a machine folders of its own',
+          'use separate directories for each server on a machine',
         );
       }
     }

@@ -22,7 +22,8 @@ export function chooseSetSize(request: SetSizeRequest): number {
   if (divisors.length === 0) {
     throw new UsageError(
       `${driveCount} drives (${commandLine}) cannot be divided into erasure sets of 2 to ${SET_DRIVES_MAX} drives each`,
-      `give a number of drives that a number from 2 to ${SET_DRIVES_MAX} divides, for instance ${nearestDivisible(driveCount)}`,
+      `use a drive count that is divisible by a number from 2 to ${SET_DRIVES_MAX}, for example ` +
+        `${nearestDivisible(driveCount)}`,
     );
   }
   if (wanted !== undefined) {
@@ -37,7 +38,7 @@ export function chooseSetSize(request: SetSizeRequest): number {
   if (largest !== undefined) return largest;
   throw new UsageError(
     `${driveCount} drives (${commandLine}) can be divided into sets of [${divisors.join(' ')}], but none of these spreads evenly over the ${leftmostLength ?? 0} members of the leftmost range`,
-    'change the ranges, or choose a set size yourself with MINIO_ERASURE_SET_DRIVE_COUNT',
+    'change the ranges, or choose a set size with MINIO_ERASURE_SET_DRIVE_COUNT',
   );
 }
 

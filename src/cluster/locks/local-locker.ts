@@ -77,7 +77,8 @@ export class LocalLocker implements Locker {
         stop(
           new StorageError(
             'timed-out',
-            `waited ${timeoutMs} ms to ${claim.mode} ${waitedFor}, which other requests hold; try again`,
+            `timed out after ${timeoutMs} ms waiting to ${claim.mode} ${waitedFor}, which is locked by other ` +
+              'requests; retry the request',
           ),
         );
       }, timeoutMs);
@@ -145,5 +146,5 @@ function take(state: NameState, mode: LockMode): void {
 }
 
 function aborted(names: readonly string[]): StorageError {
-  return new StorageError('aborted', `the request went away while it waited to lock ${names[0] ?? 'nothing'}`);
+  return new StorageError('aborted', `the request was canceled while waiting to lock ${names[0] ?? 'nothing'}`);
 }

@@ -101,7 +101,7 @@ export class LockGroup implements Locker {
     const quorum = lockQuorum(voters.length, mode);
     for (;;) {
       if (request.signal?.aborted === true)
-        throw new StorageError('aborted', `the request went away while it waited to lock ${name}`);
+        throw new StorageError('aborted', `the request was canceled while waiting to lock ${name}`);
       let hold = this.#newHold(name, mode, voters, quorum);
       let tally = await this.#ask(hold, 0);
       if (tally === 'held') {
@@ -123,7 +123,8 @@ export class LockGroup implements Locker {
       if (nowMs >= deadlineMs)
         throw new StorageError(
           'timed-out',
-          `waited ${request.timeoutMs} ms to ${mode} ${name}, which other requests hold; try again`,
+          `timed out after ${request.timeoutMs} ms waiting to ${mode} ${name}, which is locked by other ` +
+            'requests; retry the request',
         );
       await pause(BACKOFF_MS * (0.5 + random.fraction()), request.signal);
     }
@@ -294,13 +295,14 @@ export function lockQuorum(count: number, mode: LockMode): number {
 function lost({ claim, quorum, voters }: Hold): StorageError {
   return new StorageError(
     'write-quorum',
-    `the lock on ${claim.name} was lost: fewer than ${quorum} of ${voters.length} nodes answered in time; nothing was changed, try again`,
+    `the lock on ${claim.name} was lost: fewer than ${quorum} of ${voters.length} nodes responded in time; ` +
+      'nothing was changed, retry the request',
   );
 }
 
 function unavailable(name: string, quorum: number, count: number): StorageError {
   return new StorageError(
     'write-quorum',
-    `${name} cannot be locked: ${quorum} of ${count} nodes must answer, and fewer do`,
+    `${name} cannot be locked: fewer than the required ${quorum} of ${count} nodes responded`,
   );
 }

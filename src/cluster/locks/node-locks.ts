@@ -57,7 +57,7 @@ export class NodeLocker implements Locker {
       // It may have been granted just then.
       void release();
       if (signal?.aborted === true)
-        throw new StorageError('aborted', `the request went away while it waited to lock ${names[0] ?? 'nothing'}`);
+        throw new StorageError('aborted', `the request was canceled while waiting to lock ${names[0] ?? 'nothing'}`);
       throw isStorageError(error, 'timed-out') || isStorageError(error, 'write-quorum') ? error : lost(error);
     }
     let isHeld = true;
@@ -114,7 +114,8 @@ export function serveNodeLocks(service: PeerService, locker: Locker, onChange: (
 function lost(cause?: unknown): StorageError {
   return new StorageError(
     'write-quorum',
-    'the lock was lost: the process that keeps the locks of this node does not answer; nothing was changed, try again',
+    "the lock was lost: the process that manages this node's locks is not responding; nothing was changed, " +
+      'retry the request',
     { cause },
   );
 }

@@ -75,5 +75,5 @@ function field(value: unknown, name: string): unknown {
 }
 
 function malformed(node: string): PeerError {
-  return new PeerError('unsupported', `the node ${node} says about locks what this version does not understand`);
+  return new PeerError('unsupported', `node ${node} sent a lock response that this version does not recognize`);
 }

@@ -158,8 +158,10 @@ function commonDeploymentId(pools: readonly PoolDrives[]): string | undefined {
   const other = known.find((pool) => pool.format?.deploymentId !== first?.format?.deploymentId);
   if (first !== undefined && other !== undefined) {
     throw new UsageError(
-      `"${first.layout.commandLine}" is deployment ${first.format?.deploymentId ?? ''} and "${other.layout.commandLine}" is deployment ${other.format?.deploymentId ?? ''}; the pools of one server belong to one deployment`,
-      'give the pools of one deployment only, and start another server for the other',
+      `"${first.layout.commandLine}" is deployment ${first.format?.deploymentId ?? ''} and ` +
+        `"${other.layout.commandLine}" is deployment ${other.format?.deploymentId ?? ''}; all pools of a server ` +
+        'must belong to the same deployment',
+      'specify the pools of only one deployment, and start a separate server for the other',
     );
   }
   return first?.format?.deploymentId;

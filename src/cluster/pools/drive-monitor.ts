@@ -63,7 +63,7 @@ export class DriveMonitor {
       try {
         await pool.reconsider();
       } catch (error) {
-        this.log.error('looking at the drives failed', { pool: pool.index + 1, error: String(error) });
+        this.log.error('drive health check failed', { pool: pool.index + 1, error: String(error) });
       }
       await Promise.all(pool.drives.map((drive) => withLimit(this.#look(drive), LOOK_MS_MAX)));
     }
@@ -84,8 +84,8 @@ export class DriveMonitor {
       this.log.info(`drive ${drive.endpoint} is back online`, { drive: drive.endpoint });
     else if (!isUpNow && drive.id !== undefined && !this.#down.has(drive.endpoint)) {
       this.#down.add(drive.endpoint);
-      const reason = failure instanceof Error ? failure.message : `it is ${drive.state}`;
-      this.log.warn(`drive ${drive.endpoint} went offline: ${reason}; the server goes on with the other drives`, {
+      const reason = failure instanceof Error ? failure.message : `its state is ${drive.state}`;
+      this.log.warn(`drive ${drive.endpoint} went offline: ${reason}; continuing with the remaining drives`, {
         drive: drive.endpoint,
         state: drive.state,
       });

@@ -45,12 +45,14 @@ export class FormatWriter {
     } catch (error) {
       await Promise.allSettled(written.map((position) => this.drives.withFresh(position, restoreOldFormat)));
       throw new UsageError(
-        `the format.json of the drives of "${this.layout.commandLine}" (${first.plan.oldGeneration ?? ''}) cannot be written anew: ${error instanceof Error ? error.message : String(error)}`,
-        'no drive keeps a new one; make the drives writable, or start with --read-only',
+        `format.json on the drives of "${this.layout.commandLine}" (${first.plan.oldGeneration ?? ''}) cannot ` +
+          `be upgraded: ${error instanceof Error ? error.message : String(error)}`,
+        'no drive was left with the new format; make the drives writable, or start with --read-only',
       );
     }
     this.context.log.warn(
-      `format.json of ${old.length} drive${old.length === 1 ? '' : 's'} (${first.plan.oldGeneration ?? ''}) was written anew; the old file is kept on each as .minio.sys/mts/format.json.before`,
+      `format.json on ${old.length} drive${old.length === 1 ? '' : 's'} (${first.plan.oldGeneration ?? ''}) ` +
+        'was upgraded; each drive keeps the old file as .minio.sys/mts/format.json.before',
       { pool: this.index + 1, deployment: format.deploymentId },
     );
     return true;
@@ -77,8 +79,9 @@ export class FormatWriter {
       const outcome = outcomes[failed];
       const reason: unknown = outcome?.status === 'rejected' ? outcome.reason : undefined;
       throw new UsageError(
-        `the drive ${layout.drives[failed]?.name ?? ''} cannot be formatted: ${reason instanceof Error ? reason.message : String(reason)}`,
-        'give folders that this user can write to; no drive keeps a format',
+        `drive ${layout.drives[failed]?.name ?? ''} cannot be formatted: ` +
+          `${reason instanceof Error ? reason.message : String(reason)}`,
+        'specify directories that this user can write to; no drive was left formatted',
       );
     }
     const counts = `${sets.length} set${sets.length === 1 ? '' : 's'} of ${layout.setSize} drive${layout.setSize === 1 ? '' : 's'}`;

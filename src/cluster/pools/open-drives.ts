@@ -79,14 +79,14 @@ export class OpenDrives {
 
   #open(position: number, isGuest: boolean): Drive {
     const endpoint = this.endpoints[position];
-    assert(endpoint !== undefined, 'a position is one of the layout');
+    assert(endpoint !== undefined, 'a drive position is within the layout');
     return this.access.openDrive(endpoint, { isGuest });
   }
 
   /** A drive that hangs or spins up keeps the start waiting: somebody may be looking on. */
   async #askPatiently(drive: Drive, position: number): Promise<FormatAnswer> {
     const timer = setTimeout(
-      () => this.access.log.info(`waiting for the drive ${drive.endpoint} to answer`, { drive: drive.endpoint }),
+      () => this.access.log.info(`waiting for drive ${drive.endpoint} to respond`, { drive: drive.endpoint }),
       SILENT_MS,
     );
     try {
@@ -116,6 +116,6 @@ export class OpenDrives {
   #unreachable(position: number): FormatAnswer | undefined {
     const node = this.endpoints[position]?.node;
     if (node === undefined || node.isThisNode || this.access.isReachable?.(node) !== false) return undefined;
-    return { kind: 'offline', reason: `the node ${node.name} does not answer` };
+    return { kind: 'offline', reason: `node ${node.name} is not responding` };
   }
 }

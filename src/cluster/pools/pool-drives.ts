@@ -90,7 +90,7 @@ export class PoolDrives {
     );
     return absent.length === 0
       ? undefined
-      : `the folders of new drives are not there yet: ${absent.map(({ name }) => name).join(', ')}`;
+      : `the directories of the new drives do not exist yet: ${absent.map(({ name }) => name).join(', ')}`;
   }
 
   /** True for a while where new drives are among others that hold nothing: the first node has not come to ours yet. */
@@ -229,8 +229,8 @@ export class PoolDrives {
     if (this.context.isReadOnly !== true) return plan;
     if (plan.kind === 'format-new')
       throw new UsageError(
-        `the drives of "${this.layout.commandLine}" are new, and with --read-only nothing is formatted`,
-        'give the drives of a deployment, or leave --read-only out',
+        `the drives of "${this.layout.commandLine}" are unformatted, and --read-only prevents formatting them`,
+        'specify the drives of an existing deployment, or omit --read-only',
       );
     return { ...plan, drives: plan.drives.map((drive) => ({ ...drive, isToFormat: false })) };
   }
@@ -240,8 +240,9 @@ export class PoolDrives {
       await this.context.makeFolder(endpoint);
     } catch (error) {
       throw new UsageError(
-        `the drive folder ${endpoint.path} cannot be made: ${error instanceof Error ? error.message : String(error)}`,
-        'give a folder that this user can make and write to',
+        `the drive directory ${endpoint.path} cannot be created: ` +
+          `${error instanceof Error ? error.message : String(error)}`,
+        'specify a directory that this user can create and write to',
       );
     }
   }
@@ -252,7 +253,8 @@ export class PoolDrives {
     );
     if (moved.length === 0) return;
     this.context.log.warn(
-      `drives are not given in the order of their format and are served by their identity: ${moved.join(', ')}; real MinIO would refuse them`,
+      'drives are not specified in the order they were formatted in and are placed by drive ID: ' +
+        `${moved.join(', ')}; MinIO would reject this order`,
     );
   }
 }

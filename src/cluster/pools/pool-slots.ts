@@ -147,7 +147,9 @@ export class PoolSlots {
           ...plan,
           condition: 'offline',
           // A mount point without its disk is mostly root's: to give it to the server would have it filled.
-          remark: `the drive ${plan.path} is empty: is its disk mounted? It could not be formatted: ${error instanceof Error ? error.message : String(error)}`,
+          remark:
+            `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
+            `${error instanceof Error ? error.message : String(error)}`,
         };
       }
     }
@@ -187,11 +189,11 @@ export class PoolSlots {
     if (first !== undefined && failures.length === usable.length) {
       throw new UsageError(
         `nothing can be written to ${usable.length === 1 ? 'the drive' : 'any drive of'} "${this.layout.commandLine}": ${first.reason ?? ''}`,
-        'mount the drives writable, or let the user that runs the server own them',
+        'mount the drives read-write, or make the user that runs the server their owner',
       );
     }
     for (const { drive, reason } of failures)
-      this.context.log.warn(`the drive ${drive.endpoint} can be read only: ${reason ?? ''}`, { drive: drive.endpoint });
+      this.context.log.warn(`drive ${drive.endpoint} is read-only: ${reason ?? ''}`, { drive: drive.endpoint });
   }
 }
 

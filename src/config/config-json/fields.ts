@@ -28,7 +28,7 @@ const rows = (since: number, until: number, ...list: readonly Row[]): Field[] =>
 const gone = (since: number, until: number, why: string, paths: readonly string[]): Field[] =>
   paths.map((path) => ({ path, kind: 'anything', to: undefined, versions: [since, until], gone: why }));
 
-const NO_LOG_FILES = 'the log goes to the standard output and error';
+const NO_LOG_FILES = 'the log is written to standard output and standard error';
 
 /** Where events wait. */
 const queued = (name: string): Row[] => [
@@ -65,7 +65,7 @@ export const FIELDS: readonly Field[] = [
     ['region', 'text', 'site.region'],
   ),
   ...rows(3, 3, ['address', 'text', 'MINIO_ADDRESS']),
-  ...gone(3, 3, 'name the drives to `mts server`', ['backend.type', 'backend.disk', 'backend.disks']),
+  ...gone(3, 3, 'pass the drives as arguments to `mts server`', ['backend.type', 'backend.disk', 'backend.disks']),
   ...gone(3, 20, NO_LOG_FILES, [
     'logger.console.enable',
     'logger.console.level',
@@ -125,7 +125,7 @@ export const FIELDS: readonly Field[] = [
     ['compress.extensions', 'texts', 'compression.extensions'],
     ['compress.mime-types', 'texts', 'compression.mime_types'],
   ),
-  ...gone(31, LAST, 'set identity_openid config_url to where the provider describes itself', [
+  ...gone(31, LAST, "set identity_openid config_url to the provider's discovery URL", [
     'openid.jwks.url',
     'openid.url',
   ]),
@@ -144,13 +144,13 @@ export const FIELDS: readonly Field[] = [
     ['ldapserverconfig.groupSearchBaseDN', 'text', 'identity_ldap.group_search_base_dn'],
     ['ldapserverconfig.groupSearchFilter', 'text', 'identity_ldap.group_search_filter'],
   ),
-  ...gone(33, LAST, 'set identity_ldap lookup_bind_dn and user_dn_search_filter: the server searches users itself', [
+  ...gone(33, LAST, 'set identity_ldap lookup_bind_dn and user_dn_search_filter so that the server can look up users', [
     'ldapserverconfig.usernameFormat',
     'ldapserverconfig.groupNameAttribute',
     'ldapserverconfig.stsExpiryDuration',
   ]),
 
-  ...gone(5, LAST, 'AMQP has no such flag any more', ['notify.amqp.*.immediate']),
+  ...gone(5, LAST, 'AMQP no longer has this flag', ['notify.amqp.*.immediate']),
   ...rows(
     5,
     LAST,
@@ -218,7 +218,7 @@ export const FIELDS: readonly Field[] = [
     ['notify.kafka.*.sasl.password', 'text', 'notify_kafka.sasl_password'],
     ...queued('kafka'),
   ),
-  ...gone(12, LAST, 'each server has an id of its own', ['notify.nats.*.streaming.clientID', 'notify.mqtt.*.clientId']),
+  ...gone(12, LAST, 'each server uses its own ID', ['notify.nats.*.streaming.clientID', 'notify.mqtt.*.clientId']),
   ...rows(
     13,
     LAST,

@@ -115,7 +115,8 @@ class Reader {
         this.#fields.map((one) => one.path),
       );
       this.#faults.push(
-        `${name} is no field of version ${this.version}${meant === undefined ? '' : `; ${meant} is one`}`,
+        `${name} is not a valid field in version ` +
+          `${this.version}${meant === undefined ? '' : `; did you mean ${meant}?`}`,
       );
       return;
     }
@@ -156,7 +157,7 @@ class Reader {
     const known = this.#found.get(id);
     if (known !== undefined) return known;
     const subsystem = subsystemNamed(name);
-    if (subsystem === undefined) throw new Error(`assertion failed: there is no subsystem ${name}`);
+    if (subsystem === undefined) throw new Error(`assertion failed: unknown subsystem ${name}`);
     const found: Found = { subsystem, target, path, values: new Map(), parts: new Map() };
     this.#found.set(id, found);
     return found;
@@ -171,7 +172,7 @@ class Reader {
     if (isSwitched && !isOn && missing.length > 0) return new Map();
     if (isOn)
       for (const { key, type } of missing)
-        this.#faults.push(`${path} is on, but has nothing for ${key}; it must be ${wantedBy(type) || 'a text'}`);
+        this.#faults.push(`${path} is enabled, but ${key} is not set; it must be ${wantedBy(type) || 'a string'}`);
     return new Map(
       [...values].filter(([key, value]) => key === 'enable' || settingNamed(subsystem, key)?.default !== value),
     );
@@ -205,17 +206,17 @@ const quoted = (text: string): string =>
   /[\s'\\]/.test(text) ? `'${text.replaceAll(/['\\]/g, String.raw`\$&`)}'` : text;
 
 const WANTED: Readonly<Record<FieldKind, string>> = {
-  text: 'a text',
+  text: 'a string',
   switch: 'true or false',
   number: 'a number',
-  texts: 'a list of texts',
+  texts: 'a list of strings',
   nanoseconds: 'a number of nanoseconds',
   anything: '',
 };
 
 /** Secrets stay secret also where they are wrong. */
 const described = (name: string, value: unknown): string =>
-  /password|secret|token/i.test(name) ? 'something else' : valueText(value);
+  /password|secret|token/i.test(name) ? 'an invalid value' : valueText(value);
 
 /** Nested values are not written out: their depth has no limit. */
 const valueText = (value: unknown): string =>
@@ -256,11 +257,14 @@ function parse(text: string, name: string): object {
   } catch (error) {
     // The rest of the message may quote secrets.
     const at = /position (\d+)/.exec(error instanceof Error ? error.message : '')?.[1];
-    const line = at === undefined ? '' : ` from line ${text.slice(0, Number(at)).split('\n').length} on`;
-    throw new UsageError(`${name} is no JSON${line}`, 'correct it, or take the file that a MinIO wrote');
+    const line = at === undefined ? '' : ` at line ${text.slice(0, Number(at)).split('\n').length}`;
+    throw new UsageError(
+      `${name} is not valid JSON${line}`,
+      'correct the file, or use the original file written by MinIO',
+    );
   }
   if (isObject(document)) return document;
-  throw new UsageError(`${name} has no settings in it`, 'it must begin with { and have a "version"');
+  throw new UsageError(`${name} contains no settings`, 'the file must be a JSON object with a "version" field');
 }
 
 function versionOf(document: object, name: string): number {

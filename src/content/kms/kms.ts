@@ -72,7 +72,8 @@ export function requireKms(kms: Kms | undefined): Kms {
 export const keyMissing = (keyName: string, state: string): StorageError =>
   new StorageError(
     'kms-key-missing',
-    `The KMS key "${keyName}" is needed, and MINIO_KMS_SECRET_KEY ${state}; set it (until 2021: MINIO_KMS_MASTER_KEY) to ${keyName}:KEY as the MinIO server had it`,
+    `The KMS key "${keyName}" is required, but MINIO_KMS_SECRET_KEY ${state}; set it (until 2021: ` +
+      `MINIO_KMS_MASTER_KEY) to ${keyName}:KEY, the value that the MinIO server used`,
   );
 
 /** As clients and buckets name a key: with or without `arn:aws:kms:` before it. */

@@ -80,7 +80,7 @@ class MasterKey extends OwnKey {
   make(): DataKey {
     throw new StorageError(
       'kms-key-missing',
-      'MINIO_KMS_MASTER_KEY only opens what old releases sealed: set MINIO_KMS_SECRET_KEY to have something sealed',
+      'MINIO_KMS_MASTER_KEY only decrypts data from old releases: set MINIO_KMS_SECRET_KEY to encrypt new data',
     );
   }
 }
@@ -101,14 +101,17 @@ class OwnKeys implements Kms {
 
   newDataKey(context: KmsContext, keyName = this.defaultKey): DataKey {
     if (keyName !== this.defaultKey)
-      throw new StorageError('kms-key-unknown', `There is no key "${keyName}": the server has "${this.defaultKey}".`);
+      throw new StorageError(
+        'kms-key-unknown',
+        `The key "${keyName}" does not exist: the server's key is "${this.defaultKey}".`,
+      );
     return this.newest.make(context);
   }
 
   openDataKey(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array {
     const keys = [this.newest, ...this.older];
     if (keyName !== '' && keys.every(({ name }) => name !== keyName))
-      throw keyMissing(keyName, `holds the key ${keys.map(({ name }) => `"${name}"`).join(', ')}`);
+      throw keyMissing(keyName, `contains the key ${keys.map(({ name }) => `"${name}"`).join(', ')}`);
     let failure: unknown;
     for (const key of keys) {
       try {
@@ -122,10 +125,11 @@ class OwnKeys implements Kms {
   }
 
   createKey(keyName: string): void {
-    if (keyName === this.defaultKey) throw new StorageError('kms-key-exists', `There is a key "${keyName}".`);
+    if (keyName === this.defaultKey) throw new StorageError('kms-key-exists', `The key "${keyName}" already exists.`);
     throw new StorageError(
       'kms-unsupported',
-      `The server has the one key of MINIO_KMS_SECRET_KEY, "${this.defaultKey}": keys are made where a KES server has them.`,
+      `Creating keys requires a KES server. This server has only the static key "${this.defaultKey}" from ` +
+        'MINIO_KMS_SECRET_KEY.',
     );
   }
 
@@ -172,8 +176,8 @@ export function parseKmsKeys({ secret = '', master = '' }: KmsTexts): Kms | unde
     const key = Buffer.from(text, 'base64');
     if (name === '' || key.length !== KEY_BYTES)
       throw new UsageError(
-        'MINIO_KMS_SECRET_KEY holds no key',
-        'set it to NAME:KEY, where KEY is 32 bytes in base64, as the MinIO server had it',
+        'MINIO_KMS_SECRET_KEY is not a valid key',
+        "set it to NAME:KEY, where KEY is 32 bytes in base64; when migrating, use the MinIO server's value",
       );
     keys.push(new SecretKey(name, key));
   }
@@ -181,8 +185,8 @@ export function parseKmsKeys({ secret = '', master = '' }: KmsTexts): Kms | unde
     const { name, text } = halvesOf(master);
     if (name === '' || !/^[0-9a-f]{64}$/i.test(text))
       throw new UsageError(
-        'MINIO_KMS_MASTER_KEY holds no key',
-        'set it to NAME:KEY, where KEY is 64 hexadecimal digits, as the MinIO server had it',
+        'MINIO_KMS_MASTER_KEY is not a valid key',
+        "set it to the MinIO server's value: NAME:KEY, where KEY is 64 hexadecimal digits",
       );
     keys.push(new MasterKey(name, Buffer.from(text, 'hex')));
   }
@@ -207,7 +211,7 @@ function parseCiphertext(ciphertext: Uint8Array): Ciphertext {
   const old = parseOld(ciphertext);
   if (old !== undefined) return old;
   const end = ciphertext.length - IV_BYTES - NONCE_BYTES;
-  if (end < TAG_BYTES) throw new StorageError('content-corrupt', 'The data key kept with the object is too short');
+  if (end < TAG_BYTES) throw new StorageError('content-corrupt', 'The data key stored with the object is too short');
   return {
     cipher: 'aes-256-gcm',
     bytes: ciphertext.subarray(0, end),

@@ -30,18 +30,18 @@ export function kmsSettings(environment: Environment, authorities: readonly stri
   const own = OWN.find((name) => valueOf(name) !== undefined);
   if (own !== undefined)
     throw new UsageError(
-      `there are keys from two places: ${own} and ${KES}*`,
-      'unset the one that the MinIO server did not have: it starts with one of them only',
+      `conflicting KMS settings: both ${own} and ${KES}* are set`,
+      'unset the one that the MinIO server did not use; only one KMS can be configured',
     );
   const needed = (name: string, meaning: string): string => {
     const value = valueOf(KES + name);
     if (value !== undefined) return value;
-    throw new UsageError(`${KES}${name} is missing, while others of ${KES}* are set`, `set it to ${meaning}`);
+    throw new UsageError(`${KES}${name} is required when other ${KES}* variables are set`, `set it to ${meaning}`);
   };
   return {
     kes: {
       endpoints: endpointsIn(needed('ENDPOINT', 'https://HOST:7373')),
-      keyName: needed('KEY_NAME', 'the name of the key that seals where none is named'),
+      keyName: needed('KEY_NAME', 'the name of the default encryption key'),
       credentials: credentialsIn((name) => valueOf(KES + name), needed),
       authorities,
       authorityPath: valueOf(`${KES}CAPATH`),
@@ -65,8 +65,8 @@ function endpointsIn(text: string): readonly string[] {
   const wrong = endpoints.find((one) => !one.startsWith('https://') || !URL.canParse(one));
   if (wrong === undefined && endpoints.length > 0) return endpoints;
   throw new UsageError(
-    `${KES}ENDPOINT names "${wrong ?? text}", which is no https address`,
-    'write https://HOST:7373, with commas between several, or a range such as https://kes{1...3}:7373',
+    `${KES}ENDPOINT contains "${wrong ?? text}", which is not an https URL`,
+    'use https://HOST:7373, a comma-separated list, or a range such as https://kes{1...3}:7373',
   );
 }
 
@@ -78,16 +78,13 @@ function credentialsIn(
   const ofFiles = ['CERT_FILE', 'KEY_FILE', 'KEY_PASSWORD'].find((name) => valueOf(name) !== undefined);
   if (apiKey === undefined)
     return {
-      certFile: needed(
-        'CERT_FILE',
-        'the certificate that the KES server knows this one by, or set MINIO_KMS_KES_API_KEY',
-      ),
+      certFile: needed('CERT_FILE', 'the client certificate for the KES server, or set MINIO_KMS_KES_API_KEY'),
       keyFile: needed('KEY_FILE', 'the private key of MINIO_KMS_KES_CERT_FILE'),
       password: valueOf('KEY_PASSWORD'),
     };
   if (ofFiles === undefined) return { apiKey };
   throw new UsageError(
-    `${KES}API_KEY and ${KES}${ofFiles} are both set, and the server can show one certificate only`,
+    `${KES}API_KEY and ${KES}${ofFiles} are both set, but the server can present only one client certificate`,
     'unset one of them',
   );
 }

@@ -73,7 +73,7 @@ export class Content {
     if (keys.customer !== undefined && kind !== 'SSE-C') {
       throw new StorageError(
         'customer-key-needless',
-        `${name.bucket}/${name.key} was not encrypted with a key of its client`,
+        `${name.bucket}/${name.key} is not encrypted with a customer-provided key (SSE-C)`,
         name,
       );
     }
@@ -184,5 +184,5 @@ export class Content {
 }
 
 function wrongSize(partNumber: number): StorageError {
-  return new StorageError('content-corrupt', `Part ${partNumber} holds another number of bytes than its metadata says`);
+  return new StorageError('content-corrupt', `The size of part ${partNumber} does not match its metadata`);
 }

@@ -35,7 +35,7 @@ export async function* openPackages(
       if (damage !== undefined) throw damage;
     }
   }
-  if (at < end) throw damaged('it ends too early');
+  if (at < end) throw damaged('the stream is truncated');
 }
 
 /** Finds the whole packages in pieces of any size. */

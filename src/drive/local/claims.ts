@@ -56,9 +56,13 @@ export class DriveClaims {
     this.#held.set(drive.endpoint, { name, socket, isMarked: false });
     const note = await readNote(drive);
     if (note === undefined || isGone(note, await this.#self)) return;
-    this.log.info(`a server on ${note.host} had the drive ${drive.endpoint}; looking whether it still runs`, {
-      drive: drive.endpoint,
-    });
+    this.log.info(
+      `drive ${drive.endpoint} was last used by a server on ${note.host}; checking whether that server is still ` +
+        'running',
+      {
+        drive: drive.endpoint,
+      },
+    );
     if (!(await isAnswered(drive))) return;
     await this.#drop(drive.endpoint);
     throw inUse(drive, `process ${note.process} on ${note.host}`);
@@ -186,7 +190,8 @@ function ignoreFailure(error: unknown): void {
 
 function inUse({ endpoint }: Drive, who: string): UsageError {
   return new UsageError(
-    `the drive ${endpoint} is served already, by ${who}`,
-    'two servers on one drive would destroy what the other writes: stop that one first, or give other drives; with --read-only both may run',
+    `drive ${endpoint} is already in use by ${who}`,
+    "two servers on one drive would overwrite each other's data: stop the other server, use other drives, or " +
+      'start with --read-only',
   );
 }

@@ -59,7 +59,7 @@ export class LocalDataReader implements DataReader {
   }
 
   async #read(call: 'readData' | 'readFrame', partNumber: number, offset: number, target: Uint8Array): Promise<void> {
-    if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a data dir that was closed');
+    if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a closed data directory');
     const bytes = await this.link.call(call, [this.reader, partNumber, offset, sharedRef(target) ?? target.length]);
     if (bytes !== undefined) target.set(bytes);
   }

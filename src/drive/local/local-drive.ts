@@ -59,7 +59,7 @@ export class LocalDrive implements Drive {
 
   /** Starts the drive's thread. The folder need not be there yet: calls then say `drive-not-found` until it is. */
   constructor(folder: string, options: LocalDriveOptions = {}) {
-    if (options.isReadOnly !== true) requirePosix(`write to the drive ${folder}`);
+    if (options.isReadOnly !== true) requirePosix(`write to drive ${folder}`);
     const thread = (options.startThread ?? startOwnThread)({
       root: folder,
       arena: arenaMemory(),

@@ -64,7 +64,7 @@ export class StagedOrder {
     }
     throw new StorageError(
       'drive-timeout',
-      `a change of ${staged.object} came too late on drive ${this.endpoint}: a later one has been staged`,
+      `a change to ${staged.object} arrived too late on drive ${this.endpoint}: a newer change is already staged`,
       { drive: this.endpoint },
     );
   }

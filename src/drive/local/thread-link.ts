@@ -73,7 +73,7 @@ export class ThreadLink {
   ) {
     worker.on('message', (batch: AnswerBatch) => this.#receive(batch));
     worker.on('error', (error) => this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`));
-    worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has ended`));
+    worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has exited`));
     this.#probeTimer = setInterval(() => {
       if (this.state !== 'online') this.#probe();
     }, PROBE_INTERVAL_MS);
@@ -198,10 +198,10 @@ export class ThreadLink {
     if (this.#isHung)
       return this.#error(
         'drive-faulty',
-        `drive ${this.drive} does not answer: a call took longer than ${this.deadlineMs} ms`,
+        `drive ${this.drive} is not responding: a call took longer than ${this.deadlineMs} ms`,
       );
     if (this.#pending.size >= CALLS_MAX)
-      return this.#error('drive-timeout', `drive ${this.drive} has ${CALLS_MAX} calls waiting already`);
+      return this.#error('drive-timeout', `drive ${this.drive} already has ${CALLS_MAX} calls queued`);
     return undefined;
   }
 
@@ -232,7 +232,8 @@ export class ThreadLink {
       pending.reject(
         this.#error(
           'drive-timeout',
-          `drive ${this.drive} did not answer ${pending.name} within ${this.deadlineMs} ms: look for a hung file system`,
+          `drive ${this.drive} did not respond to ${pending.name} within ${this.deadlineMs} ms: check for a ` +
+            'hung file system',
         ),
       );
     }

@@ -43,7 +43,7 @@ export class RemoteShardWriter implements ShardWriter {
   }
 
   async abort(): Promise<void> {
-    this.#failure ??= new StorageError('file-not-found', 'cannot write to a part file that was given up');
+    this.#failure ??= new StorageError('file-not-found', 'cannot write to an aborted part file');
     try {
       await this.#send('abortPart', []);
     } catch {
@@ -160,5 +160,5 @@ export class RemoteDataReader implements DataReader {
 }
 
 function closed(): StorageError {
-  return new StorageError('file-not-found', 'cannot read from a data dir that was closed');
+  return new StorageError('file-not-found', 'cannot read from a closed data directory');
 }

@@ -318,6 +318,6 @@ function checkUnicode(text: string): void {
   if (/\p{Surrogate}/u.test(text))
     throw new StorageError(
       'file-name-invalid',
-      `cannot use ${JSON.stringify(text)} as a name: it holds half a character`,
+      `cannot use ${JSON.stringify(text)} as a name: it contains an unpaired surrogate`,
     );
 }

@@ -115,13 +115,13 @@ class DriveHost {
   owned([path, id]: DriveAddress): Drive {
     const drive = this.drives.find(path);
     if (drive === undefined)
-      throw new StorageError('drive-not-found', `this node has no drive ${path} in use`, { drive: path });
+      throw new StorageError('drive-not-found', `drive ${path} is not in use on this node`, { drive: path });
     // The caller's quorum came first; this node's own comes to the same, or will say so.
     if (drive.id === undefined && id !== null) drive.attach(id);
     if (drive.id !== (id ?? undefined))
       throw new StorageError(
         'drive-foreign',
-        `drive ${path} carries the id ${drive.id ?? 'of nobody'}, expected ${id ?? 'none'}`,
+        `drive ${path} has the ID ${drive.id ?? '(unformatted)'}, expected ${id ?? 'none'}`,
         { drive: path },
       );
     return drive;
@@ -178,7 +178,7 @@ class DriveHost {
     if (file?.position !== position || file.drive !== drive) {
       throw new StorageError(
         'drive-faulty',
-        `a piece of a part file came for byte ${position}, expected ${file?.position ?? 0}`,
+        `received part file data at offset ${position}, expected ${file?.position ?? 0}`,
         { drive: path },
       );
     }
@@ -207,11 +207,11 @@ class DriveHost {
     const [path, id, number, partNumber, offset, length] = payload as ReadPayload;
     const open = this.#session(caller).readers.get(number);
     if (open === undefined || open.drive !== this.owned([path, id]))
-      throw new StorageError('drive-not-found', `drive ${path} was opened anew`, { drive: path });
+      throw new StorageError('drive-not-found', `drive ${path} was reopened`, { drive: path });
     if (!(length >= 0 && length <= SHARD_BYTES_MAX))
       throw new StorageError(
         'drive-faulty',
-        `${length} bytes of a part file were asked for at once, ${SHARD_BYTES_MAX} are the most`,
+        `a read of ${length} bytes from a part file exceeds the limit of ${SHARD_BYTES_MAX}`,
         { drive: path },
       );
     const memory = sharedMemory.take(valueBytes + length);

@@ -64,7 +64,7 @@ export class Answering {
   #fail(id: number, error: unknown): void {
     if (id === 0) return;
     this.#announce();
-    this.#answers.push([id, 'failure', describe(driveFailure(error, 'answer a call', this.#root))]);
+    this.#answers.push([id, 'failure', describe(driveFailure(error, 'handle a call', this.#root))]);
   }
 
   #announce(): void {

@@ -42,14 +42,14 @@ export class MissedNotes {
     this.root.check();
     const content = path === '' ? checkName(volume) : `${checkName(volume)}/${checkPath(path)}`;
     const name = noteName({ volume, path });
-    guarded(`note a missed change of ${content}`, this.root.path, () => {
+    guarded(`record a missed write to ${content}`, this.root.path, () => {
       for (const slot of slots) this.#noteFor(slot, name, content);
     });
   }
 
   list(limit: number): MissedChanges[] {
     this.root.check();
-    return guarded('list missed changes', this.root.path, () =>
+    return guarded('list heal journal entries', this.root.path, () =>
       namesIn(this.#folder).flatMap((slotName): MissedChanges[] => {
         const slot = Number(slotName);
         if (!Number.isInteger(slot)) return [];
@@ -77,7 +77,7 @@ export class MissedNotes {
     const name = noteName(changed);
     const isThere = (slot: string, file: string): boolean =>
       lstatSync(`${this.#folder}/${slot}/${file}`, { throwIfNoEntry: false }) !== undefined;
-    return guarded('look for missed changes', this.root.path, () =>
+    return guarded('check the heal journal', this.root.path, () =>
       namesIn(this.#folder).flatMap((slot) => (isThere(slot, name) || isThere(slot, ALL) ? [Number(slot)] : [])),
     );
   }
@@ -87,7 +87,7 @@ export class MissedNotes {
     const folder = this.#slotFolder(slot);
     this.#counts.delete(slot);
     if (names === 'all') return this.removals.tree(folder);
-    guarded('forget missed changes', this.root.path, () => {
+    guarded('remove heal journal entries', this.root.path, () => {
       for (const changed of names) unlinkIfThere(`${folder}/${noteName(changed)}`);
     });
   }

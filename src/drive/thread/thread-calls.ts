@@ -105,7 +105,7 @@ export class ThreadCalls {
   answer(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
     if (this.isReadOnly && WRITING.has(name))
-      throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened for reading only`, {
+      throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened read-only`, {
         drive: this.#root.path,
       });
     switch (name) {

@@ -30,7 +30,7 @@ export class Volumes {
   info(): DriveInfo {
     const { root } = this;
     root.check();
-    return guarded('measure the file system', root.path, () => {
+    return guarded('read file system usage', root.path, () => {
       const fs = statfsSync(root.path);
       const { dev: deviceId, ino: folderInode } = statSync(root.path);
       return {
@@ -54,15 +54,17 @@ export class Volumes {
       await this.syncs.folder(root.path);
     } catch (error) {
       if (isErrno(error, 'EEXIST'))
-        throw new StorageError('volume-exists', `volume ${volume} exists on drive ${root.path}`, { drive: root.path });
-      throw root.failureIn(volume, `make volume ${volume}`, error);
+        throw new StorageError('volume-exists', `volume ${volume} already exists on drive ${root.path}`, {
+          drive: root.path,
+        });
+      throw root.failureIn(volume, `create volume ${volume}`, error);
     }
   }
 
   stat(volume: string): VolumeInfo {
     const { root } = this;
     root.check();
-    return root.inVolume(volume, `look at volume ${volume}`, () => {
+    return root.inVolume(volume, `stat volume ${volume}`, () => {
       const stat = statSync(root.folderOf(volume), { throwIfNoEntry: false });
       if (stat?.isDirectory() !== true) throw root.missing(volume, `volume ${volume}`);
       return {
@@ -134,7 +136,7 @@ export class Volumes {
       if (isErrno(error, 'ENOTDIR', 'EISDIR')) {
         throw new StorageError(
           'file-access-denied',
-          `cannot write ${volume}/${path} on drive ${root.path}: a folder or file is in its place`,
+          `cannot write ${volume}/${path} on drive ${root.path}: a directory or file conflicts with the path`,
           { drive: root.path },
         );
       }

@@ -67,7 +67,7 @@ export class MsgpackReader {
   /** An integer that counts or measures something. */
   size(): number {
     const value = this.int();
-    if (value < 0) throw corrupt(`a size of ${value} stands at byte ${this.#offset}`);
+    if (value < 0) throw corrupt(`invalid size ${value} at byte ${this.#offset}`);
     return value;
   }
 
@@ -79,7 +79,7 @@ export class MsgpackReader {
     scratch.setInt32(0, this.#u32());
     scratch.setInt32(4, this.#u32());
     const value = scratch.getBigInt64(0);
-    if (tag === 0xcf && value < 0n) throw corrupt(`a number beyond 2^63 stands at byte ${this.#offset - 8}`);
+    if (tag === 0xcf && value < 0n) throw corrupt(`the number at byte ${this.#offset - 8} exceeds 2^63`);
     return value;
   }
 
@@ -107,7 +107,7 @@ export class MsgpackReader {
   /** The place of a byte string of exactly `length` bytes, which is passed over. */
   fixedBin(length: number): number {
     const actual = this.#binLength();
-    if (actual !== length) throw corrupt(`${actual} bytes stand before byte ${this.#offset} where ${length} belong`);
+    if (actual !== length) throw corrupt(`found ${actual} bytes before byte ${this.#offset}, expected ${length}`);
     const start = this.#offset;
     this.#offset += length;
     return start;
@@ -175,7 +175,8 @@ export class MsgpackReader {
   /** MinIO's time extension, as nanoseconds since 1970 (the zero time of Go lies in year 1). */
   time(): bigint {
     const tag = this.#byte();
-    if (tag !== 0xc7 || this.#byte() !== 12 || this.#byte() !== TIME_EXTENSION) throw this.#unexpected('a time', tag);
+    if (tag !== 0xc7 || this.#byte() !== 12 || this.#byte() !== TIME_EXTENSION)
+      throw this.#unexpected('a timestamp', tag);
     scratch.setInt32(0, this.#u32());
     scratch.setInt32(4, this.#u32());
     const seconds = scratch.getBigInt64(0);
@@ -282,7 +283,7 @@ export class MsgpackReader {
     if (tag === 0xd9) return this.#within(this.#byte());
     if (tag === 0xda) return this.#within(this.#u16());
     if (tag === 0xdb) return this.#within(this.#u32());
-    throw this.#unexpected('a text', tag);
+    throw this.#unexpected('a string', tag);
   }
 
   #binLength(): number {
@@ -330,12 +331,12 @@ export class MsgpackReader {
   }
 
   #unexpected(wanted: string, tag: number): Error {
-    return corrupt(`${wanted} belongs before byte ${this.#offset}, tag ${tag.toString(16)} is there`);
+    return corrupt(`expected ${wanted} before byte ${this.#offset}, found tag ${tag.toString(16)}`);
   }
 }
 
 function safe(value: number): number {
-  if (!Number.isSafeInteger(value)) throw corrupt('a number beyond 2^53 stands where a size or count belongs');
+  if (!Number.isSafeInteger(value)) throw corrupt('a size or count exceeds 2^53');
   return value;
 }
 

@@ -54,7 +54,7 @@ export function decodeRecord(record: Uint8Array): Version {
   }
   const kind = typeOfNumber(type);
   if (version?.kind !== (kind === 'legacy' ? 'object' : kind))
-    throw corrupt(`the record of a version of type ${kind} holds none`);
+    throw corrupt(`a version record of type ${kind} is empty`);
   return writtenBy === undefined ? version : { ...version, writtenBy };
 }
 
@@ -125,11 +125,10 @@ function decodeObject(reader: MsgpackReader): ObjectVersion {
         reader.skip();
     }
   }
-  if (versionId === '') throw corrupt('an object version has no id');
-  if (algorithm !== 1) throw corrupt(`an object version names the unknown erasure algorithm ${algorithm}`);
-  if (checksumAlgorithm !== 1)
-    throw corrupt(`an object version names the unknown bitrot algorithm ${checksumAlgorithm}`);
-  if (modTimeNs <= 0n) throw corrupt('an object version has no mod time');
+  if (versionId === '') throw corrupt('an object version has no ID');
+  if (algorithm !== 1) throw corrupt(`an object version has the unknown erasure algorithm ${algorithm}`);
+  if (checksumAlgorithm !== 1) throw corrupt(`an object version has the unknown bitrot algorithm ${checksumAlgorithm}`);
+  if (modTimeNs <= 0n) throw corrupt('an object version has no modification time');
   const erasure = checkLayout({ dataShards, parityShards, blockSizeBytes, distribution });
   return { kind: 'object', versionId, modTimeNs, size, dataDir, erasure, parts: joinParts(parts), metaUser, metaSys };
 }
@@ -164,12 +163,12 @@ function joinParts({ numbers, sizes, actualSizes, etags, indexes }: PartColumns)
   };
   if (sizes.length !== numbers.length)
     throw corrupt(`an object version has ${numbers.length} parts and ${sizes.length} sizes`);
-  check('client sizes', actualSizes);
+  check('actual sizes', actualSizes);
   check('etags', etags);
   check('indexes', indexes);
   return numbers.map((number, i) => {
     const size = sizes[i] ?? 0;
-    if (number < 1 || size < 0) throw corrupt(`an object version has a part ${number} of ${size} bytes`);
+    if (number < 1 || size < 0) throw corrupt(`an object version has an invalid part: number ${number}, ${size} bytes`);
     const etag = etags?.[i] ?? '';
     const index = indexes?.[i];
     const part: ObjectPart = { number, size, actualSize: actualSizes?.[i] ?? -1 };
@@ -197,7 +196,7 @@ function decodeDeleteMarker(reader: MsgpackReader): DeleteMarker {
         reader.skip();
     }
   }
-  if (versionId === '') throw corrupt('a delete marker has no id');
+  if (versionId === '') throw corrupt('a delete marker has no ID');
   return { kind: 'delete-marker', versionId, modTimeNs, metaSys, isFree: isFreeVersion(metaSys) };
 }
 

@@ -50,10 +50,7 @@ const writer = new MsgpackWriter(4096);
  * other drives of the set, withShardIndex makes their entries from this one. Legacy versions are never encoded anew.
  */
 export function encodeVersion(version: Version, options: { readonly shardIndex: number }): XlVersionEntry {
-  assert(
-    version.kind !== 'object' || version.dataDir !== LEGACY_DATA_DIR,
-    'a legacy version is kept as it is, never encoded anew',
-  );
+  assert(version.kind !== 'object' || version.dataDir !== LEGACY_DATA_DIR, 'a legacy version is never re-encoded');
   const header = headerOf(version, signatureOfVersion(version));
   writer.reset();
   writer.mapLength(3);

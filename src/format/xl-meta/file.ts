@@ -197,7 +197,7 @@ function findSections(source: Uint8Array): Sections {
   const major = isTextual ? 1 : bytes.readUInt16LE(4);
   const minor = isTextual ? 0 : bytes.readUInt16LE(6);
   if (major !== 1 || minor > MINOR)
-    throw corrupt(`xl.meta is of version ${major}.${minor}; 1.0 to 1.${MINOR} are known`);
+    throw corrupt(`xl.meta has the unsupported version ${major}.${minor}; expected 1.0 to 1.${MINOR}`);
   if (minor === 0) return { bytes, minor, indexStart: 8, indexEnd: bytes.length, inlineStart: Infinity };
   const { start, length } = binHead(bytes);
   const indexEnd = start + length;
@@ -226,7 +226,9 @@ function checkedSections(source: Uint8Array): Sections {
   const sections = findSections(source);
   const { bytes, minor, indexStart, indexEnd } = sections;
   if (indexEnd > bytes.length || (minor >= 2 && sections.inlineStart > bytes.length)) {
-    throw corrupt(`xl.meta is cut off: ${bytes.length} bytes are there, its index alone takes ${sections.inlineStart}`);
+    throw corrupt(
+      `xl.meta is truncated: it has ${bytes.length} bytes, but its index alone requires ${sections.inlineStart}`,
+    );
   }
   if (minor >= 2) {
     const stored = new MsgpackReader(bytes, indexEnd).int();
@@ -253,9 +255,9 @@ function parseIndexed(reader: MsgpackReader): XlVersionEntry[] {
   const headerVersion = reader.size();
   const metadataVersion = reader.size();
   if (headerVersion < 1 || headerVersion > HEADER_VERSION)
-    throw corrupt(`xl.meta has headers of version ${headerVersion}; 1 to ${HEADER_VERSION} are known`);
+    throw corrupt(`xl.meta has the unsupported header version ${headerVersion}; expected 1 to ${HEADER_VERSION}`);
   if (metadataVersion < 1 || metadataVersion > METADATA_VERSION) {
-    throw corrupt(`xl.meta has records of version ${metadataVersion}; 1 to ${METADATA_VERSION} are known`);
+    throw corrupt(`xl.meta has the unsupported record version ${metadataVersion}; expected 1 to ${METADATA_VERSION}`);
   }
   const versions: XlVersionEntry[] = [];
   for (let left = reader.size(); left > 0; left--) {

@@ -44,7 +44,7 @@ export function typeNumber(type: XlVersionType): number {
 /** The type of a number found on a drive. Throws metadata-corrupt for an unknown one. */
 export function typeOfNumber(value: number): XlVersionType {
   const type = TYPE_NAMES[value];
-  if (type === undefined) throw corrupt(`there is a version of the unknown type ${value}`);
+  if (type === undefined) throw corrupt(`a version has the unknown type ${value}`);
   return type;
 }
 
@@ -53,7 +53,7 @@ export function parseHeader(bytes: Buffer, start: number, end: number): XlVersio
   if (isUsual(bytes, start, end)) return headerAt(bytes, start);
   const reader = new MsgpackReader(bytes, start, end);
   const length = reader.arrayLength();
-  if (length !== 7) throw corrupt(`a version header has ${length} elements, 7 belong there`);
+  if (length !== 7) throw corrupt(`a version header has ${length} elements, expected 7`);
   const versionId = reader.versionId();
   const modTimeNs = reader.int64();
   const at = reader.fixedBin(4);

@@ -18,7 +18,9 @@ export function checkLayout(layout: ErasureLayout): ErasureLayout {
   let seen = 0;
   for (const index of distribution) if (index >= 1 && index <= count) seen |= 1 << index;
   if (distribution.length !== count || seen !== (1 << (count + 1)) - 2) {
-    throw corrupt(`an object version spreads ${count} shards over the drives as [${distribution.slice(0, 20).join()}]`);
+    throw corrupt(
+      `an object version has an invalid distribution for ${count} shards: [${distribution.slice(0, 20).join()}]`,
+    );
   }
   return layout;
 }

@@ -264,7 +264,7 @@ function decodeChecksums(reader: MsgpackReader): Map<number, FileHash> {
       else return false;
       return true;
     });
-    if (!HASH_ALGORITHMS.has(kind)) throw corrupt(`a legacy version names the unknown bitrot algorithm ${kind}`);
+    if (!HASH_ALGORITHMS.has(kind)) throw corrupt(`a legacy version has the unknown bitrot algorithm ${kind}`);
     const algorithm = HASH_ALGORITHMS.get(kind);
     if (algorithm === undefined) continue;
     if (hash.length !== FILE_HASH_SIZES[algorithm])

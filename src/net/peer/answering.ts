@@ -82,24 +82,24 @@ export class AnsweringConnection {
   #message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void {
     if (kind === KIND.facts) return this.#agree(decodeValue(head));
     if (kind === KIND.refuse) return this.events.refused(String(decodeValue(head)));
-    if (!this.#isAgreed) throw new ProtocolError('a call before the facts');
+    if (!this.#isAgreed) throw new ProtocolError('a call arrived before the node information');
     if (kind === KIND.call) return this.#call(id, head, data);
     if (kind === KIND.open) return this.#open(id, head);
     const stream = this.#incoming.get(id)?.stream;
     if (kind === KIND.item) return stream?.receive(head);
     if (kind === KIND.end) return stream?.ended(false);
-    throw new ProtocolError('an answer from the side that calls');
+    throw new ProtocolError('unexpected response from the calling side');
   }
 
   #frame(kind: number, id: number, body: Buffer): void {
     const incoming = this.#incoming.get(id);
     if (kind === KIND.credit) {
-      if (body.length !== 4) throw new ProtocolError('a credit of a wrong length');
+      if (body.length !== 4) throw new ProtocolError('invalid credit frame length');
       incoming?.stream?.credited(body.readUInt32BE());
     } else if (kind === KIND.cancel) {
       this.#channel.drop(id);
       incoming?.abort();
-      incoming?.stream?.fail(new PeerError('unreachable', `node ${this.#caller.node} gave the stream up`));
+      incoming?.stream?.fail(new PeerError('unreachable', `node ${this.#caller.node} canceled the stream`));
     }
   }
 
@@ -121,9 +121,7 @@ export class AnsweringConnection {
       this.#giveBack(data);
       this.#fail(
         id,
-        handler === undefined
-          ? this.#unknown(operation)
-          : new PeerError('late', 'this node has too many calls waiting already'),
+        handler === undefined ? this.#unknown(operation) : new PeerError('late', 'this node has too many queued calls'),
       );
       return;
     }
@@ -159,9 +157,7 @@ export class AnsweringConnection {
     if (handler === undefined || this.#streamCount >= STREAMS_MAX) {
       this.#fail(
         id,
-        handler === undefined
-          ? this.#unknown(operation)
-          : new PeerError('late', 'this node has too many streams open already'),
+        handler === undefined ? this.#unknown(operation) : new PeerError('late', 'this node has too many open streams'),
       );
       return;
     }
@@ -194,10 +190,10 @@ export class AnsweringConnection {
   }
 
   #begin(id: number, head: Uint8Array): { readonly operation: string; readonly payload: unknown } {
-    if (this.#incoming.has(id)) throw new ProtocolError('two calls of one id');
+    if (this.#incoming.has(id)) throw new ProtocolError('duplicate call ID');
     const value = decodeValue(head);
     if (!Array.isArray(value) || value.length !== 2 || typeof value[0] !== 'string')
-      throw new ProtocolError('a call without an operation');
+      throw new ProtocolError('a call has no operation');
     return { operation: value[0], payload: value[1] as unknown };
   }
 
@@ -215,7 +211,7 @@ export class AnsweringConnection {
     if (isSent) return;
     if (value instanceof DataAnswer) value.release();
     // Nobody is left to hear it, or who asked takes nothing: the connection cannot be kept without the answer.
-    this.#channel.close('it does not take its answers');
+    this.#channel.close('the peer is not reading its responses');
   }
 
   #fail(id: number, error: unknown): void {
@@ -223,11 +219,11 @@ export class AnsweringConnection {
   }
 
   #unknown(operation: string): PeerError {
-    return new PeerError('unsupported', `this node does not know ${operation}: it runs an older release`);
+    return new PeerError('unsupported', `this node does not support ${operation}: it runs an older release`);
   }
 
   #memory(kind: MessageKind, bytes: number): Uint8Array {
-    if (kind !== KIND.call) throw new ProtocolError('data with what is no call');
+    if (kind !== KIND.call) throw new ProtocolError('data attached to a message that is not a call');
     this.#heldBytes += bytes;
     return sharedMemory.take(bytes);
   }

@@ -72,7 +72,7 @@ export async function dial(
     const text = String(response.headers[HELLO_HEADER]);
     const hello = parseHello(text);
     if (hello?.version !== PEER_VERSION || hello.node !== address.node || hello.to !== node || hello.lane !== lane)
-      throw new RefusedError('what answers there is no node of this cluster');
+      throw new RefusedError('the peer is not a node of this cluster');
     const handshake = new Handshake(
       key,
       { dialing: own, answering: text },
@@ -82,15 +82,15 @@ export async function dial(
     const answer = await readExactly(socket, VERDICT_BYTES, limit);
     const verdict = answer[0] ?? 0;
     if (verdict === VERDICT.credentials || !isSameProof(answer.subarray(1), handshake.answeringProof(verdict))) {
-      throw new RefusedError(
-        'it has other root credentials than this node, or something between the nodes changes what they say',
-      );
+      throw new RefusedError('the peer has different root credentials, or traffic between the nodes is being modified');
     }
     const aheadMs = hello.timeMs - midpointMs;
     if (verdict === VERDICT.clock || Math.abs(aheadMs) > timeouts.clockRefuseMs)
-      throw new RefusedError(`its clock is ${describeSkew(aheadMs)} this node's; set the clocks of both by NTP`);
+      throw new RefusedError(
+        `the peer's clock is ${describeSkew(aheadMs)} this node's; synchronize both clocks with NTP`,
+      );
     if (verdict !== VERDICT.welcome)
-      throw new RefusedError('it refuses this node for a reason that this release does not know');
+      throw new RefusedError('the peer rejected this node for a reason that this release does not recognize');
     return { socket, hello, keys: handshake.sealKeys() };
   } catch (error) {
     socket.destroy();
@@ -128,7 +128,7 @@ function upgrade(
       request.destroy();
       reject(refusalOf(response));
     });
-    request.on('error', (error) => reject(signal.aborted ? new Error('it did not answer in time') : error));
+    request.on('error', (error) => reject(signal.aborted ? new Error('the peer did not respond in time') : error));
     request.end();
   });
 }
@@ -136,9 +136,12 @@ function upgrade(
 function refusalOf({ statusCode, headers }: IncomingMessage): Error {
   if (statusCode === 426)
     return new RefusedError(
-      `it speaks version ${String(headers[HELLO_HEADER])} of the protocol between nodes, this node version ${PEER_VERSION}: run the same release on all nodes`,
+      `the peer uses internode protocol version ${String(headers[HELLO_HEADER])}, but this node uses version ` +
+        `${PEER_VERSION}: run the same release on all nodes`,
     );
   if (statusCode === 421)
-    return new RefusedError('it is another node than the endpoints say: all nodes must name the same hosts');
-  return new Error(`what answers there takes no nodes (status ${statusCode ?? 0})`);
+    return new RefusedError('the peer is not the node specified in the endpoints: all nodes must list the same hosts');
+  return new Error(
+    `the peer rejected the internode connection (HTTP ${statusCode ?? 0}); check that it runs mts in cluster mode`,
+  );
 }

@@ -130,7 +130,7 @@ export class DialedConnection {
       case KIND.refuse:
         return this.events.refused(String(decodeValue(head)));
       default:
-        throw new ProtocolError('a call from the side that answers');
+        throw new ProtocolError('unexpected call from the responding side');
     }
   }
 
@@ -138,7 +138,7 @@ export class DialedConnection {
     if (kind === KIND.cancel)
       this.#streams.get(id)?.fail(new PeerError('unreachable', `node ${this.node} cancelled the stream`));
     else if (kind === KIND.credit && body.length === 4) this.#streams.get(id)?.credited(body.readUInt32BE());
-    else throw new ProtocolError('a credit of a wrong length');
+    else throw new ProtocolError('invalid credit frame length');
   }
 
   #memoryFor(kind: MessageKind, id: number, bytes: number): Uint8Array | undefined {
@@ -146,7 +146,7 @@ export class DialedConnection {
     if (call === undefined) return undefined;
     if (call.into?.length !== bytes)
       throw new ProtocolError(
-        `an answer to ${call.operation} with ${bytes} bytes of data, expected ${call.into?.length ?? 0}`,
+        `the response to ${call.operation} has ${bytes} bytes of data, expected ${call.into?.length ?? 0}`,
       );
     return call.into;
   }
@@ -189,7 +189,7 @@ export class DialedConnection {
       if (deadlineAtMs <= nowMs)
         this.#giveUp(
           id,
-          new PeerError('late', `node ${this.node} did not answer ${operation} within ${deadlineMs} ms`),
+          new PeerError('late', `node ${this.node} did not respond to ${operation} within ${deadlineMs} ms`),
         );
       else nextMs = Math.min(nextMs, deadlineAtMs);
     }
@@ -198,15 +198,15 @@ export class DialedConnection {
 
   #closed(why: string): void {
     clearTimeout(this.#timer);
-    const error = new PeerError('unreachable', `the connection to node ${this.node} broke: ${why}`);
+    const error = new PeerError('unreachable', `the connection to node ${this.node} was lost: ${why}`);
     for (const id of [...this.#calls.keys()]) this.#settle(id, (call) => call.reject(error));
     for (const stream of [...this.#streams.values()]) stream.fail(error);
     this.events.closed(why);
   }
 
   #overloaded(): PeerError {
-    if (this.#channel.isClosed) return new PeerError('unreachable', `the connection to node ${this.node} broke`);
-    return new PeerError('late', `too much waits to be sent to node ${this.node}`);
+    if (this.#channel.isClosed) return new PeerError('unreachable', `the connection to node ${this.node} was lost`);
+    return new PeerError('late', `the send queue for node ${this.node} is full`);
   }
 }
 

@@ -128,17 +128,17 @@ export function readExactly(socket: Socket, count: number, signal: AbortSignal):
       signal.removeEventListener('abort', onAbort);
       end();
     };
-    const onClose = (): void => finish(() => reject(new Error('it hung up')));
+    const onClose = (): void => finish(() => reject(new Error('the peer closed the connection')));
     const onAbort = (): void =>
       finish(() => reject(signal.reason instanceof Error ? signal.reason : new Error('aborted')));
     const look = (): void => {
       const bytes = socket.read(count) as Buffer | null;
       if (bytes === null) return;
       if (bytes.length === count) finish(() => resolve(bytes));
-      else finish(() => reject(new Error('it hung up')));
+      else finish(() => reject(new Error('the peer closed the connection')));
     };
     if (signal.aborted || socket.destroyed) {
-      reject(signal.reason instanceof Error ? signal.reason : new Error('it hung up'));
+      reject(signal.reason instanceof Error ? signal.reason : new Error('the peer closed the connection'));
       return;
     }
     socket.on('readable', look).on('close', onClose).on('end', onClose);

@@ -32,7 +32,7 @@ class RemotePeer implements Peer {
   readonly #lanes: Readonly<Record<Lane, LaneLink>>;
   readonly #listeners = new Set<(state: PeerState) => void>();
   readonly #samples: ClockSample[] = [];
-  #state: PeerState = { kind: 'connecting', why: 'it is being connected to' };
+  #state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
   #isClosed = false;
   #isSkewed = false;
 
@@ -103,14 +103,14 @@ class RemotePeer implements Peer {
   }
 
   #away(isNewer: boolean): PeerError {
-    const why = isNewer ? 'the connection that this belongs to broke' : this.#state.why;
+    const why = isNewer ? 'the connection used by this operation was lost' : this.#state.why;
     return new PeerError('unreachable', `node ${this.node} cannot be reached: ${why}`);
   }
 
   /** Works out the state from those of the lanes, and tells. */
   #look(): void {
     const state = this.#isClosed
-      ? { kind: 'closed' as const, why: 'this node stops' }
+      ? { kind: 'closed' as const, why: 'this node is shutting down' }
       : worse(this.#lanes.control.state, this.#lanes.data.state);
     const before = this.#state;
     if (state.kind === before.kind && state.why === before.why) return;
@@ -128,7 +128,7 @@ class RemotePeer implements Peer {
     const isSkewed = Math.abs(aheadMs) >= this.#timeouts.clockWarnMs;
     if (isSkewed && !this.#isSkewed)
       this.#options.log.warn(
-        `the clock of node ${this.node} is ${describeSkew(aheadMs)} this node's; set the clocks of both by NTP`,
+        `the clock of node ${this.node} is ${describeSkew(aheadMs)} this node's; synchronize both clocks with NTP`,
       );
     this.#isSkewed = isSkewed;
   }
@@ -153,7 +153,7 @@ interface LaneEvents {
 
 /** One lane: dials, holds the connection while it lasts, dials again. */
 class LaneLink {
-  state: PeerState = { kind: 'connecting', why: 'it is being connected to' };
+  state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
   /** There while both sides agree. */
   connection: DialedConnection | undefined;
   processId: string | undefined;
@@ -229,7 +229,7 @@ class LaneLink {
           },
           clockSeen: (aheadMs, roundTripMs) => this.events.clockSeen(aheadMs, roundTripMs),
         });
-        const hangUp = (): void => connection.close('this node stops');
+        const hangUp = (): void => connection.close('this node is shutting down');
         signal.addEventListener('abort', hangUp, { once: true });
         // Closed already where the socket broke meanwhile: `close` comes all the same.
         connection.sendFacts(facts.own());

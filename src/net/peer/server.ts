@@ -109,7 +109,7 @@ export class PeerServer implements PeerService {
   close(): void {
     this.#isClosed = true;
     for (const socket of this.#unproved) socket.destroy();
-    for (const connection of [...this.#connections]) connection.close('this node stops');
+    for (const connection of [...this.#connections]) connection.close('this node is shutting down');
   }
 
   async #greet(request: IncomingMessage, socket: Socket, channel = channelOf(socket)): Promise<void> {
@@ -121,14 +121,16 @@ export class PeerServer implements PeerService {
     if (hello.version !== PEER_VERSION) {
       this.#warnOfStranger(
         socket,
-        `node ${hello.node} speaks version ${hello.version} of the protocol between nodes, this node version ${PEER_VERSION}: run the same release on all nodes`,
+        `node ${hello.node} uses internode protocol version ${hello.version}, but this node uses version ` +
+          `${PEER_VERSION}: run the same release on all nodes`,
       );
       return refuse(socket, '426 Upgrade Required');
     }
     if (hello.to !== node) {
       this.#warnOfStranger(
         socket,
-        `node ${hello.node} looked for ${hello.to} here, but this node is ${node}: the endpoints of all nodes must name the same hosts`,
+        `node ${hello.node} expected ${hello.to} at this address, but this node is ${node}: all nodes must ` +
+          'list the same hosts in their endpoints',
       );
       return refuse(socket, '421 Misdirected Request');
     }
@@ -169,14 +171,16 @@ export class PeerServer implements PeerService {
     if (!isProved) {
       this.#warnOfStranger(
         socket,
-        `node ${hello.node} was refused: it has other root credentials, or something between the nodes changes what they say`,
+        `node ${hello.node} was refused: it has different root credentials, or traffic between the nodes is ` +
+          'being modified',
       );
       return VERDICT.credentials;
     }
     const aheadMs = hello.timeMs - nowMs;
     if (Math.abs(aheadMs) <= this.#timeouts.clockRefuseMs) return VERDICT.welcome;
     this.#warn(
-      `node ${hello.node} was refused: its clock is ${describeSkew(aheadMs)} this node's; set the clocks of both by NTP`,
+      `node ${hello.node} was refused: its clock is ${describeSkew(aheadMs)} this node's; synchronize both ` +
+        'clocks with NTP',
     );
     return VERDICT.clock;
   }
@@ -199,7 +203,7 @@ export class PeerServer implements PeerService {
           this.#warn(`node ${hello.node} was refused: ${why}`);
           return { why };
         },
-        refused: (why) => this.#warn(`node ${hello.node} refuses this one: ${why}`),
+        refused: (why) => this.#warn(`node ${hello.node} refused this node: ${why}`),
         failed: (operation, error) =>
           log.error(`${operation} for node ${hello.node} failed`, {
             error: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -222,7 +226,8 @@ export class PeerServer implements PeerService {
     if (lines.has(message) || lines.size > STRANGERS_LINES_MAX) return;
     if (lines.size === 0 && this.#strangers.size >= STRANGERS_MAX) {
       this.#warn(
-        `connections from more than ${STRANGERS_MAX} addresses were refused lately: they are not those of nodes, and no more of them is logged`,
+        `internode connections from more than ${STRANGERS_MAX} addresses that are not cluster nodes were ` +
+          'refused recently; suppressing further messages',
       );
       return;
     }
@@ -230,7 +235,8 @@ export class PeerServer implements PeerService {
     if (lines.size <= STRANGERS_LINES_MAX) this.#warn(message);
     else
       this.#warn(
-        `connections from ${address} are refused for many reasons, and no more of them is logged for a minute`,
+        `internode connections from ${address} were refused for multiple reasons; suppressing further messages ` +
+          'for a minute',
       );
   }
 

@@ -38,7 +38,7 @@ export class ChannelStream implements PeerStream {
     if (this.#isOver) throw new PeerError('unreachable', `node ${this.node} has ended the stream`);
     this.#sentBytes += head.length;
     if (!this.channel.send({ kind: KIND.item, id: this.id, head, inOrder: true }))
-      throw new PeerError('late', `too much waits to be sent to node ${this.node}`);
+      throw new PeerError('late', `the send queue for node ${this.node} is full`);
   }
 
   end(): void {
@@ -71,7 +71,7 @@ export class ChannelStream implements PeerStream {
 
   /** A value came. */
   receive(bytes: Uint8Array): void {
-    if (this.#heldBytes >= STREAM_WINDOW_BYTES) throw new ProtocolError('more values of a stream than were asked for');
+    if (this.#heldBytes >= STREAM_WINDOW_BYTES) throw new ProtocolError('a stream sent more values than requested');
     this.#heldBytes += bytes.length;
     this.#waiting.push(bytes);
     this.#wakeReader?.();

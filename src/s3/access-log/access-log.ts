@@ -46,7 +46,7 @@ export class AccessLog {
     this.#note(exchange, target, endedMs).catch((cause: unknown) => {
       // Settings that cannot be read are told of by who needs them for an answer.
       if (!isStorageError(cause))
-        this.tools.log.error('an access log lacks a request', { bucket: target.bucket, cause });
+        this.tools.log.error('a request could not be added to the access log', { bucket: target.bucket, cause });
     });
   }
 
@@ -86,13 +86,14 @@ export class AccessLog {
   async #write({ place, lines }: LogBook<LogPlace>): Promise<void> {
     const { log, clock, random } = this.tools;
     const about = { target: place.bucket, buckets: [...lines.keys()].join(' ') };
-    if (this.#hasLost) log.warn('access logs lack requests: more came than could be written', about);
+    if (this.#hasLost)
+      log.warn('access log records were dropped: requests arrived faster than they could be written', about);
     this.#hasLost = false;
     try {
       const settings = await this.context.store.bucketSettings(place.bucket);
       const allowed = [...lines].filter(([source]) => mayReceive(settings, place.logging, source));
       if (allowed.length < lines.size)
-        log.warn('an access log is not written: the policy of its target bucket does not allow it', about);
+        log.warn("an access log was not written: the target bucket's policy denies it", about);
       if (allowed.length === 0) return;
       const text = allowed.flatMap(([, ofSource]) => ofSource.map((line) => `${line}\n`)).join('');
       await writeLogObject(this.context, place, Buffer.from(text), { nowMs: clock.now(), random });

@@ -77,7 +77,7 @@ async function sendStream(
       if (sent === body.length) break;
       step = await iterator.next();
     }
-    if (sent !== body.length) throw new Error(`the store gave ${sent} bytes of ${body.length}`);
+    if (sent !== body.length) throw new Error(`the store returned ${sent} of ${body.length} bytes`);
     return { bytes: sent, firstByteMs };
   } finally {
     await iterator.return?.();

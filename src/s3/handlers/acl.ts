@@ -52,7 +52,7 @@ async function refuseOtherAcl(
   refuseForbiddenAcl(settings, acl);
   if (acl === 'private') return;
   if (acl === undefined && body.size !== 0 && isOwnersAlone(await readDocument(body, claims))) return;
-  throw new S3Error('NotImplemented', 'Access control lists other than "private" are not implemented.');
+  throw new S3Error('NotImplemented', 'ACLs other than "private" are not implemented.');
 }
 
 function isOwnersAlone(document: Uint8Array): boolean {
@@ -69,6 +69,7 @@ function isForOwner(grantee: XmlElement | undefined): boolean {
   if (grantee === undefined) return false;
   const id = childText(grantee, 'ID');
   if (childText(grantee, 'EmailAddress') !== undefined) throw new S3Error('UnresolvableGrantByEmailAddress');
-  if (id !== undefined && id !== OWNER_ID) throw new S3Error('InvalidArgument', `Invalid id: there is no owner ${id}`);
+  if (id !== undefined && id !== OWNER_ID)
+    throw new S3Error('InvalidArgument', `Invalid id: the owner ${id} does not exist`);
   return id !== undefined;
 }

@@ -37,7 +37,7 @@ async function findFile(
 ): Promise<Found> {
   const { key, name } = splitArchivePath(path) ?? { key: path, name: '' };
   if (range !== undefined || part !== undefined)
-    throw new S3Error('InvalidRange', 'Files in archives are read as a whole.');
+    throw new S3Error('InvalidRange', 'Range and part requests are not supported for files in archives.');
   if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
   const place = { bucket, key, versionId, customer: customer?.key };
   const archive = await openArchive(context, place).catch(asMethodNotAllowed(versionId));

@@ -69,7 +69,7 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
   if (force) {
     if (!(await permission.may('ForceDeleteBucket'))) throw new S3Error('AccessDenied');
     if ((await context.store.bucketSettings(bucket)).objectLockEnabled)
-      throw new S3Error('MethodNotAllowed', 'A bucket with object lock is not deleted by force.');
+      throw new S3Error('MethodNotAllowed', 'A bucket with object lock enabled cannot be force-deleted.');
   }
   await context.store.deleteBucket(bucket, { force });
   await request.tell('s3:BucketRemoved:*', { key: '' });

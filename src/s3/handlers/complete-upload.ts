@@ -73,7 +73,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   ): Promise<ReadonlyMap<string, Uint8Array>> => {
     const customer = parameters.customer?.key;
     if (customer === undefined && encryptionKind(metaSys) === 'SSE-C')
-      throw new S3Error('InvalidArgument', 'The checksum of the object is kept encrypted: its key must be given.');
+      throw new S3Error('InvalidArgument', "The object's checksum is stored encrypted: provide the encryption key.");
     return (await continued(NewContent.ofBegun(metaSys, request, { kms: context.kms, customer }))).sealed(plain);
   };
   let info: ObjectInfo;
@@ -136,7 +136,7 @@ function parseComplete(bytes: Buffer): CompletePart[] {
   const root = parseRoot(bytes, 'CompleteMultipartUpload', 'CompleteMultipartUploadRequest');
   const entries = root.children.filter((entry) => entry.name === 'Part');
   if (entries.length === 0) throw malformed('You must specify at least one part.');
-  if (entries.length > PART_NUMBER_MAX) throw malformed(`There can be at most ${PART_NUMBER_MAX} parts.`);
+  if (entries.length > PART_NUMBER_MAX) throw malformed(`An upload can have at most ${PART_NUMBER_MAX} parts.`);
   const parts = entries.map(parsePart);
   for (let index = 1; index < parts.length; index++) {
     if ((parts[index]?.number ?? 0) <= (parts[index - 1]?.number ?? 0)) throw new S3Error('InvalidPartOrder');
@@ -147,7 +147,7 @@ function parseComplete(bytes: Buffer): CompletePart[] {
 function parsePart(entry: XmlElement): CompletePart {
   const number = childText(entry, 'PartNumber')?.trim() ?? '';
   const etag = childText(entry, 'ETag');
-  if (etag === undefined || !/^\d{1,10}$/.test(number)) throw malformed('A part lacks its number or its etag.');
+  if (etag === undefined || !/^\d{1,10}$/.test(number)) throw malformed('A part is missing its PartNumber or ETag.');
   if (Number(number) < 1 || Number(number) > PART_NUMBER_MAX)
     throw new S3Error('InvalidArgument', `PartNumber must be an integer between 1 and ${PART_NUMBER_MAX}.`);
   refuseUnknownChecksums(entry.children.map((part) => part.name.replace(/^Checksum/, 'x-amz-checksum-').toLowerCase()));
@@ -171,7 +171,7 @@ function objectChecksum(parts: readonly PartInfo[], upload: UploadInfo): ObjectC
     if (value === undefined)
       throw new S3Error(
         'InvalidPart',
-        `Part ${part.number} was uploaded without the ${wanted.name} checksum that the upload asks for.`,
+        `Part ${part.number} was uploaded without the ${wanted.name} checksum that the upload requires.`,
       );
     return { raw: Buffer.from(value, 'base64'), size: part.actualSize };
   });

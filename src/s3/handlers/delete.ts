@@ -177,13 +177,13 @@ function parseDelete(bytes: Buffer): { targets: Target[]; isQuiet: boolean } {
   const root = parseDocument(bytes, DELETE_SCHEMA);
   const entries = root.children.filter((entry) => entry.name === 'Object');
   if (entries.length === 0 || entries.length > LIST_KEYS_MAX)
-    throw malformed(`It must name 1 to ${LIST_KEYS_MAX} objects.`);
+    throw malformed(`The request must specify 1 to ${LIST_KEYS_MAX} objects.`);
   return { targets: entries.map(parseTarget), isQuiet: /^(true|1)$/i.test(childText(root, 'Quiet')?.trim() ?? '') };
 }
 
 function parseTarget(entry: XmlElement): Target {
   const key = childText(entry, 'Key');
-  if (key === undefined || key === '') throw malformed('An object lacks its key.');
+  if (key === undefined || key === '') throw malformed('An object is missing its Key.');
   const modified = childText(entry, 'LastModifiedTime');
   const size = childText(entry, 'Size');
   const etag = child(entry, 'ETag')?.text;

@@ -13,7 +13,7 @@ export async function forceDelete(context: S3Context, request: S3Request): Promi
   const { bucket, key } = request;
   checkKey(key);
   if ((await context.store.bucketSettings(bucket)).objectLockEnabled)
-    throw new S3Error('InvalidArgument', 'Nothing is deleted by force in a bucket with object lock.');
+    throw new S3Error('InvalidArgument', 'Force deletion is not allowed in a bucket with object lock enabled.');
   await removeListed(context, request, key, (found) => found === key);
   await removeListed(context, request, key.endsWith('/') ? key : `${key}/`, () => true);
   return { status: 204 };

@@ -61,7 +61,8 @@ function refuseNewTiers(wanted: Lifecycle, settings: BucketSettings): void {
   if (tier !== undefined)
     throw new S3Error(
       'InvalidStorageClass',
-      `There is no tier ${tier.slice(0, 64)}: this server moves no objects to tiers. Leave the transition out.`,
+      `The tier ${tier.slice(0, 64)} does not exist: this server does not support lifecycle transitions. ` +
+        'Remove the transition from the rule.',
     );
 }
 

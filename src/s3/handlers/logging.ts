@@ -33,7 +33,7 @@ export const takeBucketLogging: TakeDocument = async (context, bucket, read) => 
   if (logging?.grantees.some((id) => id !== OWNER_ID) === true)
     throw new S3Error(
       'NotImplemented',
-      'TargetGrants for others than the owner are not implemented: a policy says who may read the logs.',
+      'TargetGrants for users other than the owner are not implemented: use a policy to grant access to the logs.',
     );
   if (logging !== undefined) await checkTarget(context, bucket, logging);
   const kept = Buffer.from(logging === undefined ? '' : loggingDocument(logging));
@@ -48,16 +48,17 @@ async function checkTarget(context: SettingsContext, source: string, logging: Bu
   const refuse = (why: string): never => {
     throw new S3Error(
       'InvalidArgument',
-      `The bucket ${targetBucket} cannot take the access logs of ${source}: ${why}.`,
+      `The bucket ${targetBucket} cannot receive the access logs of ${source}: ${why}.`,
     );
   };
-  if (targetBucket === source) refuse('name another one, so that logs do not fill the bucket that they are about');
+  if (targetBucket === source) refuse('the target must be different from the source bucket');
   const target = await settingsOfTarget(context, targetBucket);
-  if (bucketLogging(target) !== undefined) refuse('it has access logs itself');
+  if (bucketLogging(target) !== undefined) refuse('it has access logging enabled itself');
   if (!mayReceive(target, logging, source))
     throw new S3Error(
       'AccessDenied',
-      `The policy of the bucket ${targetBucket} does not let logging.s3.amazonaws.com write the access logs of ${source}.`,
+      `The policy of the bucket ${targetBucket} does not allow logging.s3.amazonaws.com to write the access ` +
+        `logs of ${source}.`,
     );
 }
 

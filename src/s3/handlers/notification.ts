@@ -38,7 +38,8 @@ function refuseUnknown(rules: readonly NotificationRule[], known: readonly strin
   const others = known.length === 0 ? 'none' : [...new Set(known)].map((target) => arnOf(target, '')).join(', ');
   throw new S3Error(
     'InvalidArgument',
-    `There is no target ${arnOf(unknown.target.slice(0, 100), '')}. Set up are: ${others}. A new one counts when the server has started again.`,
+    `The notification target ${arnOf(unknown.target.slice(0, 100), '')} does not exist. Configured targets: ` +
+      `${others}. A new target takes effect after a server restart.`,
   );
 }
 
@@ -52,7 +53,7 @@ const BLANK_MS = 500;
 export const listenNotification: Handler<ListenParameters> = async ({ store, events: desk }, request, parameters) => {
   const { bucket, signal } = request;
   if (bucket !== '') await store.bucketSettings(bucket);
-  if (desk === undefined) throw new S3Error('NotImplemented', 'This server tells nobody of events.');
+  if (desk === undefined) throw new S3Error('NotImplemented', 'Bucket notifications are not available on this server.');
   const isWanted = ({ eventName, s3 }: EventRecord): boolean =>
     (bucket === '' || s3.bucket.name === bucket) &&
     isEventIn(eventName, parameters.events) &&

@@ -32,7 +32,10 @@ export const takeObjectLockConfiguration: TakeDocument = async ({ store, areMove
   const retention = parseObjectLock(await read());
   // Clients send such a document to take a default back: by mistake it would lock another bucket for good.
   if (retention === undefined && areMoved !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)
-    throw new S3Error('InvalidBucketState', `The bucket ${bucket} has no object lock: a default retention gives it.`);
+    throw new S3Error(
+      'InvalidBucketState',
+      `Object lock is not enabled for the bucket ${bucket}: set a default retention to enable it.`,
+    );
   const document = Buffer.from(objectLockDocument(retention));
   await store.updateBucket(bucket, new Map([['ObjectLockConfigXML', document]]));
 };
@@ -41,7 +44,7 @@ function shownLock(event: EventName, show: (lock: VersionLock) => string | undef
   return async (context, request, { versionId }) => {
     const { bucket, key } = request;
     const { objectLockEnabled } = await context.store.bucketSettings(bucket);
-    if (!objectLockEnabled) throw new S3Error('InvalidRequest', `The bucket ${bucket} has no object lock.`);
+    if (!objectLockEnabled) throw new S3Error('InvalidRequest', `Object lock is not enabled for the bucket ${bucket}.`);
     const info = await context.store
       .stat(bucket, key, versionId === undefined ? {} : { versionId })
       .catch(asMethodNotAllowed(versionId));

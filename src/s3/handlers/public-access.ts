@@ -33,7 +33,7 @@ const ACLS = new Set([
 /** @throws S3Error InvalidArgument */
 export function checkAclName(acl: string | undefined): void {
   if (acl !== undefined && !ACLS.has(acl))
-    throw new S3Error('InvalidArgument', `There is no canned access control list ${acl.slice(0, 40)}.`);
+    throw new S3Error('InvalidArgument', `Unknown canned ACL ${acl.slice(0, 40)}.`);
 }
 
 /**
@@ -45,8 +45,5 @@ export function refuseForbiddenAcl(settings: Pick<BucketSettings, 'documents'>, 
   if (acl === undefined || acl === OWNERS_ACL) return;
   if (objectOwnership(settings) === 'BucketOwnerEnforced') throw new S3Error('AccessControlListNotSupported');
   if (PUBLIC_ACLS.has(acl) && publicAccessBlock(settings).has('BlockPublicAcls'))
-    throw new S3Error(
-      'AccessDenied',
-      `The bucket's public access block does not allow the access control list ${acl}.`,
-    );
+    throw new S3Error('AccessDenied', `The bucket's public access block does not allow the ACL ${acl}.`);
 }

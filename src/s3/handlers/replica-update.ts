@@ -19,7 +19,7 @@ export const updateReplica: Handler<ReplicaUpdateParameters> = async (context, r
   const differs = (): S3Error =>
     new S3Error(
       'InvalidRequest',
-      `The version ${versionId} of ${bucket}/${key} has other content here; replicate it again.`,
+      `The version ${versionId} of ${bucket}/${key} has different content on this server; replicate it again.`,
     );
   const compared = await context.store.stat(bucket, key, { versionId }).catch(asMethodNotAllowed(versionId));
   if (origin.etag !== undefined && !(await hasEtag(context, bucket, compared, origin.etag))) throw differs();

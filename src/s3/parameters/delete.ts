@@ -25,7 +25,7 @@ export function deleteParameters(request: RawRequest): DeleteParameters {
   if (force && (versionId !== undefined || isConditional(conditions)))
     throw new S3Error(
       'InvalidArgument',
-      'A forced deletion takes all versions: it has no version id and no conditions.',
+      'A force delete removes all versions and cannot have a version ID or conditions.',
     );
   const origin = hasOriginHeaders(request) ? originClaim(request) : undefined;
   if (origin?.isReplica === true && isConditional(conditions))

@@ -121,7 +121,7 @@ function kmsContext(text: string | string[] | undefined): KmsContext | undefined
   } catch {
     // Said below.
   }
-  throw new S3Error('InvalidArgument', `${KMS_CONTEXT} must be base64 of a JSON object whose values are text.`);
+  throw new S3Error('InvalidArgument', `${KMS_CONTEXT} must be a base64-encoded JSON object with string values.`);
 }
 
 function hasHeaders(request: RawRequest, prefix: string): boolean {

@@ -36,7 +36,7 @@ export function refuseLock(request: RawRequest): void {
   if (!namesRetention(request) && !namesLegalHold(request)) return;
   throw new S3Error(
     'InvalidRequest',
-    'An upload gets its lock when it is created: its other requests cannot name one.',
+    'Object lock headers are allowed only when a multipart upload is created, not in its later requests.',
   );
 }
 
@@ -55,7 +55,7 @@ function requestRetention(request: RawRequest): Retention | undefined {
   if (!isRetentionMode(mode)) throw new S3Error('InvalidArgument', `${MODE} must be GOVERNANCE or COMPLIANCE.`);
   const untilMs = retentionTime(until);
   if (untilMs === undefined)
-    throw new S3Error('InvalidArgument', `${UNTIL} must be a date and time as in 2030-01-31T00:00:00Z.`);
+    throw new S3Error('InvalidArgument', `${UNTIL} must be a timestamp such as 2030-01-31T00:00:00Z.`);
   return { mode, untilMs };
 }
 

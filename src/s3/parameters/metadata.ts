@@ -114,7 +114,10 @@ export function refuseUnsupported(request: RawRequest): void {
   if (headers['x-amz-write-offset-bytes'] !== undefined)
     throw new S3Error('NotImplemented', 'Appending to objects is not implemented.');
   if (headers['x-amz-meta-snowball-auto-extract'] === 'true')
-    throw new S3Error('NotImplemented', 'An archive is unpacked only where it comes in one PUT.');
+    throw new S3Error(
+      'NotImplemented',
+      'An archive can be extracted only when it is uploaded in a single PUT request.',
+    );
 }
 
 export function metaValue(info: ObjectInfo, wanted: string): string | undefined {

@@ -20,7 +20,7 @@ export function listenParameters({ target: { query } }: RawRequest): ListenParam
   const events = all('events').filter((name) => name !== '');
   const unknown = events.find((name) => !isEventPattern(name));
   if (unknown !== undefined)
-    throw new S3Error('InvalidArgument', `There is no event ${JSON.stringify(unknown.slice(0, 80))}.`);
+    throw new S3Error('InvalidArgument', `Unknown event type ${JSON.stringify(unknown.slice(0, 80))}.`);
   const ping = query.get('ping') ?? '';
   if (ping !== '' && !/^[1-9]\d{0,5}$/.test(ping))
     throw new S3Error('InvalidArgument', 'ping must be a number of seconds.');

@@ -96,7 +96,7 @@ export function attributesParameters(request: RawRequest): AttributesParameters 
 function wantedAttributes(request: RawRequest): Set<string> {
   const names = (header(request, 'x-amz-object-attributes') ?? '').split(',').map((name) => name.trim());
   if (names.some((name) => !ATTRIBUTES.includes(name)))
-    throw new S3Error('InvalidArgument', 'The x-amz-object-attributes header must name attributes of an object.');
+    throw new S3Error('InvalidArgument', 'The x-amz-object-attributes header must list valid object attributes.');
   return new Set(names);
 }
 

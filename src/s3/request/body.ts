@@ -22,7 +22,7 @@ export function payloadKind(verified: Pick<Verified, 'payloadHash' | 'seed'>): P
       return { kind: 'chunked', hasTrailer: true };
     case 'STREAMING-AWS4-HMAC-SHA256-PAYLOAD':
     case 'STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER':
-      if (!seed) throw new S3Error('InvalidRequest', 'Signed chunks need a signature of version 4.');
+      if (!seed) throw new S3Error('InvalidRequest', 'Signed chunks require Signature Version 4.');
       return { kind: 'chunked', seed, hasTrailer: payloadHash.endsWith('-TRAILER') };
     default:
       if (/^[0-9a-fA-F]{64}$/.test(payloadHash)) return { kind: 'sha256', hex: payloadHash.toLowerCase() };
@@ -30,7 +30,7 @@ export function payloadKind(verified: Pick<Verified, 'payloadHash' | 'seed'>): P
         throw new S3Error('NotImplemented', `The payload encoding ${payloadHash.slice(0, 100)} is not implemented.`);
       throw new S3Error(
         'XAmzContentSHA256Mismatch',
-        'x-amz-content-sha256 must be UNSIGNED-PAYLOAD, a STREAMING name or a SHA-256 in hex.',
+        'x-amz-content-sha256 must be UNSIGNED-PAYLOAD, a STREAMING-* value or a hexadecimal SHA-256 hash.',
       );
   }
 }

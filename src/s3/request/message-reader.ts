@@ -99,7 +99,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
 
   readonly #onGone = (): void => {
     if (this.#hasEnded || this.#failure) return;
-    this.#failure = new S3Error('IncompleteBody', 'The client hung up before the end of the body.');
+    this.#failure = new S3Error('IncompleteBody', 'The client disconnected before sending the complete body.');
     this.#waiter?.reject(this.#failure);
     this.#waiter = undefined;
   };

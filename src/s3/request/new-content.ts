@@ -86,7 +86,7 @@ export async function begunContent(
     throw new S3Error(
       'InvalidRequest',
       kind === undefined
-        ? 'The multipart upload was begun without encryption: no part of it can be encrypted.'
+        ? 'The multipart upload was initiated without encryption, so its parts cannot be encrypted.'
         : 'The multipart upload initiate requested encryption. Subsequent part requests must include the appropriate encryption parameters.',
     );
   }
@@ -115,6 +115,7 @@ export function refuseForeignUpload(upload: UploadInfo): void {
   if (isTransformed(upload) && upload.isOld === true)
     throw new S3Error(
       'NotImplemented',
-      'The upload was begun compressed or encrypted by a release before 2021, which this server cannot go on with; abort it and begin anew.',
+      'This compressed or encrypted upload was initiated by a release before 2021 and cannot be resumed; abort ' +
+        'it and start a new upload.',
     );
 }

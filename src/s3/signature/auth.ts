@@ -25,7 +25,7 @@ export function authenticate(request: RawRequest, context: AuthContext): Verifie
   const isPresignedV2 = query.has('AWSAccessKeyId') || query.has('Signature');
   if (authorization !== undefined) {
     if (isPresigned || isPresignedV2)
-      throw new S3Error('InvalidArgument', 'Only one way of signing a request is allowed.');
+      throw new S3Error('InvalidArgument', 'Only one authentication mechanism is allowed per request.');
     return verifyAuthorization(request, authorization, context);
   }
   if (isPresigned) return verifyPresigned(request, context);

@@ -11,15 +11,15 @@ export async function adoptOldConfig(
 ): Promise<void> {
   if (Object.keys(stored).length === 0 && faults.length === 0) return;
   try {
-    if (await settings.isThere()) log.info(`the drives have settings, which count, not those of ${file}`);
+    if (await settings.isThere()) log.info(`${file} is ignored because the drives already have settings`);
     else if (faults.length > 0)
-      log.error(`the settings of ${file} are not taken over until it is corrected: ${faults.join('; ')}`);
+      log.error(`the settings in ${file} are not migrated until the file is corrected: ${faults.join('; ')}`);
     else if (await settings.begin(stored)) {
-      for (const sentence of dropped) log.info(`${file} sets what there is no more: ${sentence}`);
-      log.info(`the settings of ${file} are on the drives now, where \`mts admin config\` changes them`);
+      for (const sentence of dropped) log.info(`${file} contains an obsolete setting: ${sentence}`);
+      log.info(`the settings in ${file} were migrated to the drives; use \`mts admin config\` to change them`);
     }
   } catch (error) {
-    log.error(`the settings of ${file} could not be taken over`, {
+    log.error(`the settings in ${file} could not be migrated`, {
       reason: error instanceof Error ? error.message : String(error),
     });
   }

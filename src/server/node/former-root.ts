@@ -48,8 +48,9 @@ export function adoptFormerRoot(
   const adopt = async (): Promise<void> => {
     const { documents, accessKeys } = await adoptRootOnce(former, settings, changes, kept);
     log.info(
-      `the root user's keys were changed: ${documents} documents were sealed anew, ${accessKeys} access keys are now those of ${settings.accessKey}. ` +
-        'When all nodes have the new keys, unset MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD',
+      `the root credentials were rotated: ${documents} documents were re-encrypted, and ${accessKeys} access ` +
+        `keys now belong to ${settings.accessKey}. When all nodes have the new credentials, unset ` +
+        'MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD',
     );
   };
   const run = async (): Promise<void> => {
@@ -58,7 +59,7 @@ export function adoptFormerRoot(
         return await adopt();
       } catch (error) {
         if (closing.signal.aborted) return;
-        log.warn("what lies under the root user's former keys could not be taken over; it is tried again", {
+        log.warn('migrating data from the previous root credentials failed; retrying', {
           reason: error instanceof Error ? error.message : String(error),
         });
         await pause(AGAIN_MS, closing.signal);

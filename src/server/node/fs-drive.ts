@@ -6,12 +6,15 @@ import type { FsDrive } from '../../store/index.js';
 
 /** What to do about it, at the end of a sentence. */
 export function convertHint(path: string): string {
-  return `to change anything, stop this server and bring the objects to new drives: mts convert ${path} /mnt/new{1...4}`;
+  return `to make changes, stop this server and migrate the objects to new drives: mts convert ${path} /mnt/new{1...4}`;
 }
 
 /** For the banner. */
 export function fsNotice({ path, format }: FsDrive): string {
-  return `${path} has the ${generationName(format.generation)}, without erasure coding: it is served READ ONLY; ${convertHint(path)}`;
+  return (
+    `${path} uses ${generationName(format.generation)}, which has no erasure coding, and is served READ ONLY; ` +
+    `${convertHint(path)}`
+  );
 }
 
 /** The drive as probes and operators see a deployment: one set of one. The store does not go this way. */

@@ -33,9 +33,9 @@ async function watch(kms: Kms, options: Options, signal: AbortSignal): Promise<v
   while (!signal.aborted) {
     const fault = await faultOf(kms, options);
     if (signal.aborted) return;
-    if (fault !== undefined && fault !== said) log.error(`what is encrypted can neither be read nor written: ${fault}`);
+    if (fault !== undefined && fault !== said) log.error(`encrypted objects cannot be read or written: ${fault}`);
     if (fault === undefined && said !== undefined)
-      log.info('the KMS works again: what is encrypted can be read and written');
+      log.info('the KMS is available again: encrypted objects can be read and written');
     said = fault;
     await pause(AGAIN_MS, signal);
   }
@@ -46,7 +46,7 @@ async function faultOf(kms: Kms, { mayCreate, log }: Options): Promise<string | 
   if (!isStorageError(sealing, 'kms-key-unknown') || !mayCreate) return (sealing ?? opening)?.message;
   try {
     await kms.createKey(kms.defaultKey);
-    log.info(`the KMS had no key "${kms.defaultKey}", and made it`);
+    log.info(`created the missing key "${kms.defaultKey}" in the KMS`);
     return undefined;
   } catch (error) {
     // Another node was faster.

@@ -43,9 +43,9 @@ function checkScheme({ scheme, nodes }: ClusterLayout, served: 'http' | 'https')
   throw new UsageError(
     scheme === 'https'
       ? 'the drive URLs are https, but this server has no certificate'
-      : 'the drive URLs are http, but this server has a certificate and so serves https only',
+      : 'the drive URLs are http, but this server has a certificate and serves only https',
     scheme === 'https'
-      ? 'put public.crt and private.key into the folder of --certs-dir, on every node'
-      : 'write the drive URLs with https://, on every node',
+      ? 'put public.crt and private.key in the --certs-dir directory on every node'
+      : 'use https:// in the drive URLs on every node',
   );
 }

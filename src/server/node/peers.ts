@@ -46,7 +46,7 @@ export class Peers {
     this.#options = options;
     const { layout, clock, random, log } = options;
     const own = layout.nodes.find(({ isThisNode }) => isThisNode);
-    assert(own !== undefined, 'this node is one of the layout');
+    assert(own !== undefined, 'this node is part of the layout');
     this.#owner = { node: own.name, process: random.uuid() };
     const common = {
       node: own.name,

@@ -73,7 +73,7 @@ export class ServedSettings {
       if (failure === undefined || tries === TRIES) this.#atStart = this.#latest;
       else await pause(AGAIN_MS, signal);
     }
-    for (const fault of this.#latest.faults()) this.log.warn(`a setting is wrong and counts as not set: ${fault}`);
+    for (const fault of this.#latest.faults()) this.log.warn(`ignoring an invalid setting: ${fault}`);
   }
 
   /** What counts at once does so when the drives, or the KMS that sealed the settings, are there again. */
@@ -102,8 +102,7 @@ export class ServedSettings {
       return error instanceof Error ? error.message : String(error);
     }
     const stored = document === undefined ? {} : openStored(document);
-    if (stored === undefined)
-      this.log.error('the settings on the drives make no sense and count as not set: set them again');
+    if (stored === undefined) this.log.error('the stored settings are invalid and are ignored: set them again');
     this.#latest = new Settings(this.environment, stored ?? {});
     this.#isRead = true;
     for (const listener of this.#followers) listener(this.#latest);

@@ -103,7 +103,7 @@ export class SettingsDocument {
       if (path === SETTINGS_PATH)
         throw new StorageError(
           'key-wrong',
-          'The settings on the drives are sealed with a key that this server has not',
+          'The stored settings are encrypted with a key that this server does not have',
         );
     return undefined;
   }

@@ -38,7 +38,7 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
       const changed = await identities.refresh();
       if (changed.length > 0) await workers?.learnIdentities(changed);
     } catch (error) {
-      log.warn('changes of users and policies on other nodes could not be looked for; it is tried again', {
+      log.warn('checking other nodes for user and policy changes failed; retrying', {
         reason: error instanceof Error ? error.message : String(error),
       });
     }

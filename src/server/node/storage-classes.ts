@@ -12,7 +12,7 @@ export function followClasses(served: ServedSettings, { setClasses }: OpenedDepl
       });
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      log.warn(`the storage classes stay as they are: ${error.message}`);
+      log.warn(`the storage classes were not changed: ${error.message}`);
     }
   });
 }

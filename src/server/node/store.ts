@@ -51,7 +51,7 @@ export function openStore(options: StoreOptions): Store {
     tiers: options.tiers,
   });
   return isReadOnly
-    ? readOnlyStore(store, 'the server was started with --read-only; start it without to change anything')
+    ? readOnlyStore(store, 'it was started with --read-only; restart it without that flag to make changes')
     : store;
 }
 

@@ -46,7 +46,7 @@ export function bannerLines(facts: BannerFacts): string[] {
   );
   if (facts.notice !== undefined) lines.push(`NOTE: ${facts.notice}`);
   if (keys.areDefaults)
-    lines.push('WARNING: these are the default keys that everybody knows; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
+    lines.push('WARNING: the default credentials are in use; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
   const shown = keys.areDefaults ? `${keys.accessKey} ${keys.secretKey}` : 'ACCESS_KEY SECRET_KEY';
   lines.push(`CLI: mts alias set local ${urls.at(-1) ?? ''} ${shown}`);
   return lines;
@@ -69,7 +69,7 @@ export function bannerFields(facts: BannerFacts): Record<string, unknown> {
 }
 
 export const DEFAULT_KEYS_WARNING =
-  'the server uses the default keys that everybody knows; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
+  'the server uses the default credentials; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
 
 function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;

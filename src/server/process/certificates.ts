@@ -29,14 +29,14 @@ export function followCertificate(
       if (found === undefined || (!isAsked && isSameCertificate(found, served))) return;
       server.setCertificate(found);
       served = found;
-      log.info(`the certificate in ${folder} was loaded again`);
+      log.info(`the certificate in ${folder} was reloaded`);
       warnOfFaults(found, folder, log);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       const { message } = error;
       failure = { message, count: failure.message === message ? failure.count + 1 : 1 };
       // Files that are just being replaced do not fit for a moment.
-      if (isAsked || failure.count === 2) log.error(`the old certificate stays in use: ${message}`);
+      if (isAsked || failure.count === 2) log.error(`the previous certificate remains in use: ${message}`);
     }
   };
   const onHangUp = (): void => void look(true);
@@ -52,6 +52,6 @@ export function followCertificate(
 function warnOfFaults(certificate: Certificate, folder: string, log: Log): void {
   const fault = certificateFault(certificate, Date.now());
   if (fault !== undefined)
-    log.warn(`the certificate in ${folder} ${fault}: clients refuse it. Replace public.crt and private.key`);
+    log.warn(`the certificate in ${folder} ${fault}: clients will reject it. Replace public.crt and private.key`);
   for (const reason of certificate.unused ?? []) log.warn(reason);
 }

@@ -75,7 +75,8 @@ export async function runServer(options: RunOptions): Promise<number> {
     unfollow?.();
     endLimits();
     log.info(
-      `${why === 'restart' ? 'restarting, as an operator asked' : 'stopping'}: requests in flight are finished, new ones refused`,
+      `${why === 'restart' ? "restarting at an operator's request" : 'stopping'}: finishing requests in flight ` +
+        'and rejecting new ones',
     );
     void stop.second.then(() => server.close(0));
     // The same port again where any free one was taken.
@@ -153,7 +154,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
   logJudgement(judgement, log);
   void server.sayWhatIsUnserved({ isWhole: isJson });
-  for (const flag of options.ignored) log.info(`${flag} is accepted for scripts written for MinIO and has no effect`);
+  for (const flag of options.ignored) log.info(`${flag} is accepted for compatibility with MinIO and has no effect`);
   return { server, certificate: found };
 }
 
@@ -197,7 +198,7 @@ function signalled(log: Log): Signals {
   const second = new Promise<void>((resolve) => resolvers.push(resolve));
   const onSignal = (signal: NodeJS.Signals): void => {
     const resolve = resolvers.shift();
-    if (resolvers.length === 0) log.warn(`${signal} again: requests in flight are cut off`);
+    if (resolvers.length === 0) log.warn(`received ${signal} again: aborting requests in flight`);
     resolve?.();
   };
   process.on('SIGTERM', onSignal);

@@ -50,7 +50,7 @@ async function withSecrets(environment: Environment, secretsFolder: string): Pro
     const text = await textOf(path, name, secretsFolder);
     if (text === undefined) continue;
     if (text.trim() === '')
-      throw new UsageError(`${path}, named by ${name}, is empty`, `write the value into it, or unset ${name}`);
+      throw new UsageError(`${path} (set by ${name}) is empty`, `write the value to the file, or unset ${name}`);
     result[target] = text.trim();
     result[name] = undefined;
   }
@@ -72,14 +72,14 @@ async function textOf(path: string, variable: string, secretsFolder: string): Pr
   }
   if (isMissing(failure) && NAMED_BY_IMAGE.has(path)) return undefined;
   throw new UsageError(
-    `${path}, named by ${variable}, cannot be read: ${failure instanceof Error ? failure.message : String(failure)}`,
-    `let the user that runs the server read it, or unset ${variable}`,
+    `${path} (set by ${variable}) cannot be read: ${failure instanceof Error ? failure.message : String(failure)}`,
+    `make the file readable by the user that runs the server, or unset ${variable}`,
   );
 }
 
 function decode(bytes: Buffer, path: string): string {
   const text = decodeText(bytes);
-  if (text.includes('\uFFFD')) throw new UsageError(`${path} is no text in UTF-8`, 'save it as UTF-8');
+  if (text.includes('\uFFFD')) throw new UsageError(`${path} is not valid UTF-8 text`, 'save it as UTF-8');
   return text;
 }
 
@@ -92,15 +92,16 @@ export function parseConfigFile(text: string, path: string): Environment {
     const match = /^(?:export\s+)?([A-Za-z_]\w*)=(.*)$/.exec(entry);
     if (match === null)
       throw new UsageError(
-        `line ${index + 1} of ${path}, named by ${CONFIG_FILE}, is no setting`,
-        'write NAME=value without blanks around the equals sign, and comments on lines of their own after a #',
+        `line ${index + 1} of ${path} (set by ${CONFIG_FILE}) is not a valid setting`,
+        'use NAME=value without spaces around the equals sign, and put comments on separate lines that start ' +
+          'with #',
       );
     const [, name = '', value = ''] = match;
     const quoted = /^(["'])(.*)\1$/.exec(value);
     if (quoted === null && /^["']/.test(value))
       throw new UsageError(
-        `the value of ${name} in line ${index + 1} of ${path} begins with a quote and does not end with it`,
-        'end the value with the same quote, and put comments on lines of their own',
+        `the value of ${name} in line ${index + 1} of ${path} has no closing quote`,
+        'end the value with a matching quote, and put comments on separate lines',
       );
     values[name] = quoted?.[2] ?? value;
   }

@@ -38,20 +38,21 @@ export async function rootKeys(given: Environment): Promise<RootKeys> {
     const missing = missingFile(environment);
     if (missing !== undefined)
       throw new UsageError(
-        `${missing} names ${environment[missing]}, which is not there, and no keys are set: this would serve with the keys that everybody knows`,
-        `set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, put the file there, or unset ${missing}`,
+        `${missing} refers to ${environment[missing]}, which does not exist, and no root credentials are set: ` +
+          'the server would use the default credentials',
+        `set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, create the file, or unset ${missing}`,
       );
     return { accessKey: DEFAULT_ACCESS_KEY, secretKey: DEFAULT_SECRET_KEY, areDefaults: true };
   }
   if (accessKey === undefined)
     throw new UsageError(
-      `${secretKey?.from ?? ''} is set, but no user name is`,
-      'set MINIO_ROOT_USER as well, at least 3 characters',
+      `${secretKey?.from ?? ''} is set, but the root user name is missing`,
+      'also set MINIO_ROOT_USER (at least 3 characters)',
     );
   if (secretKey === undefined)
     throw new UsageError(
-      `${accessKey.from} is set, but no password is`,
-      'set MINIO_ROOT_PASSWORD as well, at least 8 characters',
+      `${accessKey.from} is set, but the root password is missing`,
+      'also set MINIO_ROOT_PASSWORD (at least 8 characters)',
     );
   checkKeys(accessKey.value, secretKey.value, { access: accessKey.from, secret: secretKey.from });
   return {
@@ -69,7 +70,7 @@ export function formerRoot(environment: Environment): RootUser | undefined {
   if (accessKey !== undefined && secretKey !== undefined)
     return { accessKey: accessKey.value, secretKey: secretKey.value };
   throw new UsageError(
-    `${(accessKey ?? secretKey)?.from ?? ''} is set without the other half of the former keys`,
+    `${(accessKey ?? secretKey)?.from ?? ''} is set, but the previous root credentials are incomplete`,
     'set both MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD, or neither',
   );
 }
@@ -82,17 +83,18 @@ export function checkKeys(
 ): void {
   if (accessKey.length < 3)
     throw new UsageError(
-      `the user name from ${names.access} has ${accessKey.length} characters, and at least 3 are needed`,
+      `the user name from ${names.access} has ${accessKey.length} characters, but at least 3 are required`,
       'choose a longer one',
     );
   if (/[=,\r\n]/.test(accessKey))
     throw new UsageError(
-      `the user name from ${names.access} holds a line break or one of "=" and ",", which signatures use themselves`,
-      'choose one of letters, digits and hyphens',
+      `the user name from ${names.access} contains a line break, "=" or ",", which are reserved in request ` +
+        'signatures',
+      'use only letters, digits and hyphens',
     );
   if (secretKey.length < 8)
     throw new UsageError(
-      `the password from ${names.secret} has ${secretKey.length} characters, and at least 8 are needed`,
+      `the password from ${names.secret} has ${secretKey.length} characters, but at least 8 are required`,
       'choose a longer one',
     );
 }
@@ -155,7 +157,7 @@ export function encryptsAll(environment: Environment): boolean {
   if (setting === undefined || !isSwitchedOn(setting.value)) return false;
   if (keyFrom(environment, ['MINIO_KMS_SECRET_KEY', 'MINIO_KMS_KES_ENDPOINT']) !== undefined) return true;
   throw new UsageError(
-    `${setting.from} is set without a key to encrypt with`,
+    `${setting.from} is set, but no KMS is configured`,
     'set MINIO_KMS_SECRET_KEY to NAME:KEY, where KEY is 32 bytes in base64, or MINIO_KMS_KES_ENDPOINT',
   );
 }
@@ -173,7 +175,7 @@ function durationMs(environment: Environment, name: string, otherwise: number): 
   const text = (environment[name] ?? '').trim();
   if (text === '') return otherwise;
   if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text))
-    throw new UsageError(`${name} is ${text}, which is no time`, 'write it as 30s, 10m or 1h');
+    throw new UsageError(`${name} is ${text}, which is not a valid duration`, 'use a value such as 30s, 10m or 1h');
   return [...text.matchAll(/([\d.]+)(ms|s|m|h)/g)].reduce(
     (sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit as keyof typeof UNITS_MS],
     0,
@@ -189,7 +191,7 @@ export function requestWorkers(environment: Environment): number {
   if (text === '') return 1;
   if (/^[1-9]\d?$/.test(text)) return Number(text);
   throw new UsageError(
-    `MTS_REQUEST_WORKERS is ${text}, which is no number of processes`,
+    `MTS_REQUEST_WORKERS is ${text}, which is not a valid number of processes`,
     'set it to a number from 1 to 99, or unset it',
   );
 }
@@ -204,7 +206,7 @@ export function lifecycleDayMs(environment: Environment, log: Log): number | und
   if (text.trim() === '') return undefined;
   if (ms < 1000)
     throw new UsageError(`MTS_LIFECYCLE_DAY is ${text}, which is less than a second`, 'set it to 10s, or unset it');
-  log.warn(`this is a trial of lifecycle rules: their days last ${text}, and what they expire is removed for good`, {
+  log.warn(`lifecycle test mode: a day in lifecycle rules lasts ${text}, and expired objects are permanently deleted`, {
     from: 'MTS_LIFECYCLE_DAY',
   });
   return ms;

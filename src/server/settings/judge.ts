@@ -14,7 +14,7 @@ const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCE
 
 /** These are split into words, as a shell does. */
 const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', 'MINIO_VOLUMES']);
-const QUOTES_REMEDY = 'write it without them if they are not meant; files for `docker --env-file` know no quotes';
+const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
 
 interface Judgement {
   /** What will be missed, a sentence for each feature. */
@@ -50,8 +50,11 @@ export function judgeSettings(environment: Environment, { changes }: { readonly 
     missed: [
       ...given
         .filter(isQuoted)
-        .map(({ name }) => `${name} has quotes around its value, which count as part of it: ${QUOTES_REMEDY}`),
-      ...mistyped.map(({ name, meant }) => `${name} is no setting and has no effect; ${meant} is one`),
+        .map(
+          ({ name }) =>
+            `the value of ${name} is enclosed in quotes, which are treated as part of the value: ${QUOTES_REMEDY}`,
+        ),
+      ...mistyped.map(({ name, meant }) => `${name} is not a known setting and has no effect; did you mean ${meant}?`),
       ...[...missing].map(([meaning, names]) => `${names.join(', ')}: ${meaning}`),
     ],
     idle: wanted.flatMap(({ name, known }) =>
@@ -64,7 +67,7 @@ export function judgeSettings(environment: Environment, { changes }: { readonly 
 
 export function logJudgement({ missed, idle }: Judgement, log: Log): void {
   for (const sentence of missed) log.warn(sentence);
-  if (idle.length > 0) log.info(`set for MinIO, without effect here: ${idle.join(', ')}`);
+  if (idle.length > 0) log.info(`ignoring MinIO settings that have no effect in mts: ${idle.join(', ')}`);
 }
 
 /** The first row that fits; undefined for a name that MinIO does not know either. */
@@ -94,7 +97,7 @@ function refuse(refused: readonly Given[]): void {
   const complaints = refused.map(({ name, value, known }) => {
     // Other values may hold passwords.
     const setting = known?.fulfilledBy === undefined ? name : `${name}=${value}`;
-    return `${setting} cannot be honoured: ${known?.meaning ?? ''}`;
+    return `${setting} cannot be applied: ${known?.meaning ?? ''}`;
   });
   throw new UsageError(
     complaints.join('; '),
@@ -106,7 +109,7 @@ function refuse(refused: readonly Given[]): void {
 function refuseAskedValue(name: string, value: string): void {
   if (!/^env(\+tls)?:\/\//.test(value)) return;
   throw new UsageError(
-    `${name} names a server that is to be asked for the value, which mts does not do`,
+    `${name} refers to a remote server for its value, which mts does not support`,
     `set ${name} to the value itself`,
   );
 }
@@ -116,7 +119,8 @@ function refuseMistypedKeys(environment: Environment, mistyped: readonly { name:
   const key = mistyped.find(({ meant }) => KEY_NAMES.has(meant));
   if (key === undefined || [...KEY_NAMES].some((name) => (environment[name] ?? '') !== '')) return;
   throw new UsageError(
-    `${key.name} is no setting, and no keys are set: this would serve with the keys that everybody knows`,
-    `write ${key.meant}, or unset ${key.name}`,
+    `${key.name} is not a known setting, and no root credentials are set: the server would use the default ` +
+      'credentials',
+    `rename it to ${key.meant}, or unset ${key.name}`,
   );
 }

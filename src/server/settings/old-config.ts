@@ -37,10 +37,11 @@ export async function readOldConfig(
     const reason = error instanceof Error ? error.message : String(error);
     if (folder !== undefined && !hasKeys(environment))
       throw new UsageError(
-        `${error instanceof UsageError ? '' : `${file} cannot be read: `}${reason}, and no keys are set`,
+        `${error instanceof UsageError ? '' : `${file} cannot be read: `}${reason}, and no root credentials ` +
+          'are set',
         'correct it, or set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD',
       );
-    log.error(`${file} counts as not there: ${reason}`);
+    log.error(`ignoring ${file}: ${reason}`);
     return undefined;
   }
 }

@@ -22,8 +22,10 @@ export function wordsOf(environment: Readonly<Record<string, string | undefined>
   const comment = words.findIndex((word) => word.startsWith('#'));
   if (comment >= 0)
     throw new UsageError(
-      `${name} goes on with "${words.slice(comment).join(' ')}", which would count like the words before it: such files know comments on lines of their own only`,
-      `put the comment on a line of its own${comment === 0 ? '' : `, and leave ${name}="${words.slice(0, comment).join(' ')}"`}`,
+      `${name} ends with "${words.slice(comment).join(' ')}", which would be treated as arguments: environment ` +
+        'files support comments only on separate lines',
+      'put the comment on a separate ' +
+        `line${comment === 0 ? '' : `, and leave ${name}="${words.slice(0, comment).join(' ')}"`}`,
     );
   return words;
 }

@@ -41,7 +41,7 @@ export function startHousekeeping(store: TidyStore, options: HousekeepingOptions
     try {
       await store.expireUploads(options.staleUploadMs());
     } catch (error) {
-      options.log.warn('removing stale uploads failed; it is tried again in an hour', {
+      options.log.warn('removing stale uploads failed; retrying in an hour', {
         reason: error instanceof Error ? error.message : String(error),
       });
     }
@@ -51,7 +51,7 @@ export function startHousekeeping(store: TidyStore, options: HousekeepingOptions
     try {
       await store.recover({ abandonedMs: ABANDONED_MS });
     } catch (error) {
-      options.log.warn('looking for what was left half done failed; it is tried again soon', {
+      options.log.warn('recovery of interrupted writes failed; retrying shortly', {
         reason: error instanceof Error ? error.message : String(error),
       });
     }

@@ -16,10 +16,14 @@ const READ_AT_ONCE = 16;
 
 /** Lists that stand for what is kept beside buckets. */
 const KEPT = [
-  [TIERS_PATH, 'tiers: nothing is moved there, and what is removed here is kept there until MinIO serves the drives'],
+  [
+    TIERS_PATH,
+    'tiers: objects are not transitioned, and the remote data of deleted objects remains until MinIO serves the ' +
+      'drives',
+  ],
 ] as const;
 
-const UNHEARD = 'events for targets that are not set up: nobody hears them';
+const UNHEARD = 'bucket notifications for targets that are not configured: the events are not delivered';
 
 type Asked = Pick<Store, 'listBuckets' | 'bucketSettings'>;
 
@@ -46,16 +50,17 @@ export async function sayWhatIsUnserved(
       const named = isWhole ? buckets : buckets.slice(0, NAMED_MAX);
       const more = buckets.length - named.length;
       log.warn(
-        `not served yet: ${meaning}. Buckets: ${named.join(', ')}${more > 0 ? ` and ${more} more (--json names all)` : ''}`,
+        `not supported: ${meaning}. Buckets: ` +
+          `${named.join(', ')}${more > 0 ? ` and ${more} more (--json lists all)` : ''}`,
       );
     }
     for (const [prefix, meaning] of KEPT) {
-      if (await hasAny(documents, prefix)) log.warn(`not served yet: the drives have ${meaning}`);
+      if (await hasAny(documents, prefix)) log.warn(`not supported: the drives have ${meaning}`);
     }
     for (const sentence of await settingsOf(documents))
-      log.warn(`not served yet, though set on the drives: ${sentence}`);
+      log.warn(`configured on the drives but not supported: ${sentence}`);
   } catch (error) {
-    log.warn('what the drives ask for could not be read', {
+    log.warn('checking the drives for unsupported features failed', {
       reason: error instanceof Error ? error.message : String(error),
     });
   }
@@ -72,7 +77,10 @@ async function settingsOf(documents: SystemDocuments): Promise<readonly string[]
   const document = await documents.read(SETTINGS_PATH);
   if (document !== undefined) return unservedSettings(document);
   return (await hasAny(documents, SETTINGS_PATH))
-    ? ['settings that another key sealed, and that nobody looked at: start with the keys that MinIO had']
+    ? [
+        'settings that are encrypted with another key and could not be checked: start with the credentials that ' +
+          'MinIO used',
+      ]
     : [];
 }
 

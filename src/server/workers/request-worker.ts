@@ -141,7 +141,9 @@ export class RequestWorker implements WorkerCalls {
         tell: async (names, record) => {
           await node
             .call('event.tell', [names, record])
-            .catch((error: unknown) => this.#log.error('an event could not be handed to its node', { cause: error }));
+            .catch((error: unknown) =>
+              this.#log.error('an event could not be forwarded to its node', { cause: error }),
+            );
         },
       },
       store,
@@ -243,7 +245,7 @@ export class RequestWorker implements WorkerCalls {
     );
     const elsewhere = { name: NODE_NAME, host: '', port: 0, isThisNode: false };
     const refuse = (): Promise<never> =>
-      Promise.reject(new Error('assertion failed: a request worker makes and removes no folders of drives'));
+      Promise.reject(new Error('assertion failed: a request worker never creates or removes drive directories'));
     return openDeployment({
       ...classes,
       layouts: layout.pools.map((pool) => ({

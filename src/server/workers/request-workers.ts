@@ -149,14 +149,17 @@ export class RequestWorkers implements Listener {
     if (last !== undefined)
       this.#reports.set(link, { ...last, traffic: endedTraffic(last.traffic), process: undefined });
     if (this.#closing.signal.aborted) return;
-    this.options.log.error(`request worker ${number} ended (${how}) and is started again; the others go on`, {
-      worker: number,
-    });
+    this.options.log.error(
+      `request worker ${number} exited (${how}) and is being restarted; the other workers continue`,
+      {
+        worker: number,
+      },
+    );
     await pause(RESTART_PAUSE_MS, this.#closing.signal);
     if (this.#closing.signal.aborted) return;
     try {
       await this.#launch(number);
-      this.options.log.info(`request worker ${number} serves again`, { worker: number });
+      this.options.log.info(`request worker ${number} is serving again`, { worker: number });
     } catch {
       // It is started again as it ends.
       this.#links.get(number)?.kill();

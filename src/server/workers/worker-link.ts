@@ -28,7 +28,7 @@ export class WorkerLink {
     this.ended = new Promise((resolve) => {
       worker.once('exit', (code: number | null, signal: string | null) => {
         this.#hasEnded = true;
-        for (const { reject } of this.#pending.values()) reject(new Error('the request worker has ended'));
+        for (const { reject } of this.#pending.values()) reject(new Error('the request worker has exited'));
         this.#pending.clear();
         resolve(signal ?? `exit code ${code ?? 0}`);
       });
@@ -41,7 +41,7 @@ export class WorkerLink {
   ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
     return new Promise((resolve, reject) => {
       if (this.#hasEnded || !this.worker.isConnected()) {
-        reject(new Error('the request worker has ended'));
+        reject(new Error('the request worker has exited'));
         return;
       }
       const id = ++this.#lastId;

@@ -27,7 +27,8 @@ export function checkNewBucketName(name: string): void {
   if (!isNewBucketName(name)) {
     throw new StorageError(
       'bucket-name-invalid',
-      `A bucket name has 3 to 63 lower-case letters, digits, dots and hyphens, and begins and ends with a letter or digit: ${name}`,
+      'A bucket name must consist of 3 to 63 lowercase letters, digits, dots and hyphens, and begin and end ' +
+        `with a letter or digit: ${name}`,
       { bucket: name },
     );
   }

@@ -55,7 +55,7 @@ export class Buckets {
       ).length;
       if (present <= set.size / 2) {
         await Promise.allSettled(made.map((drive) => drive.deleteVolume(bucket, { force: false })));
-        throw quorumError('write-quorum', 'Making the bucket', bucket, set, outcomes);
+        throw quorumError('write-quorum', 'Creating the bucket', bucket, set, outcomes);
       }
       await noteMissed(set, outcomes, bucket, 'volume-exists');
       const holders = outcomes.filter(({ error }) => isStorageError(error, 'volume-exists')).length;
@@ -64,7 +64,7 @@ export class Buckets {
     }
     // Drives that are new, late or away do not say that they have it: its settings tell, and must not be lost.
     if (!isNew || (isKnown && (await this.#options.settings.isThere(bucket))))
-      throw new StorageError('bucket-exists', `The bucket ${bucket} exists already`, { bucket });
+      throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     await this.#options.settings.create(bucket, { createdMs: this.#options.context.clock.now(), ...options });
   }
 
@@ -112,7 +112,8 @@ export class Buckets {
 
   /** Throws bucket-not-found where half of each set's drives answer that they lack it, read-quorum where too few answer. */
   async check(bucket: string): Promise<void> {
-    if (!isBucketName(bucket)) throw new StorageError('bucket-not-found', `There is no bucket ${bucket}`, { bucket });
+    if (!isBucketName(bucket))
+      throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
     let isDoubtful = false;
     for (const set of this.#sets) {
       let seen = 0;
@@ -133,11 +134,11 @@ export class Buckets {
       const verdict = judgeBucket(set, present, absent);
       if (verdict === 'present') return;
       if (verdict === 'unknown' && present === 0)
-        throw quorumError('read-quorum', 'Looking for the bucket', bucket, set, outcomes);
+        throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
       isDoubtful ||= verdict === 'unknown';
     }
     if (isDoubtful && (await this.#options.settings.isThere(bucket))) return;
-    throw new StorageError('bucket-not-found', `There is no bucket ${bucket}`, { bucket });
+    throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
   }
 
   /** Throws bucket-not-found, bucket-not-empty, bucket-locked, write-quorum. */
@@ -164,10 +165,14 @@ export class Buckets {
       const refused = outcomes.filter(({ error }) => isStorageError(error, 'volume-not-empty'));
       if (gone > set.size / 2) {
         for (const { drive } of refused) {
-          context.log.warn('a drive still holds files of a removed bucket; they are kept, the bucket no longer shows', {
-            drive: drive?.endpoint,
-            bucket,
-          });
+          context.log.warn(
+            'a drive still contains files of a deleted bucket; the files are kept, but the bucket is no longer ' +
+              'listed',
+            {
+              drive: drive?.endpoint,
+              bucket,
+            },
+          );
         }
         await noteMissed(set, outcomes, bucket, 'volume-not-found');
         continue;
@@ -186,7 +191,7 @@ export class Buckets {
     if (!(await this.#options.settings.read(bucket)).objectLockEnabled) return;
     throw new StorageError(
       'bucket-locked',
-      `The bucket ${bucket} has object lock: it can be removed only when it is empty.`,
+      `The bucket ${bucket} has object lock enabled and can be deleted only when it is empty.`,
       { bucket },
     );
   }

@@ -17,8 +17,12 @@ export async function dropFreeVersions(context: StoreContext, bucket: string): P
     }
   }
   if (dropped > 0)
-    context.log.warn('data of removed objects stays on its tier: the bucket that told MinIO to delete it was removed', {
-      bucket,
-      objects: dropped,
-    });
+    context.log.warn(
+      'data of deleted objects remains on the remote tier: the bucket that recorded the pending deletions for ' +
+        'MinIO was removed',
+      {
+        bucket,
+        objects: dropped,
+      },
+    );
 }

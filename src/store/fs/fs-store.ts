@@ -166,7 +166,7 @@ export class FsStore implements FsReads {
     const found =
       isBucketName(bucket) || bucket === SYSTEM_VOLUME ? await stat(folder).catch(() => undefined) : undefined;
     if (found?.isDirectory() !== true)
-      throw new StorageError('bucket-not-found', `There is no bucket ${bucket}`, { bucket });
+      throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
     return folder;
   }
 
@@ -230,10 +230,10 @@ async function* readRange(
     checkRange(info.size, { start, length });
     const memory = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, Math.max(1, length)));
     for (let at = start; at < start + length;) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The client went away');
+      if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
       const { bytesRead } = await handle.read(memory, 0, Math.min(memory.length, start + length - at), at);
       if (bytesRead === 0)
-        throw new StorageError('read-quorum', `The file of ${info.key} became shorter while it was read`, {
+        throw new StorageError('read-quorum', `The file of ${info.key} was truncated while it was being read`, {
           key: info.key,
         });
       at += bytesRead;

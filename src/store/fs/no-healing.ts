@@ -3,9 +3,7 @@ import { StorageError } from '../../base/index.js';
 import type { Healing } from '../heal/types.js';
 
 const refuse = (): Promise<never> =>
-  Promise.reject(
-    new StorageError('store-read-only', 'Nothing is healed here: a drive without erasure coding has no others'),
-  );
+  Promise.reject(new StorageError('store-read-only', 'Healing is not supported on a drive without erasure coding'));
 
 export const NO_HEALING: Healing = {
   // eslint-disable-next-line @typescript-eslint/require-await -- nothing is ever healed

@@ -53,7 +53,7 @@ export function openFsStore(root: string, why: string): Store {
       Promise.reject(
         new StorageError(
           'upload-not-found',
-          `Nothing tells that the upload ${uploadId} of ${bucket}/${key} was completed`,
+          `No record shows that the upload ${uploadId} of ${bucket}/${key} was completed`,
           { bucket, key, uploadId },
         ),
       ),

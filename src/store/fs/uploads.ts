@@ -56,7 +56,7 @@ export class FsUploads {
       const found = await upload(key, uploadId, join(this.#path(folder), uploadId));
       if (found !== undefined) return found;
     }
-    throw new StorageError('upload-not-found', `There is no upload ${uploadId} of ${bucket}/${key}`, {
+    throw new StorageError('upload-not-found', `The upload ${uploadId} of ${bucket}/${key} does not exist`, {
       bucket,
       key,
       uploadId,

@@ -48,7 +48,7 @@ function wholeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | u
 
 export const REMNANT: VersionResult = {
   outcome: 'dangling',
-  reason: 'its metadata cannot be read, and all other drives know that it was removed',
+  reason: 'its metadata is unreadable, and all other drives confirm that it was deleted',
 };
 
 /** Slots with an xl.meta that cannot be read, where most drives, and all others, know that the object is gone: it will never be read again. */
@@ -83,9 +83,11 @@ export async function healRemnants(
   if (failure?.ok === false)
     return {
       outcome: 'failed',
-      reason: `what its removal left cannot be removed: ${failure.error instanceof Error ? failure.error.message : String(failure.error)}`,
+      reason:
+        'the orphaned data of the deleted object cannot be removed: ' +
+        `${failure.error instanceof Error ? failure.error.message : String(failure.error)}`,
     };
   const holders = slots.filter((slot) => missedBy?.has(slot) !== true);
-  if (holders.length === 0) return { outcome: 'healed', reason: 'what its removal left was removed' };
+  if (holders.length === 0) return { outcome: 'healed', reason: 'the orphaned data of the deleted object was removed' };
   return onRemnant === undefined ? REMNANT : onRemnant({ subject, holders, verdict: REMNANT });
 }

@@ -103,7 +103,7 @@ export class DriveHeal {
         });
         return false;
       }
-      log.warn(`healing drive ${this.drive.endpoint} stopped and goes on later: ${error.message}`, {
+      log.warn(`healing of drive ${this.drive.endpoint} was interrupted and will resume later: ${error.message}`, {
         drive: this.drive.endpoint,
       });
       return false;
@@ -178,10 +178,7 @@ export class DriveHeal {
     const online = set.drives.filter((other): other is Drive => other?.state === 'online');
     const isShort = whole.length < set.size / 2;
     const tooFew = (): StorageError =>
-      new StorageError(
-        'read-quorum',
-        `only ${whole.length} of the ${set.size} drives of the set can tell what there is`,
-      );
+      new StorageError('read-quorum', `only ${whole.length} of the ${set.size} drives in the set can be listed`);
     // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
     // the heal continues from all of them for as long as every object can be healed.
     if (isShort && (online.length < set.size || whole.length === 0)) throw tooFew();

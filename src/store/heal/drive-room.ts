@@ -39,12 +39,18 @@ export async function roomOf(set: ErasureSet, drive: Drive): Promise<DriveRoom |
 /** Why a drive cannot hold what it should, and what to do; undefined where nothing says that it cannot. */
 export function tooSmall(drive: Drive, room: DriveRoom): string | undefined {
   const { hasBytes, needsBytes, hasFiles, needsFiles } = room;
-  const what = `the drive ${drive.endpoint} is too small for its set`;
+  const what = `drive ${drive.endpoint} is too small for its set`;
   if (needsBytes > hasBytes)
-    return `${what}: it has ${formatSize(hasBytes)} and needs ${formatSize(needsBytes)}, as the other drives hold; put a larger one in its place`;
+    return (
+      `${what}: it has ${formatSize(hasBytes)} and needs ${formatSize(needsBytes)} to match the other drives; ` +
+      'replace it with a larger drive'
+    );
   // File systems that make inodes as they need them say 0.
   if (hasFiles > 0 && needsFiles > hasFiles)
-    return `${what}: it has room for ${hasFiles} files and needs ${needsFiles}, as the other drives hold; make its file system with more inodes`;
+    return (
+      `${what}: it has ${hasFiles} inodes and needs ${needsFiles} to match the other drives; recreate its file ` +
+      'system with more inodes'
+    );
   return undefined;
 }
 
@@ -53,6 +59,8 @@ export function fullTooSoon(drive: Drive, room: DriveRoom): string {
   const { hasBytes, needsBytes } = room;
   return (
     tooSmall(drive, room) ??
-    `the drive ${drive.endpoint} is full before it has what it lacks: it has ${formatSize(hasBytes)}, and the other drives of its set hold ${formatSize(needsBytes)}; free what else is on it, or put a larger one in its place`
+    `drive ${drive.endpoint} ran out of space during healing: it has ${formatSize(hasBytes)}, and the other ` +
+      `drives of its set hold ${formatSize(needsBytes)}; delete unrelated files from it, or replace it with a ` +
+      'larger drive'
   );
 }

@@ -54,7 +54,7 @@ export class DriveTroubles {
     this.#refused.set(drive, refused);
     const now = this.of(drive);
     if (before === undefined && now !== undefined)
-      this.log.warn(`a drive cannot be given what it lacks: ${now.reason}`, { drive: drive.endpoint });
+      this.log.warn(`a drive cannot be healed: ${now.reason}`, { drive: drive.endpoint });
   }
 
   /** True where its heal as a whole cannot go on. */

@@ -85,9 +85,9 @@ export class Generations {
       return remembered;
     }
     const why = isBehind
-      ? 'it is older than the other drives remember, as a copy that was put back is'
-      : 'it has none of the buckets that the others have';
-    this.options.log.warn(`drive ${drive.endpoint} is healed as a whole: ${why}`, { drive: drive.endpoint });
+      ? 'its state is older than the other drives recorded, as if it was restored from a copy'
+      : 'it has none of the buckets that the other drives have';
+    this.options.log.warn(`drive ${drive.endpoint} requires a full heal: ${why}`, { drive: drive.endpoint });
     await healWholeDrive(set, slot, this.options.clock);
     return own;
   }

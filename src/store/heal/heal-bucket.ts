@@ -124,13 +124,15 @@ function verdict(
   { isDryRun, remove }: BucketHealOptions,
 ): Pick<HealItem, 'outcome' | 'reason'> {
   if (!exists) {
-    if (drives.every(({ before }) => before !== 'ok')) return { outcome: 'skipped', reason: 'there is no such bucket' };
+    if (drives.every(({ before }) => before !== 'ok'))
+      return { outcome: 'skipped', reason: 'the bucket does not exist' };
     if (remove && drives.every(({ after }) => after !== 'ok'))
-      return { outcome: 'healed', reason: 'what was left of a removed bucket was removed' };
+      return { outcome: 'healed', reason: 'the remains of a deleted bucket were removed' };
     return {
       outcome: 'dangling',
       reason:
-        'fewer than half of the drives of any set have this bucket: heal with remove to remove what is left, or make the bucket to keep it',
+        'the bucket exists on fewer than half of the drives in every set: heal with --remove to delete the ' +
+        'remains, or create the bucket to keep it',
     };
   }
   if (drives.every(({ before }) => before !== 'missing')) return { outcome: 'ok', reason: '' };

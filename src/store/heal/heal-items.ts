@@ -80,7 +80,7 @@ function unreadableItem(
       ...('reason' in after && { reason: after.reason }),
     };
   });
-  const { outcome, reason } = result ?? { outcome: 'failed', reason: 'no drive has metadata of it that can be read' };
+  const { outcome, reason } = result ?? { outcome: 'failed', reason: 'no drive has readable metadata for it' };
   return [
     {
       ...named(subject),

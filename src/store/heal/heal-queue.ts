@@ -71,5 +71,5 @@ export class HealQueue {
 }
 
 function closed(): StorageError {
-  return new StorageError('aborted', 'The server stops healing');
+  return new StorageError('aborted', 'Healing is shutting down');
 }

@@ -95,12 +95,12 @@ export class Healer {
     const drive = set.drives[slot];
     if (drive === undefined || set.isHealing(drive)) return;
     const { log, clock } = this.options.context;
-    log.warn(`the drive ${drive.endpoint} lost ${what} and is healed as a whole`, { drive: drive.endpoint });
+    log.warn(`drive ${drive.endpoint} lost ${what} and requires a full heal`, { drive: drive.endpoint });
     await healWholeDrive(set, slot, clock);
   }
 
   readonly #onLostBucket: OnLostBucket = (set, slot, bucket) =>
-    this.losses(set, slot, `the folder of the bucket ${bucket}`);
+    this.losses(set, slot, `the directory of the bucket ${bucket}`);
 
   async #object(place: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
     const { context, troubles } = this.options;
@@ -126,5 +126,5 @@ async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readon
 async function withRemoval(set: ErasureSet, name: ChangedName, item: HealItem): Promise<HealItem> {
   const holders = item.drives.filter(({ before }) => before === 'ok').map(({ slot }) => slot);
   if (item.outcome !== 'dangling' || !(await missedRemoval(set, name, holders))) return item;
-  return { ...item, outcome: 'healable', reason: 'the drives that have it missed its removal' };
+  return { ...item, outcome: 'healable', reason: 'the drives that still have it missed its deletion' };
 }

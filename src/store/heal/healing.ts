@@ -79,7 +79,7 @@ export class StoreHealing implements Healing {
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
     // A mistake in the background must not take the server with it.
     const onFailure = (error: unknown): void =>
-      log.error('healing failed and goes on', {
+      log.error('a healing step failed; healing continues', {
         error: error instanceof Error ? (error.stack ?? error.message) : String(error),
       });
     this.#deployment = deployment;
@@ -227,7 +227,7 @@ export class StoreHealing implements Healing {
       for (const bucket of await this.#newestFirst()) this.noticed.count([await this.#healer.bucket(bucket)]);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      this.options.context.log.warn('the folders of buckets were not looked at', { reason: error.message });
+      this.options.context.log.warn('checking the bucket directories failed', { reason: error.message });
     }
   }
 

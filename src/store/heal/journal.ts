@@ -111,7 +111,7 @@ export class Journal {
       isMoving = done.isMore && done.forgotten > 0;
     }
     if (brought > 0)
-      this.options.log.info('changes that drives missed were brought to them', {
+      this.options.log.info('healed writes that drives had missed', {
         pool: set.poolIndex + 1,
         set: set.setIndex + 1,
         changes: brought,
@@ -125,7 +125,7 @@ export class Journal {
   }
 
   async #healAll(set: ErasureSet, slot: number): Promise<void> {
-    this.options.log.info('a drive missed more changes than were noted: it is healed as a whole', {
+    this.options.log.info('a drive missed more writes than the heal journal recorded and requires a full heal', {
       drive: set.drives[slot]?.endpoint,
     });
     await this.options.healWholeDrive(set, slot);
@@ -195,7 +195,7 @@ export class Journal {
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (error.code !== 'aborted')
-        this.options.log.warn('a drive cannot be brought what it missed yet', {
+        this.options.log.warn('the writes that a drive missed cannot be healed yet', {
           object: `${volume}/${path}`,
           reason: error.message,
         });

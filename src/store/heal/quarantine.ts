@@ -113,10 +113,10 @@ export class DriveQuarantine implements Quarantine {
       const drive = subject.set.drives[slot];
       const moved = drive && (await outcomeOf(move(drive)));
       if (moved?.ok === false)
-        return { outcome: 'failed', reason: `it cannot be moved to the quarantine: ${messageOf(moved.error)}` };
+        return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${messageOf(moved.error)}` };
     }
-    this.context.log.warn('an object that cannot be read any more was moved to the quarantine', { ...about, id });
-    return { outcome: 'quarantined', reason: `${about.reason}; it is kept in the quarantine as ${id}` };
+    this.context.log.warn('an unreadable object was moved to quarantine', { ...about, id });
+    return { outcome: 'quarantined', reason: `${about.reason}; quarantined as ${id}` };
   }
 
   async list(): Promise<QuarantinedObject[]> {
@@ -145,7 +145,8 @@ export class DriveQuarantine implements Quarantine {
       if (about.versionId === '') {
         throw new StorageError(
           'precondition-failed',
-          `${about.bucket}/${about.object} cannot be put back, because its metadata cannot be read; its files are in ${FOLDER}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
+          `${about.bucket}/${about.object} cannot be restored because its metadata is unreadable; its files ` +
+            `are in ${FOLDER}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
         );
       }
       const subject = { volume: about.bucket, path: encodeObjectPath(about.object) };
@@ -155,7 +156,10 @@ export class DriveQuarantine implements Quarantine {
       });
       return;
     }
-    throw new StorageError('object-not-found', `The quarantine has no entry ${id}: list it to see what there is`);
+    throw new StorageError(
+      'object-not-found',
+      `The quarantine has no entry ${id}: list the quarantine to see the available IDs`,
+    );
   }
 
   async empty({ olderThanMs }: { readonly olderThanMs: number }): Promise<number> {
@@ -300,13 +304,18 @@ async function refuseWhereThere(
     if (drive?.state !== 'online') continue;
     const read = await outcomeOf(drive.readXlMeta(volume, path, { inline: false }).then(parseXlMeta));
     if (!read.ok && isStorageError(read.error, 'volume-not-found'))
-      throw new StorageError('bucket-not-found', `There is no bucket ${volume}: make it to restore ${about.object}`, {
-        bucket: volume,
-      });
+      throw new StorageError(
+        'bucket-not-found',
+        `The bucket ${volume} does not exist: create it to restore ${about.object}`,
+        {
+          bucket: volume,
+        },
+      );
     if (read.ok && read.value.versions.some(({ header }) => header.versionId === about.versionId)) {
       throw new StorageError(
         'precondition-failed',
-        `${volume}/${about.object} has been written again since: remove or rename it to restore the old one`,
+        `${volume}/${about.object} was written again after it was quarantined: delete or rename the new object ` +
+          'to restore the old one',
         { bucket: volume, key: about.object },
       );
     }

@@ -29,7 +29,7 @@ export async function removeStale({
     }),
   );
   const [failed] = failures.values();
-  if (failed === undefined) return { outcome: 'healed', reason: 'its removal was made up for' };
+  if (failed === undefined) return { outcome: 'healed', reason: 'the missed deletion was applied' };
   return {
     outcome: 'failed',
     reason: `${verdict.reason}; removing it failed: ${failed instanceof Error ? failed.message : 'unknown'}`,

@@ -27,7 +27,7 @@ export function judge(version: SurveyedVersion, look: Survey, size: number): Ver
   if (version.isContradictory === true)
     return {
       outcome: 'failed',
-      reason: 'its shards have good hashes and contradict each other; nothing tells which is wrong',
+      reason: 'its shards pass the bitrot check but are inconsistent; the incorrect shard cannot be identified',
     };
   const lack = lackOf(version, state);
   return lack === undefined ? { outcome: 'healable', reason: '' } : danglingOr(version, lack);
@@ -36,17 +36,17 @@ export function judge(version: SurveyedVersion, look: Survey, size: number): Ver
 function danglingOr(version: SurveyedVersion, reason: string): VersionResult {
   return isCertain(version)
     ? { outcome: 'dangling', reason }
-    : { outcome: 'failed', reason: `${reason}; drives that cannot be asked, or whose copy is damaged, may have it` };
+    : { outcome: 'failed', reason: `${reason}; it may exist on drives that are unreachable or have a corrupted copy` };
 }
 
 function strayWhy(holders: number, size: number): string {
-  return `${holders} of ${size} drives have it, which is too few for it to be read`;
+  return `it exists on only ${holders} of ${size} drives, which is below read quorum`;
 }
 
 /** Why a version's data cannot be rebuilt; undefined where it can, or where there is none to rebuild. */
 function lackOf({ intactCount }: SurveyedVersion, { agreed: { version } }: AgreedState): string | undefined {
   if (version.kind !== 'object' || intactCount === undefined) return undefined;
-  return `${intactCount} good shards are left of it, ${version.erasure.dataShards} are needed`;
+  return `only ${intactCount} intact shards remain, ${version.erasure.dataShards} are required`;
 }
 
 /** True where every drive gave a certain answer: it has what it should, or lacks it; or what it has is damaged, and cannot make enough of too few. */

@@ -156,7 +156,7 @@ export class SetListing {
     while (this.#cursors.length < wanted) {
       const drive = this.#spare.shift();
       if (drive === undefined) {
-        throw new StorageError('read-quorum', `Listing needs ${wanted} drives of the set, fewer answer`, {
+        throw new StorageError('read-quorum', `Listing requires ${wanted} drives of the set, but fewer responded`, {
           bucket: this.#bucket,
           cause: this.#failures.length > 0 ? new AggregateError(this.#failures) : undefined,
         });

@@ -141,7 +141,7 @@ async function bringPart(
     await writePart(context, successor, part.number, bodyReader, body, {
       judge: (digests) => {
         if (Buffer.from(digests.get('md5') ?? []).toString('hex') !== etag)
-          throw new StorageError('checksum-mismatch', 'what was read does not match the ETag');
+          throw new StorageError('checksum-mismatch', 'the data read does not match the ETag');
         return { etag };
       },
       // What was sent meanwhile is newer.
@@ -156,7 +156,8 @@ async function bringPart(
     const details = { ...ref, uploadId: old.info.uploadId, partNumber: part.number, cause: error };
     throw new StorageError(
       'part-invalid',
-      `Part ${part.number} of the upload of ${ref.key} is lost: too few drives have good data of it. Send it again`,
+      `Part ${part.number} of the upload of ${ref.key} is lost: too few drives have intact data. Upload the ` +
+        'part again',
       details,
     );
   } finally {

@@ -125,7 +125,7 @@ async function successorWith(
 async function removeLeftBehind(context: StoreContext, old: Upload): Promise<void> {
   const removed = await outcomeOf(withLock(context, uploadLock(old), () => removeWhole(context, old)));
   if (!removed.ok)
-    context.log.warn('an old upload that was completed could not be removed', {
+    context.log.warn('a completed legacy upload could not be removed', {
       bucket: old.ref.bucket,
       key: old.ref.key,
     });
@@ -168,13 +168,13 @@ export function choose(
   ): never => {
     throw new StorageError(code, message, { bucket, key, uploadId: info.uploadId, partNumber });
   };
-  if (wanted.length === 0) fail('part-invalid', 'An object needs at least one part');
+  if (wanted.length === 0) fail('part-invalid', 'A multipart upload requires at least one part');
   let before = 0;
   const chosen = wanted.map(({ number, etag, checksums }): AgreedPart => {
     if (number <= before)
       fail(
         'part-order-invalid',
-        `Part ${number} comes after part ${before}: they must be named in ascending order`,
+        `Part ${number} is listed after part ${before}: parts must be in ascending order`,
         number,
       );
     before = number;
@@ -184,7 +184,7 @@ export function choose(
         'part-invalid',
         part === undefined
           ? `Part ${number} was never uploaded`
-          : `Part ${number} has the etag ${part.info.etag}, not ${etag}`,
+          : `Part ${number} has the ETag ${part.info.etag}, not ${etag}`,
         number,
       );
     }
@@ -198,7 +198,8 @@ export function choose(
     if (part.actualSize < PART_SIZE_MIN) {
       fail(
         'part-too-small',
-        `Part ${part.number} has ${part.actualSize} bytes; all but the last need ${PART_SIZE_MIN}`,
+        `Part ${part.number} has ${part.actualSize} bytes; every part except the last must have at least ` +
+          `${PART_SIZE_MIN}`,
         part.number,
       );
     }
@@ -233,7 +234,7 @@ async function commit(
     const entry = encodeVersion(version, { shardIndex: 1 });
     return set.drives.map((drive, slot): DriveChange => {
       if (leaveOut && whole[slot] !== true)
-        return new StorageError('file-not-found', `The drive lacks parts of ${key}`, { drive: drive?.endpoint });
+        return new StorageError('file-not-found', `The drive is missing parts of ${key}`, { drive: drive?.endpoint });
       return {
         kind: 'put',
         entry: withShardIndex(entry, distribution[slot] ?? 0),
@@ -318,7 +319,7 @@ async function tidy(context: StoreContext, upload: Upload, chosen: readonly Agre
   });
   const removed = await outcomeOf(removeUpload(context, upload));
   if (!removed.ok)
-    context.log.warn('an upload that was completed could not be removed; it expires', {
+    context.log.warn('a completed upload could not be removed; it will be removed when it expires', {
       bucket: ref.bucket,
       key: ref.key,
     });

@@ -127,7 +127,7 @@ export async function expireUploads(
         count++;
       }),
     );
-    if (!removed.ok) context.log.warn('an upload that expired could not be removed', { upload: folder });
+    if (!removed.ok) context.log.warn('an expired upload could not be removed', { upload: folder });
   }
   return count;
 }
@@ -200,7 +200,10 @@ async function onAnyDrive(
   return decideInTime(questions, enough, SHORT_GRACE, (answers) => {
     const told = answers.flatMap((answer) => (answer?.ok === true ? [answer.value] : []));
     if (told.length < enough)
-      throw new StorageError('read-quorum', `Too few drives of set ${set.setIndex + 1} tell which uploads there are`);
+      throw new StorageError(
+        'read-quorum',
+        `Too few drives of set ${set.setIndex + 1} responded to list the multipart uploads`,
+      );
     return [...new Set(told.flat())].sort();
   });
 }

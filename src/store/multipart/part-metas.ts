@@ -62,7 +62,7 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
   if (held.filter((parts) => parts !== undefined).length < quorum) {
     throw new StorageError(
       'read-quorum',
-      `Too few drives tell which parts the upload of ${ref.key} has, ${quorum} are needed`,
+      `Too few drives responded to list the parts of the upload of ${ref.key}; ${quorum} are required`,
       ref,
     );
   }
@@ -81,7 +81,7 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
     ) {
       throw new StorageError(
         'read-quorum',
-        `Too few drives tell whether part ${number} of the upload of ${ref.key} is there`,
+        `Too few drives responded to determine whether part ${number} of the upload of ${ref.key} exists`,
         ref,
       );
     }

@@ -22,7 +22,7 @@ export async function putPart(
     if (!Number.isInteger(partNumber) || partNumber < 1 || partNumber > PART_NUMBER_MAX) {
       throw new StorageError(
         'part-number-invalid',
-        `Part numbers run from 1 to ${PART_NUMBER_MAX}; this one is ${partNumber}`,
+        `The part number must be between 1 and ${PART_NUMBER_MAX}, not ${partNumber}`,
         { bucket, key, uploadId, partNumber },
       );
     }

@@ -180,7 +180,7 @@ export async function completedUpload(
 export function notFound({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, uploadId: string): StorageError {
   return new StorageError(
     'upload-not-found',
-    `There is no upload ${uploadId} of ${bucket}/${key}; it may have been completed or aborted`,
+    `The upload ${uploadId} of ${bucket}/${key} does not exist; it may have been completed or aborted`,
     { bucket, key, uploadId },
   );
 }

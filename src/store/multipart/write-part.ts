@@ -110,7 +110,7 @@ async function commitPart(
   if (set.size - gone < quorum) {
     throw new StorageError(
       'upload-not-found',
-      `The upload of ${ref.key} was completed or aborted while a part came in`,
+      `The upload of ${ref.key} was completed or aborted while a part was being uploaded`,
       { ...ref, uploadId: info.uploadId },
     );
   }

@@ -79,11 +79,15 @@ function isLegacy({ version }: FoundVersion): boolean {
 }
 
 function unreadable({ bucket, key }: ObjectRef, { versionId, erasure }: ObjectVersion): StorageError {
-  return new StorageError('read-quorum', `Fewer than ${erasure.dataShards} drives have good data of ${bucket}/${key}`, {
-    bucket,
-    key,
-    versionId,
-  });
+  return new StorageError(
+    'read-quorum',
+    `Fewer than ${erasure.dataShards} drives have intact data for ${bucket}/${key}`,
+    {
+      bucket,
+      key,
+      versionId,
+    },
+  );
 }
 
 /** The object from the answers at hand; undefined where they do not suffice. */
@@ -110,7 +114,7 @@ async function* readInline(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void> {
   checkRange(body.length, { start, length });
-  if (signal?.aborted === true) throw new StorageError('aborted', 'The client went away');
+  if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
   if (length > 0) yield body.subarray(start, start + length);
 }
 

@@ -28,7 +28,7 @@ export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEnt
   const acknowledgedMin = deleteQuorum(says.length);
   const unknown = says.filter((say) => say === 'unknown').length;
   if (unknown >= acknowledgedMin)
-    throw new StorageError('read-quorum', `${unknown} of ${says.length} drives cannot say which versions they hold`);
+    throw new StorageError('read-quorum', `${unknown} of ${says.length} drives could not report their versions`);
   const groups = new Map<string, { readonly entry: XlVersionEntry }[]>();
   for (const say of says) {
     if (typeof say === 'string') continue;
@@ -64,7 +64,7 @@ export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEnt
     } else if (count + unknown >= acknowledgedMin) {
       throw new StorageError(
         'read-quorum',
-        `${count} of ${says.length} drives hold a version and ${unknown} cannot say whether they do`,
+        `${count} of ${says.length} drives have a version, and ${unknown} could not report whether they do`,
       );
     }
   }
@@ -72,7 +72,8 @@ export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEnt
     if (taken.has(versionId) || says.length - unknown - count >= holdersMin) continue;
     throw new StorageError(
       'read-quorum',
-      `${count} of ${says.length} drives hold versions that no quorum shares and ${unknown} cannot say which they hold`,
+      `${count} of ${says.length} drives have versions without quorum, and ${unknown} could not report their ` +
+        'versions',
     );
   }
   return merged;

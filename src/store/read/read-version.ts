@@ -206,13 +206,13 @@ class Poll {
     const { bucket, key, versionId, set } = this.query;
     if (decision.kind === 'absent') {
       if (this.#bucketIsAbsent())
-        throw new StorageError('bucket-not-found', `There is no bucket ${bucket}`, { bucket });
+        throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
       return undefined;
     }
     const failures = this.#answers.flatMap((answer): unknown[] => (isFailure(answer) ? [answer.failure] : []));
     throw new StorageError(
       'read-quorum',
-      `Cannot tell what ${bucket}/${key} is: ${decision.why} (set ${set.setIndex + 1})`,
+      `No read quorum for ${bucket}/${key}: ${decision.why} (set ${set.setIndex + 1})`,
       {
         bucket,
         key,

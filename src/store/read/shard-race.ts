@@ -80,7 +80,8 @@ export function raceShards<Entrant extends RaceEntrant, Result>(
 function tooFew(needed: number, good: number, count: number, failures: readonly unknown[]): StorageError {
   return new StorageError(
     'read-quorum',
-    `${needed} shards are needed to read on; ${good} are good, ${failures.length} of ${count} are missing or damaged`,
+    `${needed} shards are required to continue reading; ${good} are intact, ${failures.length} of ${count} are ` +
+      'missing or corrupted',
     {
       cause: new AggregateError(failures),
     },

@@ -100,7 +100,7 @@ export class StripeReader {
         // Awaited above; a rejection until then has an owner.
         next?.catch(() => undefined);
         for (const slice of slices) {
-          if (signal?.aborted === true) throw new StorageError('aborted', 'The client went away');
+          if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
           yield slice;
         }
         release();
@@ -195,7 +195,7 @@ export class StripeReader {
       const identified = await identifyShards({ ...this.#stored, shards });
       if (!identified.shards.some((other) => other.source === source && other.index === index)) {
         this.#onDamage?.('normal');
-        throw new StorageError('frame-corrupt', `The drive ${drive.endpoint} holds the data of another drive`);
+        throw new StorageError('frame-corrupt', `Drive ${drive.endpoint} contains the data of another drive`);
       }
     }
     const isAsAssumed = shard.inline === undefined && shard.own.dataDir === assumed.own.dataDir;

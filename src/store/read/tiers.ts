@@ -23,5 +23,8 @@ export function lostCopyError(version: ObjectVersion): StorageError | undefined 
 }
 
 function sentenceOf(tier: string): string {
-  return `Its data is in tier ${tier}: a server of mts or MinIO on these drives reads it from there, and "mc ilm restore" with MinIO brings it back to them`;
+  return (
+    `The object's data is in tier ${tier}: read it through an mts or MinIO server on these drives, or run "mc ` +
+    'ilm restore" against MinIO to restore it to the drives'
+  );
 }

@@ -33,7 +33,7 @@ export async function* heldKeys(
   const broken = new Set<number>();
   try {
     for (;;) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The walk was stopped');
+      if (signal?.aborted === true) throw new StorageError('aborted', 'The scan was stopped');
       const hungry = cursors.filter((cursor) => cursor.needsFill);
       if (hungry.length > 0) {
         const fills = await Promise.all(hungry.map((cursor) => outcomeOf(cursor.fill())));
@@ -82,7 +82,7 @@ function parsed(bytes: Uint8Array): MetaAnswer {
 
 /** What one drive says of an object that it is asked for by name. */
 export async function askDirectly(drive: Drive | undefined, volume: string, path: string): Promise<MetaAnswer> {
-  if (drive === undefined) return { kind: 'offline', reason: 'there is no drive' };
+  if (drive === undefined) return { kind: 'offline', reason: 'the drive is missing' };
   const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }));
   if (outcome.ok) return parsed(outcome.value);
   const { error } = outcome;

@@ -46,7 +46,7 @@ export function expiryIn(
     } catch (error) {
       if (!isStorageError(error)) throw error;
       const { message: reason } = error;
-      context.log.warn('nothing expires in a bucket whose rules cannot be read', { bucket, reason });
+      context.log.warn('lifecycle expiration is skipped for a bucket whose rules cannot be read', { bucket, reason });
       return undefined;
     }
   };
@@ -82,8 +82,7 @@ export class BucketExpiry implements Visitor {
     await Promise.all(this.#underWay);
     const { bucket, context } = this.options;
     const { log } = context;
-    if (this.#removed > 0)
-      log.info('objects expired by the rules of their bucket', { bucket, versions: this.#removed });
+    if (this.#removed > 0) log.info('lifecycle rules expired objects', { bucket, versions: this.#removed });
     if (this.#failed > 0)
       log.warn('some expired versions could not be deleted; the next scan cycle retries', {
         bucket,

@@ -104,7 +104,7 @@ export class Scanner {
       if (await this.#isDue()) await this.#cycle(AbortSignal.any([signal, lock.signal]));
     } catch (error) {
       if (!(error instanceof StorageError) || signal.aborted) throw error;
-      this.options.log.warn('the scanner stopped and begins again later', { reason: error.message });
+      this.options.log.warn('the scanner stopped and will restart later', { reason: error.message });
     } finally {
       this.#isRunning = false;
     }
@@ -224,7 +224,8 @@ export class Scanner {
     if (lastMs > 0 && nowMs - lastMs > AHEAD_MAX_MS) {
       const until = new Date(nowMs + DOUBT_MS).toISOString();
       log.warn(
-        `the clock is ${Math.round((nowMs - lastMs) / DOUBT_MS)} days ahead of the last walk over all objects: nothing expires until ${until}. Set the clock right if it is wrong`,
+        `the clock is ${Math.round((nowMs - lastMs) / DOUBT_MS)} days ahead of the last scan cycle: lifecycle ` +
+          `expiration is paused until ${until}. Correct the clock if it is wrong`,
       );
       return nowMs + DOUBT_MS;
     }

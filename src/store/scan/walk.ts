@@ -45,7 +45,7 @@ export async function walkKeys({ set, volume, prefix, look, visitors, signal }: 
   if (drives.length < set.size / 2)
     throw new StorageError(
       'read-quorum',
-      `only ${drives.length} of the ${set.size} drives of set ${set.setIndex + 1} can tell what there is`,
+      `only ${drives.length} of the ${set.size} drives in set ${set.setIndex + 1} can be listed`,
     );
   const keys = paced(keysOfSet(set, volume, { prefix, from: '', drives, signal }), pace, signal);
   const looks = inOrder(keys, AT_ONCE, async (key) => ({ key, items: await look(key) }));

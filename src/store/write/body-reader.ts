@@ -70,7 +70,7 @@ export class BodyReader {
 
   async #next(filled: number): Promise<void> {
     if (this.#signal?.aborted === true)
-      throw new StorageError('aborted', `The client went away while it sent ${this.#named.key}`, this.#named);
+      throw new StorageError('aborted', `The client disconnected while uploading ${this.#named.key}`, this.#named);
     const step = await this.#iterator.next();
     const { size } = this.#body;
     if (step.done === true) {
@@ -86,7 +86,7 @@ export class BodyReader {
     }
     this.#rest = step.value;
     if (size !== undefined && this.#size + filled + this.#rest.length > size) {
-      throw new StorageError('size-mismatch', `The body goes on after the declared ${size} bytes`, this.#named);
+      throw new StorageError('size-mismatch', `The body is longer than the declared ${size} bytes`, this.#named);
     }
   }
 }

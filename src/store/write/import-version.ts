@@ -169,7 +169,7 @@ function commit(
         changes: () => set.drives.map((_, slot) => change(slot)),
         quorum,
         lock,
-        what: `Bringing ${ref.key}`,
+        what: `Importing ${ref.key}`,
       },
       context.log,
     );

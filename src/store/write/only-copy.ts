@@ -29,7 +29,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
       await removeFrom(context, ref, set, versionId, lock);
     } catch (error) {
       if (!isStorageError(error)) throw error;
-      context.log.warn('an older copy in another pool could not be removed; the newest is read', {
+      context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
         bucket: ref.bucket,
         key: ref.key,
         pool: set.poolIndex + 1,

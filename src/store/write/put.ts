@@ -138,7 +138,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   const { bucket, key, path } = ref;
   const work = async (lock: LockHandle): Promise<ObjectInfo> => {
     if (options.signal?.aborted === true)
-      throw new StorageError('aborted', `The client went away while it sent ${key}`, { bucket, key });
+      throw new StorageError('aborted', `The client disconnected while uploading ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
     if (options.origin?.versionId !== undefined) await refuseReplacing(context, ref, options.origin.versionId);
     const isNew =

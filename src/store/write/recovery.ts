@@ -58,12 +58,12 @@ export async function recover(context: StoreContext, options: RecoverOptions = {
         else if (isCompleted === false) dropped++;
       } catch (error) {
         if (!(error instanceof StorageError)) throw error;
-        context.log.warn('an interrupted change is looked at later', { object: name, reason: error.message });
+        context.log.warn('recovery of an interrupted write was postponed', { object: name, reason: error.message });
       }
     }
   }
-  if (completed + dropped > 0) context.log.info('changes that were interrupted', { completed, dropped });
-  for (const drive of unread) context.log.warn('a drive did not tell what was interrupted on it', { drive });
+  if (completed + dropped > 0) context.log.info('recovered interrupted writes', { completed, dropped });
+  for (const drive of unread) context.log.warn('listing the interrupted writes on a drive failed', { drive });
   return { completed, dropped, unread };
 }
 
@@ -123,7 +123,7 @@ async function recoverOne(
         const committed = await outcomeOf(drive.commit(transaction.id));
         if (!committed.ok) {
           const reason = committed.error instanceof Error ? committed.error.message : String(committed.error);
-          context.log.warn('a drive could not complete an interrupted change', {
+          context.log.warn('a drive could not complete an interrupted write', {
             drive: drive.endpoint,
             object: `${transaction.volume}/${transaction.path}`,
             reason,

@@ -33,7 +33,7 @@ export function changeOnAll(
     changes: (newestModTimeNs: bigint | undefined) => {
       const same = change(newestModTimeNs);
       return set.drives.map((drive) =>
-        drive === undefined ? new StorageError('drive-not-found', 'There is no drive in this slot') : same,
+        drive === undefined ? new StorageError('drive-not-found', 'This slot has no drive') : same,
       );
     },
     ...more,

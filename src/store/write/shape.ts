@@ -33,7 +33,8 @@ export function shapeFor(set: ErasureSet, ref: ObjectRef, storageClass: string |
     const { bucket, key } = ref;
     throw new StorageError(
       'write-quorum',
-      `Writing ${key} needs more than half of the ${set.size} drives of its set, ${offlineCount} are offline`,
+      `Writing ${key} requires more than half of the ${set.size} drives in its set, but ${offlineCount} are ` +
+        'offline',
       { bucket, key },
     );
   }

@@ -59,7 +59,7 @@ export class ShardWriters {
       const failure = this.#failures[slot];
       if (failure !== undefined) return Promise.resolve({ ok: false, error: failure });
       return writer === undefined
-        ? Promise.resolve({ ok: false, error: new StorageError('drive-not-found', 'There is no drive in this slot') })
+        ? Promise.resolve({ ok: false, error: new StorageError('drive-not-found', 'This slot has no drive') })
         : outcomeOf(call(writer, slot));
     });
     const outcomes = await this.lanes.outcomes(this.options.drives, votes, this.options.quorum);

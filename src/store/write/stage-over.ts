@@ -18,7 +18,7 @@ export async function stageOver(
   if (staged.occupiedBy === undefined) return staged;
   const again = isLate() ? staged : await drive.stage(transaction, volume, path, change, staged.occupiedBy);
   if (again.occupiedBy === undefined) return again;
-  throw new StorageError('drive-timeout', 'The drive was so late that another change is being made there', {
+  throw new StorageError('drive-timeout', 'The drive responded too late: another change is in progress on it', {
     drive: drive.endpoint,
   });
 }

@@ -98,7 +98,7 @@ export async function runTransaction(
     const change = changes[slot];
     const refusal = change === undefined || change instanceof Error ? change : lanes.refuse(drive);
     if (drive === undefined || change === undefined || change instanceof Error || refusal !== undefined) {
-      const error = refusal ?? new StorageError('drive-not-found', 'There is no drive in this slot');
+      const error = refusal ?? new StorageError('drive-not-found', 'This slot has no drive');
       const failed = Promise.resolve<Outcome<never>>({ ok: false, error });
       stagedOnce.push(failed);
       // Shards may lie on a drive that takes no part any more, and may be away.
@@ -220,7 +220,7 @@ function enter(
 function refusalOf({ newestModTimeNs }: StageResult, verdict: Verdict, drive: Drive): StorageError | undefined {
   if (verdict.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
   if (newestModTimeNs === undefined || newestModTimeNs <= (verdict.newestModTimeNs ?? -1n)) return undefined;
-  return new StorageError('drive-timeout', 'The drive was so late that it holds a later change', {
+  return new StorageError('drive-timeout', 'The drive responded too late: it already has a newer change', {
     drive: drive.endpoint,
   });
 }
@@ -249,9 +249,13 @@ async function removedSince(
   const most = Math.floor(drives.length / 2) + 1;
   const looks = await gather(drives.map(look), most, { ...SHORT_GRACE, isWaitedFor: () => false });
   if (looks.filter((outcome) => outcome?.ok === true).length >= most) return undefined;
-  return new StorageError('drive-timeout', 'The drive was so late that the object may have been removed since', {
-    drive: drive.endpoint,
-  });
+  return new StorageError(
+    'drive-timeout',
+    'The drive responded too late: the object may have been deleted in the meantime',
+    {
+      drive: drive.endpoint,
+    },
+  );
 }
 
 function newestOf(staged: readonly (Outcome<StageResult> | undefined)[]): bigint | undefined {
@@ -285,6 +289,6 @@ function watchMissed(request: TransactionRequest, slot: number, passage: Passage
     if (outcome.ok || drive.state !== 'online') return;
     const { bucket, key } = request;
     const reason = outcome.error instanceof Error ? outcome.error.message : String(outcome.error);
-    log.warn('a drive missed a change', { drive: drive.endpoint, bucket, key, reason });
+    log.warn('a drive missed a write', { drive: drive.endpoint, bucket, key, reason });
   });
 }

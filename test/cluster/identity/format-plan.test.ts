@@ -156,7 +156,7 @@ describe('drives with a format', () => {
   it('of two drives with the same identity one serves, the one in its own place', () => {
     const plans = started([member(four, 2), member(four, 1), member(four, 2), member(four, 3)]).drives;
     expect(plans.map(({ condition }) => condition)).toEqual(['doubled', 'ok', 'ok', 'ok']);
-    expect(plans[0]!.remark).toContain('/d1 has the same identity as /d3');
+    expect(plans[0]!.remark).toContain('/d1 has the same drive ID as /d3');
   });
 
   it.each([
@@ -180,15 +180,15 @@ describe('drives with a format', () => {
   });
 
   it.each([
-    ['fewer', [member(four, 0), member(four, 1)], 2, /pool of 4 drives.*gives 2/],
-    ['more', [...all(four), unformatted, unformatted], 6, /pool of 4 drives.*gives 6/],
+    ['fewer', [member(four, 0), member(four, 1)], 2, /pool of 4 drives.*specifies 2/],
+    ['more', [...all(four), unformatted, unformatted], 6, /pool of 4 drives.*specifies 6/],
     [
       'one for a single-drive format and another',
       [member(format(1, 1), 0), unformatted],
       2,
-      /pool of 1 drive,.*gives 2/,
+      /pool of 1 drive,.*specifies 2/,
     ],
-    ['one of four', [member(four, 0)], 1, /pool of 4 drives.*gives 1/],
+    ['one of four', [member(four, 0)], 1, /pool of 4 drives.*specifies 1/],
   ])('%s than the format says are refused with both numbers', (_, answers, setSize, words) =>
     expect(() => plan(answers, setSize)).toThrow(words),
   );

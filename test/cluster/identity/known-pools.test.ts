@@ -36,7 +36,7 @@ describe('a start is refused', () => {
     [
       'with a new pool in the place of one that is known',
       [empty('typo'), pool('b')],
-      /missing: "a"; "typo" would be new/,
+      /missing: "a"; "typo" would be a new pool/,
     ],
     ['without one of the pools', [pool('b')], /has 2 pools, and one is missing: "a"/],
     [
@@ -44,7 +44,11 @@ describe('a start is refused', () => {
       [pool('a'), empty('b')],
       /missing: "b"; the drives of "b" are empty/,
     ],
-    ['where one pool has moved and the other is away', [pool('moved')], /1 of those that were given as "a" and "b"/],
+    [
+      'where one pool has moved and the other is away',
+      [pool('moved')],
+      /1 of the pools previously specified as "a" and "b"/,
+    ],
     ['with a pool and its copy', [pool('a'), pool('copy', 'a')], /"a" and "copy" are the same pool/],
   ])('%s', (_, given, words) => {
     expect(() => checkPools(given, [both])).toThrow(words);

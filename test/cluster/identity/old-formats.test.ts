@@ -94,7 +94,7 @@ describe('drives of 2017', () => {
       expect(readFileSync(join(drive, KEPT), 'utf8')).toBe(old[i]);
     });
     expect(lines.join('\n')).toContain(
-      'format.json of 4 drives (erasure format version 1 (2016 to early 2018)) was written anew',
+      'format.json on 4 drives (erasure format version 1 (2016 to early 2018)) was upgraded',
     );
   });
 
@@ -125,7 +125,7 @@ describe('drives of 2017', () => {
       };
       return drive;
     };
-    await expect(open([`${root}/d{1...4}`], { openDrive })).rejects.toThrow(/cannot be written anew: EIO/);
+    await expect(open([`${root}/d{1...4}`], { openDrive })).rejects.toThrow(/cannot be upgraded: EIO/);
     expect(drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'))).toEqual(old);
   });
 
@@ -152,6 +152,6 @@ it.each([false, true])(
     for (const drive of set!.drives) expect(drive?.id).toBeDefined();
     if (isReadOnly) expect(drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'))).toEqual(before);
     else expect(new Set(drives.map((drive) => formatOf(drive).driveId)).size).toBe(4);
-    expect(lines.join('\n').includes('without an identity) was written anew')).toBe(!isReadOnly);
+    expect(lines.join('\n').includes('erased by a 2025 release) was upgraded')).toBe(!isReadOnly);
   },
 );

@@ -231,7 +231,7 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     [
       'pools of URLs that overlap',
       ['http://h{1...2}/d{1...4}', 'http://h{1...2}/d{4...7}'],
-      'duplicate endpoints found: the drive http://h1/d4',
+      'duplicate endpoints found: drive http://h1/d4',
     ],
     ['ranges and none mixed', ['/d{1...4}', '/e'], 'all args must have ellipses for pool expansion'],
     ['paths and URLs mixed', ['/a', 'http://localhost:9000/b'], 'mixed style endpoints are not supported'],
@@ -240,7 +240,7 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     [
       'two names of this server among others',
       ['http://here/a', 'http://here-too/b', 'http://h2/c'],
-      '"here" and "here-too" both mean this server',
+      '"here" and "here-too" both resolve to this server',
     ],
     [
       'one folder behind two ports',
@@ -250,7 +250,7 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     [
       'one folder behind two ports of another host',
       ['http://h1/a', 'http://h1/b', 'http://h2:9000/a', 'http://h2:9001/a'],
-      'h2:9000 and h2:9001 are one host',
+      'h2:9000 and h2:9001 are the same host',
     ],
     [
       'one folder behind two addresses of this machine',
@@ -283,17 +283,17 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     ['a query', ['http://localhost/a?x=1', 'http://localhost/b'], 'invalid URL endpoint format'],
     ['a fragment', ['http://localhost/a#x', 'http://localhost/b'], 'invalid URL endpoint format'],
     ['a user', ['http://me:pw@localhost/a', 'http://localhost/b'], 'a user'],
-    ['another scheme', ['ftp://localhost/d{1...2}'], 'neither an http'],
+    ['another scheme', ['ftp://localhost/d{1...2}'], 'must be http or https'],
     ['names that do not resolve', ['http://nowhere{1...2}/e{1...2}'], 'lookup nowhere1: getaddrinfo ENOTFOUND'],
     ['nothing of this server', ['http://h{2...3}/e{1...2}'], 'local host not found in cluster setup'],
-    ['another port of this server', ['http://h1:9001/e{1...2}'], 'it listens on port 9000'],
+    ['another port of this server', ['http://h1:9001/e{1...2}'], 'the server listens on port 9000'],
     ['one drive in braces', ['/d{1...1}'], 'incorrect number of endpoints provided'],
     ['17 drives', ['/d{1...17}'], '17 drives'],
     ['23 drives listed', Array.from({ length: 23 }, (_, index) => `/d${index}`), '23 drives'],
     ['no symmetry', ['/d{1...17}/e{1...2}'], 'spreads evenly'],
-    ['two dots', ['/d{1..4}'], 'a range that cannot be read'],
-    ['a list', ['/d{1,2}'], 'a range that cannot be read'],
-    ['a range that starts above its end', ['/d{4...1}'], 'starts above its end'],
+    ['two dots', ['/d{1..4}'], 'an invalid range'],
+    ['a list', ['/d{1,2}'], 'an invalid range'],
+    ['a range that starts above its end', ['/d{4...1}'], 'is greater than its end'],
     ['a range that is none of numbers', ['/d{x...z}'], 'neither a decimal nor a hexadecimal number'],
     ['a drive inside another', ['/a', '/a/b'], 'inside'],
   ])('%s', async (_, args, words, more) => {

@@ -22,7 +22,7 @@ it('says nothing of the same arguments', () => {
 it.each([
   ['fewer drives', ['/1'], 1, 'node b:9000 was started with 1 drive, node a:9000 with 2 drives'],
   ['another drive', ['/1', '/3'], 2, 'node b:9000 has a:9000/3 as drive 2, node a:9000 has a:9000/2'],
-  ['other sets', ['/1', '/2'], 1, 'node b:9000 makes sets of 1 drives, node a:9000 of 2'],
+  ['other sets', ['/1', '/2'], 1, 'node b:9000 uses erasure sets of 1 drives, node a:9000 uses 2'],
 ])('names both nodes, as both logs have the sentence: %s', (_, drives, setSize, sentence) => {
   const theirs = layoutFacts(layoutOf('b:9000', drives, setSize));
   expect(layoutDifference(layoutOf('a:9000', ['/1', '/2']), 'b:9000', theirs)).toContain(sentence);

@@ -105,7 +105,7 @@ describe('drives that all lost their identity', () => {
   it('are no new deployment where their objects would not be found in it', async () => {
     await close(await open(['a{1...8}'], { setDriveCount: '4' }));
     lose([5, 1, 2, 3, 4, 6, 7, 8].map((number) => `a${number}`));
-    await expect(open(['a{1...8}'], { setDriveCount: '4' })).rejects.toThrow(/a5 has objects \(photos\/cat.jpg\)/);
+    await expect(open(['a{1...8}'], { setDriveCount: '4' })).rejects.toThrow(/a5 contains objects \(photos\/cat.jpg\)/);
     expect(existsSync(path('a1/.minio.sys/format.json'))).toBe(false);
   });
 
@@ -118,7 +118,7 @@ describe('drives that all lost their identity', () => {
   it('are not made one set in another order, in which their objects would read as damaged', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
-    await expect(open(['a2', 'a1', 'a3', 'a4'])).rejects.toThrow(/a1 has objects \(photos\/cat.jpg\)/);
+    await expect(open(['a2', 'a1', 'a3', 'a4'])).rejects.toThrow(/a1 contains objects \(photos\/cat.jpg\)/);
     expect(existsSync(path('a1/.minio.sys/format.json'))).toBe(false);
   });
 });
@@ -167,7 +167,7 @@ describe('a first start', () => {
 
   it('where a drive is a file is refused by its name', async () => {
     writeFileSync(path('d2'), 'x');
-    await expect(open(['d1', 'd2'])).rejects.toThrow(/d2 cannot be made/);
+    await expect(open(['d1', 'd2'])).rejects.toThrow(/d2 cannot be created/);
     expect(existsSync(path('d1/.minio.sys'))).toBe(false);
   });
 
@@ -276,7 +276,7 @@ describe('a later start', () => {
   it('with pools of two deployments is refused before anything is written', async () => {
     await formatted(['a{1...4}']);
     await formatted(['b{1...4}']);
-    await expect(open(['a{1...4}', 'b{1...4}', 'c{1...4}'])).rejects.toThrow(/belong to one deployment/);
+    await expect(open(['a{1...4}', 'b{1...4}', 'c{1...4}'])).rejects.toThrow(/belong to the same deployment/);
     expect(existsSync(path('c1/.minio.sys'))).toBe(false);
   });
 
@@ -313,7 +313,7 @@ describe('a later start', () => {
       return drive;
     };
     await open(['d'], { openDrive });
-    expect(lines.join('\n')).not.toContain('can be read only');
+    expect(lines.join('\n')).not.toContain('is read-only');
   });
 
   it('goes on where another disk is put in the place of a drive while it is tried', async () => {
@@ -324,7 +324,7 @@ describe('a later start', () => {
       return drive;
     };
     await open(['d'], { openDrive });
-    expect(lines.join('\n')).not.toContain('can be read only');
+    expect(lines.join('\n')).not.toContain('is read-only');
   });
 
   it('with one drive that can only be read goes on with a warning', async () => {
@@ -335,7 +335,7 @@ describe('a later start', () => {
       return drive;
     };
     await open(['d{1...4}'], { openDrive });
-    expect(lines.join('\n')).toContain(`${path('d1')} can be read only`);
+    expect(lines.join('\n')).toContain(`${path('d1')} is read-only`);
   });
 });
 
@@ -493,7 +493,7 @@ describe('a drive that hangs', () => {
     const hung = hang('d4');
     const one = await open(['d{1...4}'], { openDrive: drivesWithThreads([]) });
     expect(one.statuses().map(({ isOnline }) => isOnline)).toEqual([true, true, true, false]);
-    expect(lines.join('\n')).toMatch(/WARN the drive .*d4 is offline: .* did not answer/);
+    expect(lines.join('\n')).toMatch(/WARN drive .*d4 is offline: .* did not respond/);
     hung.end();
     await settled(one, () => one.statuses()[3]!.isOnline);
     expect(one.statuses()[3]!.isHealing).toBe(false);

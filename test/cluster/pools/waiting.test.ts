@@ -111,7 +111,7 @@ describe('a node on formatted drives', () => {
     expect(lines.some((line) => line.includes('only 2 of 6 drives'))).toBe(true);
     expect(
       lines.some((line) =>
-        line.includes(`http://127.0.0.3:9000${folder(3, 1)} is offline: the node 127.0.0.3:9000 does not answer`),
+        line.includes(`http://127.0.0.3:9000${folder(3, 1)} is offline: node 127.0.0.3:9000 is not responding`),
       ),
     ).toBe(true);
     down.clear();

@@ -80,7 +80,7 @@ it('keys are made, listed and tried, and each refusal says what to do', async ()
   expect(await kms.check('photos')).toMatchObject({
     opening: {
       code: 'kms-denied',
-      message: expect.stringContaining(`must allow /v1/key/decrypt/photos to the identity ${IDENTITY}`) as string,
+      message: expect.stringContaining(`must allow /v1/key/decrypt/photos for the identity ${IDENTITY}`) as string,
     },
   });
   kes.denied.clear();
@@ -120,7 +120,7 @@ it(
   async () => {
     const kms = await client();
     kes.isHanging = true;
-    const late = { code: 'kms-away', message: expect.stringContaining('no answer within') as string };
+    const late = { code: 'kms-away', message: expect.stringContaining('no response within') as string };
     await expect(kms.newDataKey(context)).rejects.toMatchObject(late);
     await sleep(3500);
     const startedMs = performance.now();
@@ -195,15 +195,15 @@ it(
 );
 
 it.each<[Changes, RegExp]>([
-  [{ MINIO_KMS_KES_ENDPOINT: 'http://kes:7373' }, /no https address/],
-  [{ MINIO_KMS_KES_ENDPOINT: '' }, /MINIO_KMS_KES_ENDPOINT is missing/],
-  [{ MINIO_KMS_KES_KEY_NAME: undefined }, /MINIO_KMS_KES_KEY_NAME is missing/],
-  [{ MINIO_KMS_KES_API_KEY: undefined }, /MINIO_KMS_KES_CERT_FILE is missing/],
-  [{ MINIO_KMS_KES_API_KEY: undefined, MINIO_KMS_KES_CERT_FILE: 'a' }, /MINIO_KMS_KES_KEY_FILE is missing/],
+  [{ MINIO_KMS_KES_ENDPOINT: 'http://kes:7373' }, /not an https URL/],
+  [{ MINIO_KMS_KES_ENDPOINT: '' }, /MINIO_KMS_KES_ENDPOINT is required/],
+  [{ MINIO_KMS_KES_KEY_NAME: undefined }, /MINIO_KMS_KES_KEY_NAME is required/],
+  [{ MINIO_KMS_KES_API_KEY: undefined }, /MINIO_KMS_KES_CERT_FILE is required/],
+  [{ MINIO_KMS_KES_API_KEY: undefined, MINIO_KMS_KES_CERT_FILE: 'a' }, /MINIO_KMS_KES_KEY_FILE is required/],
   [{ MINIO_KMS_KES_CERT_FILE: 'a' }, /both set/],
-  [{ MINIO_KMS_KES_API_KEY: 'kes:v1:AAAA' }, /holds no API key/],
-  [{ MINIO_KMS_SECRET_KEY: `a:${Buffer.alloc(32).toString('base64')}` }, /keys from two places/],
-  [{ MINIO_KMS_KES_ENDPOINT: 'https://kes{3...1}:7373' }, /starts above its end/],
+  [{ MINIO_KMS_KES_API_KEY: 'kes:v1:AAAA' }, /not a valid API key/],
+  [{ MINIO_KMS_SECRET_KEY: `a:${Buffer.alloc(32).toString('base64')}` }, /conflicting KMS settings/],
+  [{ MINIO_KMS_KES_ENDPOINT: 'https://kes{3...1}:7373' }, /is greater than its end/],
 ])('settings that no server could go by are refused: %o', async (changes, why) => {
   await expect(client(changes)).rejects.toThrow(why);
 });

@@ -38,7 +38,7 @@ describe.runIf(process.platform === 'linux')('a drive that is served', () => {
     symlinkSync(path('d'), path('link'));
     const second = new DriveClaims(silentLog);
     await expect(second.take(open('link'))).rejects.toThrow(
-      new RegExp(`the drive .*link is served already, by process ${process.pid}`),
+      new RegExp(`drive .*link is already in use by process ${process.pid}`),
     );
     await first.release([drive]);
     expect(existsSync(path(note))).toBe(false);

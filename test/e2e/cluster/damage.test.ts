@@ -309,7 +309,7 @@ describe('a drive that is not what it should be', () => {
         `both sides say why they do without drive ${drive}`,
         () =>
           [2, 3].every((machine, index) =>
-            new RegExp(`m2/e${drive} went offline: .*(damaged format.json|expected drive)`).test(
+            new RegExp(`m2/e${drive} went offline: .*(corrupted format.json|expected drive)`).test(
               node(machine).output.slice(lines[index]),
             ),
           ),
@@ -371,7 +371,8 @@ describe('a drive that is not what it should be', () => {
       for (const one of cluster.nodes) expect((await get(one, 'closed-4')).equals(LARGE)).toBe(true);
       await until(
         'it is said',
-        () => /m4\/e1 went offline: .*its mode forbids it: chmod -R u\+rwX /.test(node(4).output.slice(lines)),
+        () =>
+          /m4\/e1 went offline: .*the file mode denies access; run: chmod -R u\+rwX /.test(node(4).output.slice(lines)),
         20_000,
         () => cluster.output,
       );

@@ -120,7 +120,7 @@ describe('a call', () => {
     there.server.handle('hang', ({ signal }) => new Promise(() => signal.addEventListener('abort', hasHeard)));
     const peer = await connected(there);
     const error = await refusal(peer.call('hang', null, { deadlineMs: 50 }), 'late');
-    expect(error.message).toBe('node answering:9000 did not answer hang within 50 ms');
+    expect(error.message).toBe('node answering:9000 did not respond to hang within 50 ms');
     await heard;
   });
 
@@ -234,12 +234,12 @@ describe('a connection', () => {
     const there = await node();
     const logged: string[] = [];
     const peer = dialing(there, { secret: 'another', logged });
-    expect(await stateOf(peer, 'refused')).toContain('other root credentials');
+    expect(await stateOf(peer, 'refused')).toContain('different root credentials');
     expect(there.logged).toEqual([
-      'node dialing:9000 was refused: it has other root credentials, or something between the nodes changes what they say',
+      'node dialing:9000 was refused: it has different root credentials, or traffic between the nodes is being modified',
     ]);
-    expect(logged[0]).toContain('node answering:9000 is refused: it has other root credentials');
-    expect((await refusal(peer.call('x', null), 'unreachable')).message).toContain('other root credentials');
+    expect(logged[0]).toContain('node answering:9000 is refused: the peer has different root credentials');
+    expect((await refusal(peer.call('x', null), 'unreachable')).message).toContain('different root credentials');
   });
 
   it('holds while nodes are given new credentials one after the other', async () => {
@@ -259,8 +259,8 @@ describe('a connection', () => {
       })(),
     });
     const there = await node(ahead(400_000));
-    expect(await stateOf(dialing(there), 'refused')).toMatch(/its clock is (400|399)\.\d s ahead of this node's/);
-    expect(there.logged[0]).toMatch(/its clock is 400\.\d s behind this node's/);
+    expect(await stateOf(dialing(there), 'refused')).toMatch(/clock is (400|399)\.\d s ahead of this node's/);
+    expect(there.logged[0]).toMatch(/clock is 400\.\d s behind this node's/);
     const near = await node(ahead(3000));
     const logged: string[] = [];
     const peer = await connected(near, { logged });
@@ -286,11 +286,13 @@ describe('a connection', () => {
     );
     await expect
       .poll(() => lax.logged)
-      .toEqual(['node dialing:9000 refuses this one: answering:9000 says 4 drives, expected 6 drives']);
+      .toEqual(['node dialing:9000 refused this node: answering:9000 says 4 drives, expected 6 drives']);
   });
 
   it('is refused by a node of another name', async () => {
-    expect(await stateOf(dialing(await node(), { as: 'somebody:9000' }), 'refused')).toContain('it is another node');
+    expect(await stateOf(dialing(await node(), { as: 'somebody:9000' }), 'refused')).toContain(
+      'the peer is not the node specified',
+    );
   });
 
   it('comes back by itself, and calls under way do not wait for it', async () => {

@@ -89,7 +89,10 @@ it('takes no target that cannot have the logs, and says why', async () => {
   await expect(setting('logs')).rejects.toMatchObject({ name: 'AccessDenied' });
   await setPolicy('logs', statement('source', 'logs'), statement('logged', 'logs'));
   await setLogging('logged', toLogs('logs'));
-  await expect(setting('logged')).rejects.toMatchObject({ name: 'InvalidArgument', message: /has access logs itself/ });
+  await expect(setting('logged')).rejects.toMatchObject({
+    name: 'InvalidArgument',
+    message: /has access logging enabled itself/,
+  });
   await setting('logs');
 });
 

@@ -28,25 +28,25 @@ describe('the room that a drive needs', () => {
 
   it('is what the others of its set hold, however large they are', async () => {
     expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 300 * MiB, freeBytes: 1 })).toBe(
-      'the drive /new is too small for its set: it has 100 MiB and needs 300 MiB, as the other drives hold; put a larger one in its place',
+      'drive /new is too small for its set: it has 100 MiB and needs 300 MiB to match the other drives; replace it with a larger drive',
     );
     expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 30 * MiB, freeBytes: 9000 * MiB })).toBeUndefined();
   });
 
   it('counts files, too, where a file system has a number of them', async () => {
     const other = { totalInodes: 9000, freeInodes: 4000 };
-    expect(await words({ totalInodes: 1000, freeInodes: 900 }, other)).toMatch(/room for 1000 files and needs 5000/);
+    expect(await words({ totalInodes: 1000, freeInodes: 900 }, other)).toMatch(/1000 inodes and needs 5000/);
     expect(await words({}, other)).toBeUndefined();
   });
 
   it('may have been taken by something else', async () => {
     const drives = [driveOf('/new', { usedBytes: 500 * MiB }), driveOf('/a', { usedBytes: 300 * MiB })];
     const room = await roomOf(setOf(drives), drives[0]!);
-    expect(fullTooSoon(drives[0]!, room!)).toMatch(/it has 500 MiB, .* hold 300 MiB; free what else is on it/);
+    expect(fullTooSoon(drives[0]!, room!)).toMatch(/it has 500 MiB, .* hold 300 MiB; delete unrelated files from it/);
   });
 });
 
-describe('a drive that cannot be given what it lacks', () => {
+describe('a drive that cannot be healed', () => {
   it('is not healed for ever where it is full: that is said once, and it goes on when there is room', async () => {
     await using life = await Life.begin(4);
     for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(300_000, i));
@@ -58,7 +58,7 @@ describe('a drive that cannot be given what it lacks', () => {
     await until(() => healing.troubles()[0]?.kind === 'full');
     await until(() => (healing.driveHeals()[0]?.retryAttempts ?? 0) >= 2);
     expect(healing.driveHeals()[0]).toMatchObject({ isFinished: false, itemsHealed: 0, itemsFailed: 0 });
-    expect(life.warnings.filter((warning) => /is full before|too small/.test(warning))).toHaveLength(1);
+    expect(life.warnings.filter((warning) => /ran out of space|too small/.test(warning))).toHaveLength(1);
     life.naughty[1]!.behave();
     await until(() => healing.troubles().length === 0);
     expect(healing.driveHeals()).toMatchObject([{ isFinished: true, itemsHealed: 5 }]);
@@ -75,7 +75,7 @@ describe('a drive that cannot be given what it lacks', () => {
     healing.start();
     await until(() => healing.troubles().length > 0);
     expect(healing.troubles()).toMatchObject([{ endpoint: life.paths[2], kind: 'denied' }]);
-    expect(life.warnings.filter((warning) => warning.includes('cannot be given what it lacks'))).toHaveLength(1);
+    expect(life.warnings.filter((warning) => warning.includes('cannot be healed'))).toHaveLength(1);
     life.naughty[2]!.behave();
     await until(async () => (await notes(life)) === 0);
     await until(() => healing.troubles().length === 0);

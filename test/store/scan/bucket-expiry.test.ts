@@ -107,7 +107,9 @@ describe('what expires', () => {
     // A clock that runs far ahead gets a day to be set right.
     clock.aheadMs = 400 * DAY_MS;
     await until(() => said.length > 0);
-    expect(said).toEqual([expect.stringMatching(/^the clock is 397 days ahead .* nothing expires until /)]);
+    expect(said).toEqual([
+      expect.stringMatching(/^the clock is 397 days ahead .* lifecycle expiration is paused until /),
+    ]);
     await put('changes again');
     await walked();
     expect(await versionsIn(store)).toEqual({ ...after, 'changes again': 'o' });

@@ -47,7 +47,8 @@ async function identityOfFiles({
   } catch (error) {
     throw new UsageError(
       `MINIO_KMS_KES_CERT_FILE (${certFile}) and MINIO_KMS_KES_KEY_FILE (${keyFile}) cannot be used: ${error instanceof Error ? error.message : String(error)}`,
-      'both must be PEM files, the key that of the certificate; MINIO_KMS_KES_KEY_PASSWORD has the password of the key, if it has one',
+      'both must be PEM files, and the key must match the certificate; if the key is encrypted, set ' +
+        'MINIO_KMS_KES_KEY_PASSWORD',
     );
   }
 }
@@ -56,8 +57,8 @@ function identityOfApiKey(text: string): ClientIdentity {
   const bytes = Buffer.from(text.replace(/^kes:v1:/, ''), 'base64');
   if (bytes.length !== 33 || bytes[0] !== 0)
     throw new UsageError(
-      'MINIO_KMS_KES_API_KEY holds no API key',
-      'set it to what `kes identity new` showed: kes:v1: and 44 characters',
+      'MINIO_KMS_KES_API_KEY is not a valid API key',
+      'set it to the API key printed by `kes identity new`: kes:v1: followed by 44 characters',
     );
   const key = createPrivateKey({
     key: Buffer.concat([Buffer.from('302e020100300506032b657004220420', 'hex'), bytes.subarray(1)]),

@@ -103,7 +103,7 @@ export class KesKms implements Kms {
   ): Promise<KesAnswer> {
     // A path like these would lead to another call.
     const answer = /^\.*$/.test(keyName)
-      ? { status: 400, text: '{"message":"a key has a name"}' }
+      ? { status: 400, text: '{"message":"the key name is missing"}' }
       : await this.servers.ask('POST', `/v1/key/${verb}/${encodeURIComponent(keyName)}`, question);
     if (answer.status === 200) return answer;
     throw await this.#refusal(answer, verb, keyName, ifWrong);
@@ -114,16 +114,17 @@ export class KesKms implements Kms {
     if (answer.status === 403)
       return new StorageError(
         'kms-denied',
-        `The KES server does not let this server use the key "${keyName}": a policy there must allow /v1/key/${verb}/${keyName} to the identity ${await this.servers.identity()}.`,
+        `The KES server denied access to the key "${keyName}": a KES policy must allow ` +
+          `/v1/key/${verb}/${keyName} for the identity ${await this.servers.identity()}.`,
       );
     if (answer.status === 404)
       return new StorageError(
         // An object whose key is gone is there all the same.
         verb === 'decrypt' ? 'kms-key-missing' : 'kms-key-unknown',
-        `The KES server has no key "${keyName}".`,
+        `The key "${keyName}" does not exist on the KES server.`,
       );
     const code = /exists?$/.test(message) ? 'kms-key-exists' : ifWrong;
-    return new StorageError(code, `The KES server refuses the key "${keyName}": ${message}.`);
+    return new StorageError(code, `The KES server rejected the request for the key "${keyName}": ${message}.`);
   }
 }
 
@@ -131,7 +132,11 @@ function valueOf<Name extends string, Value>({ text }: KesAnswer): Readonly<Reco
   try {
     return JSON.parse(text) as Readonly<Record<Name, Value>>;
   } catch (cause) {
-    throw new StorageError('kms-away', 'What answers in the place of the KES server is none.', { cause });
+    throw new StorageError(
+      'kms-away',
+      'The KES endpoint returned an invalid response; check that it is a KES server.',
+      { cause },
+    );
   }
 }
 

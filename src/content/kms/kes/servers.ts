@@ -88,7 +88,7 @@ export class KesServers {
       reasons.push(`${server.url}: ${typeof answer === 'string' ? answer : messageOf(answer)}`);
     }
     this.#counts.failed++;
-    throw new StorageError('kms-away', `The KES server does not give its keys now (${reasons.join('; ')}).`);
+    throw new StorageError('kms-away', `The KES server is unavailable (${reasons.join('; ')}).`);
   }
 
   /** Why a server does not serve, by its address; undefined where it does. */
@@ -187,15 +187,15 @@ async function authoritiesAt(path: string): Promise<readonly string[]> {
   const certificates = await certificatesAt(path);
   if (certificates.length > 0) return certificates;
   throw new UsageError(
-    `MINIO_KMS_KES_CAPATH names ${path}, where no certificate can be read`,
-    'name a PEM file, or a folder of them',
+    `no certificate can be read from ${path} (MINIO_KMS_KES_CAPATH)`,
+    'specify a PEM file or a directory of PEM files',
   );
 }
 
 function faultOf(answer: KesAnswer): string | undefined {
   // Who may not ask for it is answered all the same.
   if (answer.status >= 500) return messageOf(answer);
-  return answer.text.includes('"keystore_unreachable":true') ? 'it does not reach its key store' : undefined;
+  return answer.text.includes('"keystore_unreachable":true') ? 'its key store is unreachable' : undefined;
 }
 
 /** In the server's own words. */
@@ -210,9 +210,9 @@ export function messageOf({ status, text }: KesAnswer): string {
 
 function reasonOf(error: unknown, limitMs: number): string {
   const { name, code = '', message } = error as Error & { readonly code?: string };
-  if (name === 'TimeoutError') return `no answer within ${limitMs / 1000} s`;
+  if (name === 'TimeoutError') return `no response within ${limitMs / 1000} s`;
   if (/^(?:SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_(?:GET_ISSUER|VERIFY))/.test(code))
-    return `nobody who is trusted here stands behind its certificate (${message}): name its authority with MINIO_KMS_KES_CAPATH`;
-  if (/alert.*certificate/.test(message)) return `it refuses the certificate of this server (${message})`;
+    return `its certificate is not signed by a trusted CA (${message}): set MINIO_KMS_KES_CAPATH to the CA certificate`;
+  if (/alert.*certificate/.test(message)) return `it rejected this server's client certificate (${message})`;
   return message === '' ? code : message;
 }

@@ -15,9 +15,9 @@ import { StorageError } from '../../../base/index.js';
 /** The bytes of a block. Throws content-corrupt for what no encoder writes, and for more than `sizeMax`. */
 export function decodeBlock(block: Uint8Array, sizeMax: number): Uint8Array {
   const { value: size, length: start } = readUvarint(block, 0);
-  if (size > sizeMax) throw damaged('a block is larger than any may be');
+  if (size > sizeMax) throw damaged('a block exceeds the maximum size');
   const out = new Uint8Array(size);
-  if (decodeElements(block, start, out) !== size) throw damaged('a block is shorter than it says');
+  if (decodeElements(block, start, out) !== size) throw damaged('a block is shorter than its declared size');
   return out;
 }
 
@@ -36,7 +36,8 @@ function decodeElements(block: Uint8Array, start: number, out: Uint8Array): numb
           length = readNumber(block, at, extra) + 1;
           at += extra;
         }
-        if (length > out.length - filled || length > block.length - at) throw damaged('a literal goes past the end');
+        if (length > out.length - filled || length > block.length - at)
+          throw damaged('a literal extends past the end of the block');
         copy(block, at, out, filled, length);
         at += length;
         filled += length;
@@ -74,7 +75,7 @@ const REPEAT_LENGTHS_MIN = [4, 8, 260, 65_540];
 
 /** Little-endian, of up to 4 bytes. */
 function readNumber(bytes: Uint8Array, at: number, length: number): number {
-  if (length > bytes.length - at) throw damaged('a block ends within an element');
+  if (length > bytes.length - at) throw damaged('a block is truncated');
   let value = 0;
   for (let i = at + length - 1; i >= at; i--) value = value * 256 + (bytes[i] ?? 0);
   return value;
@@ -102,9 +103,9 @@ export function readUvarint(bytes: Uint8Array, at: number): { readonly value: nu
     value += (byte & 0x7f) * 2 ** (7 * i);
     if (byte < 0x80 && value <= Number.MAX_SAFE_INTEGER) return { value, length: i + 1 };
   }
-  throw damaged('a number has no end');
+  throw damaged('a varint is not terminated');
 }
 
 function damaged(why: string): StorageError {
-  return new StorageError('content-corrupt', `The compressed content is damaged: ${why}`);
+  return new StorageError('content-corrupt', `The compressed content is corrupted: ${why}`);
 }

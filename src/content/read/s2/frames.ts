@@ -28,19 +28,20 @@ export async function* decodeFrames(feed: ByteFeed): AsyncGenerator<Uint8Array, 
   for (;;) {
     const got = await feed.fill(header);
     if (got === 0) return;
-    if (got < header.length) throw damaged('it ends within a chunk');
+    if (got < header.length) throw damaged('a chunk is truncated');
     const type = header[0] ?? 0;
     const size = (header[1] ?? 0) | ((header[2] ?? 0) << 8) | ((header[3] ?? 0) << 16);
     if (type >= 0x80 && type < 0xff) {
-      if ((await feed.skip(size)) < size) throw damaged('it ends within a chunk');
+      if ((await feed.skip(size)) < size) throw damaged('a chunk is truncated');
       continue;
     }
-    if (type > 1 && type < 0x80) throw damaged(`a chunk is of type ${type}, which is not known`);
-    if (size > CHUNK_BYTES_MAX + CRC_BYTES) throw damaged('a chunk is larger than any may be');
+    if (type > 1 && type < 0x80) throw damaged(`unknown chunk type ${type}`);
+    if (size > CHUNK_BYTES_MAX + CRC_BYTES) throw damaged('a chunk exceeds the maximum size');
     const body = new Uint8Array(size);
-    if ((await feed.fill(body)) < size) throw damaged('it ends within a chunk');
+    if ((await feed.fill(body)) < size) throw damaged('a chunk is truncated');
     if (type === 0xff) {
-      if (!STREAM_NAMES.includes(Buffer.from(body).toString('latin1'))) throw damaged('it is neither S2 nor Snappy');
+      if (!STREAM_NAMES.includes(Buffer.from(body).toString('latin1')))
+        throw damaged('the stream is neither S2 nor Snappy');
       continue;
     }
     if (size < CRC_BYTES) throw damaged('a chunk has no checksum');
@@ -60,5 +61,5 @@ export function maskedCrc(bytes: Uint8Array): number {
 }
 
 function damaged(why: string): StorageError {
-  return new StorageError('content-corrupt', `The compressed content is damaged: ${why}`);
+  return new StorageError('content-corrupt', `The compressed content is corrupted: ${why}`);
 }

@@ -73,5 +73,5 @@ function readIndex(index: Uint8Array): IndexEntry[] {
 }
 
 function damaged(): StorageError {
-  return new StorageError('content-corrupt', 'The index of the compressed content is damaged');
+  return new StorageError('content-corrupt', 'The index of the compressed content is corrupted');
 }

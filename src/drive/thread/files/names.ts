@@ -11,7 +11,8 @@ export function checkPath(path: string): string {
   if (BROKEN.test(path) || NOT_UNICODE.test(path)) {
     throw new StorageError(
       'file-name-invalid',
-      `cannot use ${JSON.stringify(path)} as a path: a component is empty, ".", ".." or holds a NUL or half a character`,
+      `cannot use ${JSON.stringify(path)} as a path: a component is empty, "." or "..", or contains a NUL or ` +
+        'an unpaired surrogate',
     );
   }
   return path;
@@ -20,6 +21,6 @@ export function checkPath(path: string): string {
 /** Throws file-name-invalid unless `name` is a single component: a volume, a transaction, a data dir. */
 export function checkName(name: string): string {
   if (name.includes('/'))
-    throw new StorageError('file-name-invalid', `cannot use ${JSON.stringify(name)} as a name: it holds a "/"`);
+    throw new StorageError('file-name-invalid', `cannot use ${JSON.stringify(name)} as a name: it contains "/"`);
   return checkPath(name);
 }

@@ -101,7 +101,8 @@ export class DriveRoot {
     if (this.#id !== id)
       throw new StorageError(
         'drive-foreign',
-        `drive ${this.path} is drive ${this.#id ?? 'of nobody'} by now, expected drive ${id ?? 'of nobody'}`,
+        `the ID of drive ${this.path} has changed to ${this.#id ?? '(unformatted)'}, expected ` +
+          `${id ?? '(unformatted)'}`,
         { drive: this.path },
       );
   }
@@ -111,7 +112,7 @@ export class DriveRoot {
     if (statSync(this.#formatFile, { throwIfNoEntry: false }) === undefined) return;
     throw new StorageError(
       'drive-foreign',
-      `drive ${this.path} was empty and has a format.json now: check what is mounted there`,
+      `drive ${this.path} was empty but now has a format.json: check what is mounted there`,
       { drive: this.path },
     );
   }
@@ -129,7 +130,7 @@ export class DriveRoot {
         drive: this.path,
       });
     } catch (error) {
-      const failure = driveFailure(error, `look at ${volume}`, this.path);
+      const failure = driveFailure(error, `stat ${volume}`, this.path);
       if (failure instanceof StorageError) return failure;
       throw failure;
     }
@@ -147,7 +148,7 @@ export class DriveRoot {
   /** The failure of a call below a volume. */
   failureIn(volume: string, action: string, error: unknown): Error {
     return isErrno(error, 'ENOENT', 'ENOTDIR')
-      ? this.missing(volume, `what "${action}" needs`)
+      ? this.missing(volume, `a path required to ${action}`)
       : driveFailure(error, action, this.path);
   }
 
@@ -198,7 +199,7 @@ export class DriveRoot {
       if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() === true) return { state: 'online' };
       return this.#gone();
     } catch (error) {
-      return this.#unreadable(error, 'look at the root folder');
+      return this.#unreadable(error, 'stat the root directory');
     }
   }
 
@@ -215,7 +216,7 @@ export class DriveRoot {
       if (stamp === this.#formatStamp && this.#identity.state === 'online') return this.#identity;
       const found = identityIn(readFileSync(file, 'utf8'));
       if (found === undefined || (found.driveId !== id && !found.isBlankFor(id))) {
-        const message = `drive ${this.path} ${found === undefined ? 'has a damaged format.json' : `is drive ${found.driveId}`}, expected drive ${id}: check what is mounted there`;
+        const message = `drive ${this.path} ${found === undefined ? 'has a corrupted format.json' : `is drive ${found.driveId}`}, expected drive ${id}: check what is mounted there`;
         return { state: 'foreign', error: new StorageError('drive-foreign', message, { drive: this.path }) };
       }
       this.holdsOldObjects = found.isOld;
@@ -230,7 +231,7 @@ export class DriveRoot {
   }
 
   #gone(): Identity {
-    const message = `drive ${this.path} is gone: its root folder does not exist; mount it again`;
+    const message = `drive ${this.path} is missing: its root directory does not exist; remount the drive`;
     return { state: 'offline', error: new StorageError('drive-not-found', message, { drive: this.path }) };
   }
 

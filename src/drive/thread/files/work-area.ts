@@ -22,7 +22,7 @@ export class WorkArea {
     if (transaction.includes('.'))
       throw new StorageError(
         'file-name-invalid',
-        `cannot use ${JSON.stringify(transaction)} as a transaction: it holds a "."`,
+        `cannot use ${JSON.stringify(transaction)} as a transaction ID: it contains "."`,
       );
     return `${this.root.tmp}/${checkName(transaction)}.${checkName(member)}`;
   }

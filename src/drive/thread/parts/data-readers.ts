@@ -65,7 +65,7 @@ export class DataReaders {
   /** Fills the targets with what follows `offset`, one after another. */
   #read(id: number, partNumber: number, offset: number, targets: readonly Uint8Array[]): void {
     const reader = this.#readers.get(id);
-    assert(reader !== undefined, 'a data dir is read between its open and its close');
+    assert(reader !== undefined, 'a data directory is read only while it is open');
     if (reader.failure !== undefined) throw reader.failure;
     this.root.check();
     const action = `read ${reader.folder}/part.${partNumber}`;
@@ -146,7 +146,7 @@ export class DataReaders {
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): number[] {
     this.root.check();
     const folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
-    const sizes = this.root.inVolume(volume, `look at the part files in ${folder}`, () =>
+    const sizes = this.root.inVolume(volume, `stat the part files in ${folder}`, () =>
       partNumbers.map((number) => partSize(partFileOf(folder, number))),
     );
     if (sizes.length > 0 && sizes.every((size) => size === -1)) {

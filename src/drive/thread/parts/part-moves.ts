@@ -52,7 +52,7 @@ export class PartMoves {
       await removals.tree(from);
       area.forget(transaction);
     } catch (error) {
-      throw root.failureIn(SYSTEM_VOLUME, `keep part ${partNumber} of ${uploadPath}`, error);
+      throw root.failureIn(SYSTEM_VOLUME, `store part ${partNumber} of ${uploadPath}`, error);
     }
   }
 
@@ -83,7 +83,7 @@ export class PartMoves {
       await createDurable(file, partMeta, this.tools.syncs);
     } catch (error) {
       if (!isErrno(error, 'ENOENT')) throw error;
-      throw new StorageError('drive-faulty', `cannot write ${file}: the transaction's files are gone`, {
+      throw new StorageError('drive-faulty', `cannot write ${file}: the transaction's files no longer exist`, {
         drive: this.tools.root.path,
       });
     }

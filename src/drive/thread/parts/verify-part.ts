@@ -30,7 +30,7 @@ export async function verifyPart(
     const damage = (what: string): StorageError =>
       new StorageError('frame-corrupt', `${file} ${what}`, { drive: root.path });
     const { size } = fstatSync(fd);
-    if (size !== run.fileSizeBytes) throw damage(`has ${size} bytes, ${run.fileSizeBytes} belong there`);
+    if (size !== run.fileSizeBytes) throw damage(`has ${size} bytes, expected ${run.fileSizeBytes}`);
     const frameSize = HIGHWAY_HASH_SIZE + run.pieceSizeBytes;
     const framesPerSlice = Math.max(1, Math.floor(SLICE_BYTES / frameSize));
     const end = Math.min(size, (run.firstFrame + run.frameCount) * frameSize);
@@ -39,7 +39,7 @@ export async function verifyPart(
       const count = root.inVolume(volume, action, () => readSync(fd, bytes, 0, bytes.length, at));
       if (count < bytes.length) throw damage(`ends at byte ${at + count}`);
       const bad = firstBadFrame(bytes, frameSize);
-      if (bad !== undefined) throw damage(`has a piece that does not match its bitrot hash, at byte ${at + bad}`);
+      if (bad !== undefined) throw damage(`has a block that does not match its bitrot hash, at byte ${at + bad}`);
       await new Promise((resolve) => setImmediate(resolve));
     }
   } finally {

@@ -26,7 +26,7 @@ export function readCurrent(
   } catch (error) {
     if (isErrno(error, 'EISDIR')) return removeEmptyFolder(root, `${objectFolder}/xl.meta`, action);
     if (isErrno(error, 'ENOTDIR') && change.kind === 'put') {
-      throw new StorageError('file-access-denied', `cannot ${action} on drive ${root.path}: a parent of it is a file`, {
+      throw new StorageError('file-access-denied', `cannot ${action} on drive ${root.path}: a parent path is a file`, {
         drive: root.path,
       });
     }
@@ -43,7 +43,7 @@ function removeEmptyFolder({ path }: DriveRoot, folder: string, action: string):
     if (isErrno(error, 'ENOENT')) return undefined;
     throw new StorageError(
       'file-access-denied',
-      `cannot ${action} on drive ${path}: ${folder} is a folder and not empty; move away what it holds`,
+      `cannot ${action} on drive ${path}: ${folder} is a non-empty directory; move its contents elsewhere`,
       { drive: path, cause: error },
     );
   }

@@ -30,7 +30,7 @@ export class SpareFiles {
       for (const file of this.#files())
         if (statSync(file, { throwIfNoEntry: false }) === undefined) closeSync(createFile(file, CONTENT));
     } catch (error) {
-      if (!(driveFailure(error, 'keep files in reserve', this.root.path) instanceof StorageError)) throw error;
+      if (!(driveFailure(error, 'preallocate spare files', this.root.path) instanceof StorageError)) throw error;
     }
   }
 

@@ -169,7 +169,7 @@ export class Transactions {
   }
 
   async settle(transaction: string): Promise<void> {
-    await this.#guarded(SYSTEM_VOLUME, `settle transaction ${transaction}`, async () => {
+    await this.#guarded(SYSTEM_VOLUME, `finalize transaction ${transaction}`, async () => {
       try {
         this.tools.root.check();
         const state = this.#state(transaction);
@@ -265,7 +265,7 @@ export class Transactions {
       // Not the object is missing but what was staged for it: somebody emptied the work area.
       throw new StorageError(
         'drive-faulty',
-        `cannot ${action} on drive ${root.path}: its files in ${root.tmp} are gone`,
+        `cannot ${action} on drive ${root.path}: its files in ${root.tmp} no longer exist`,
         { drive: root.path, cause: error },
       );
     }

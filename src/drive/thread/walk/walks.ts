@@ -30,7 +30,7 @@ export class Walks {
 
   next(id: number): WalkBatch {
     const open = this.#walks.get(id);
-    assert(open !== undefined, 'a walk is asked for batches between its open and its close');
+    assert(open !== undefined, 'batches are requested only from an open walk');
     this.root.check();
     const batch = guarded('walk', this.root.path, () =>
       this.#batch(open.walk, Math.min(open.expected, BATCH_ENTRIES_MAX)),

@@ -65,13 +65,13 @@ export class Channel {
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('drain', () => this.#pump());
     socket.on('error', (error) => this.close(error.message));
-    socket.on('close', () => this.close('it hung up'));
-    socket.on('end', () => this.close('it hung up'));
+    socket.on('close', () => this.close('the peer closed the connection'));
+    socket.on('end', () => this.close('the peer closed the connection'));
     this.#timer = setInterval(() => this.#look(), timeouts.pingMs);
     this.#timer.unref();
     if (options.pings) this.#ping();
     // Broken before anybody listened.
-    if (socket.destroyed) setImmediate(() => this.close('it hung up'));
+    if (socket.destroyed) setImmediate(() => this.close('the peer closed the connection'));
   }
 
   get isClosed(): boolean {
@@ -150,7 +150,7 @@ export class Channel {
       if (chunk.length >= FREED_BYTES_MIN) freeMemory(chunk);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.close(`it sent what no node sends: ${error.message}`);
+      this.close(`protocol error: ${error.message}`);
     }
   }
 
@@ -164,7 +164,7 @@ export class Channel {
       () => {
         // What came while this process itself was held up (stopped, asleep) is read first.
         setImmediate(() => {
-          if (this.#silentInMs() <= 0) this.close(`nothing came from it for ${timeouts.deadMs} ms`);
+          if (this.#silentInMs() <= 0) this.close(`no data received from the peer for ${timeouts.deadMs} ms`);
         });
       },
       Math.max(1, leftMs),
@@ -185,13 +185,13 @@ export class Channel {
   #frame(kind: number, id: number, body: Buffer): void {
     const { clock } = this.options;
     if (kind === KIND.ping) {
-      if (body.length !== 8) throw new ProtocolError('a ping of a wrong length');
+      if (body.length !== 8) throw new ProtocolError('invalid ping length');
       const answer = Buffer.allocUnsafe(16);
       body.copy(answer);
       answer.writeDoubleBE(clock.now(), 8);
       this.sendFrame(KIND.pong, 0, answer);
     } else if (kind === KIND.pong) {
-      if (body.length !== 16) throw new ProtocolError('a pong of a wrong length');
+      if (body.length !== 16) throw new ProtocolError('invalid pong length');
       const roundTripMs = clock.monotonicMs() - body.readDoubleBE(0);
       const theirsMs = body.readDoubleBE(8);
       // Half the way back has passed since the other side looked at its clock.

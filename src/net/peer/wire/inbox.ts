@@ -43,12 +43,12 @@ export class Inbox {
   take(body: Buffer): void {
     let at = 0;
     while (at < body.length) {
-      if (body.length - at < FRAME_HEADER_BYTES) throw new ProtocolError('a frame ends within its header');
+      if (body.length - at < FRAME_HEADER_BYTES) throw new ProtocolError('truncated frame header');
       const kind = body[at] ?? 0;
       const id = body.readUInt32BE(at + 1);
       const from = at + FRAME_HEADER_BYTES;
       at = from + body.readUInt32BE(at + 5);
-      if (at > body.length) throw new ProtocolError('a frame goes beyond its record');
+      if (at > body.length) throw new ProtocolError('a frame extends beyond its record');
       this.#frame(kind, id, body.subarray(from, at));
     }
   }
@@ -70,19 +70,20 @@ export class Inbox {
     if (kind === KIND.more) this.#continue(id, body);
     else if (kind >= KIND.call && kind < KIND.more) this.#begin(kind as MessageKind, id, body);
     else if (kind <= KIND.pong && kind > KIND.more) this.events.frame(kind, id, body);
-    else throw new ProtocolError(`a frame of kind ${kind}`);
+    else throw new ProtocolError(`unknown frame type ${kind}`);
   }
 
   #begin(kind: MessageKind, id: number, body: Buffer): void {
-    if (body.length < MESSAGE_LENGTHS_BYTES) throw new ProtocolError('a message without lengths');
+    if (body.length < MESSAGE_LENGTHS_BYTES) throw new ProtocolError('a message has no length fields');
     const headBytes = body.readUInt32BE(0);
     const dataBytes = body.readUInt32BE(4);
     const totalBytes = headBytes + dataBytes;
     const content = body.subarray(MESSAGE_LENGTHS_BYTES);
     if (headBytes > HEAD_BYTES_MAX || dataBytes > DATA_BYTES_MAX)
-      throw new ProtocolError(`a message of ${headBytes} + ${dataBytes} bytes`);
-    if (content.length > totalBytes) throw new ProtocolError('a message longer than it says');
-    if (this.#partials.has(id)) throw new ProtocolError('a message within another of its id');
+      throw new ProtocolError(`invalid message size of ${headBytes} + ${dataBytes} bytes`);
+    if (content.length > totalBytes) throw new ProtocolError('a message exceeds its declared length');
+    if (this.#partials.has(id))
+      throw new ProtocolError('a message started before the previous one with the same ID ended');
     if (this.#partialBytes + totalBytes > INCOMING_BYTES_MAX) throw new ProtocolError('too many unfinished messages');
     const data = dataBytes === 0 ? undefined : this.events.memoryFor(kind, id, dataBytes);
     const partial: Partial = { kind, head: Buffer.allocUnsafe(headBytes), data, totalBytes, filled: 0 };
@@ -99,7 +100,8 @@ export class Inbox {
     const partial = this.#partials.get(id);
     // The rest of what was given up here, while it was under way.
     if (partial === undefined) return;
-    if (body.length > partial.totalBytes - partial.filled) throw new ProtocolError('a message longer than it says');
+    if (body.length > partial.totalBytes - partial.filled)
+      throw new ProtocolError('a message exceeds its declared length');
     fill(partial, body);
     if (partial.filled < partial.totalBytes) return;
     this.#partials.delete(id);

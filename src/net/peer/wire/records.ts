@@ -102,7 +102,9 @@ export class RecordReader {
   #checkLength(length: number): number {
     const body = length - this.#tagBytes;
     if (body < FRAME_HEADER_BYTES || body > RECORD_BYTES_MAX)
-      throw new ProtocolError(`a record of ${body} bytes, expected ${FRAME_HEADER_BYTES} to ${RECORD_BYTES_MAX}`);
+      throw new ProtocolError(
+        `invalid record size of ${body} bytes, expected ${FRAME_HEADER_BYTES} to ${RECORD_BYTES_MAX}`,
+      );
     return length;
   }
 
@@ -115,7 +117,7 @@ export class RecordReader {
       try {
         decipher.final();
       } catch {
-        throw new ProtocolError('a record was changed on its way');
+        throw new ProtocolError('a record was modified in transit');
       }
     }
     this.take(record.subarray(LENGTH_BYTES, end));

@@ -18,9 +18,7 @@ export function decodeValue(bytes: Uint8Array): unknown {
     // Not a Buffer: byte strings shall come out as plain as they went in.
     return decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), OPTIONS);
   } catch (error) {
-    throw new ProtocolError(
-      `a value that is no MessagePack: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new ProtocolError(`invalid MessagePack value: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -40,7 +38,7 @@ export function encodeFailure(error: unknown): Uint8Array {
 /** The error again. A code that only a newer release knows becomes `drive-faulty`: never an absence. */
 export function decodeFailure(bytes: Uint8Array, node: string): Error {
   const value = decodeValue(bytes);
-  if (typeof value !== 'object' || value === null) throw new ProtocolError('a failure that is no object');
+  if (typeof value !== 'object' || value === null) throw new ProtocolError('an error value is not an object');
   const { code, message, fault, ...names } = value as Record<string, unknown>;
   const text = typeof message === 'string' ? message : 'no reason given';
   if (isFault(fault)) return new PeerError(fault, text);

@@ -77,7 +77,7 @@ export class ChunkParser {
     if (this.#state !== 'trailers' || this.#total !== this.encoding.size) {
       throw new S3Error(
         'IncompleteBody',
-        'The body ended before its last chunk, or holds fewer bytes than x-amz-decoded-content-length says.',
+        'The body ended before its last chunk, or is shorter than x-amz-decoded-content-length.',
       );
     }
     this.#checkTrailers();
@@ -107,7 +107,7 @@ export class ChunkParser {
   #takeLine(line: string): void {
     if (this.#state === 'chunk-header') this.#startChunk(line);
     else if (this.#state === 'data-end') {
-      if (line !== '') throw malformedChunk('a chunk is longer than its header says');
+      if (line !== '') throw malformedChunk('a chunk is longer than its declared size');
       this.#state = 'chunk-header';
     } else this.#takeTrailer(line);
   }
@@ -118,12 +118,12 @@ export class ChunkParser {
     if (!/^[0-9a-fA-F]{1,16}$/.test(digits)) throw malformedChunk('a chunk header does not start with a size');
     const size = Number.parseInt(digits, 16);
     if (this.#total + size > this.encoding.size) {
-      throw new S3Error('IncompleteBody', 'The chunks hold more bytes than x-amz-decoded-content-length says.');
+      throw new S3Error('IncompleteBody', 'The chunks contain more bytes than x-amz-decoded-content-length declares.');
     }
     this.#total += size;
     if (this.encoding.seed) {
       const signature = /;\s*chunk-signature=([0-9a-f]+)\s*$/.exec(line)?.[1];
-      if (signature === undefined) throw malformedChunk('a chunk header holds no signature');
+      if (signature === undefined) throw malformedChunk('a chunk header has no signature');
       this.#chunkSignature = signature;
     }
     if (size > 0) {
@@ -152,15 +152,15 @@ export class ChunkParser {
   }
 
   #takeTrailer(line: string): void {
-    if (++this.#trailerLineCount > TRAILER_LINES_MAX) throw malformedChunk('too much follows the last chunk');
+    if (++this.#trailerLineCount > TRAILER_LINES_MAX) throw malformedChunk('too much data follows the last chunk');
     if (line.trim() === '') return;
     const colon = line.indexOf(':');
     const name = line.slice(0, Math.max(colon, 0)).trim().toLowerCase();
     const isSignature = name === TRAILER_SIGNATURE;
     if (!isSignature && !this.encoding.trailerNames.includes(name))
       throw malformedChunk('a trailer was not announced in x-amz-trailer');
-    if (this.trailers.has(name)) throw malformedChunk('a trailer came twice');
-    if (this.trailers.has(TRAILER_SIGNATURE)) throw malformedChunk('a trailer came behind the signature');
+    if (this.trailers.has(name)) throw malformedChunk('a trailer was sent twice');
+    if (this.trailers.has(TRAILER_SIGNATURE)) throw malformedChunk('a trailer follows the signature');
     this.trailers.set(name, line.slice(colon + 1).trim());
     if (!isSignature) this.#trailerLines.push(line);
   }

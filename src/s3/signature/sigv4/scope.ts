@@ -37,7 +37,7 @@ export function parseCredentialScope(
   const [date = '', scopeRegion = '', service = '', terminal = ''] = parts.slice(-4);
   if (terminal !== 'aws4_request') throw new S3Error(place, 'The credential must end in "aws4_request".');
   if (service !== wanted)
-    throw new S3Error(place, `The credential names another service; this endpoint belongs to "${wanted}".`);
+    throw new S3Error(place, `The credential specifies an incorrect service; this endpoint belongs to "${wanted}".`);
   if (!/^\d{8}$/.test(date)) throw new S3Error(place, 'The date of the credential must be in the format "yyyyMMdd".');
   if (region !== '' && scopeRegion !== region) {
     throw new S3Error(place, `The region '${scopeRegion}' is wrong; expecting '${region}'.`, {
@@ -45,7 +45,7 @@ export function parseCredentialScope(
     });
   }
   const accessKey = parts.slice(0, -4).join('/');
-  if (accessKey === '') throw new S3Error(place, 'The credential holds no access key.');
+  if (accessKey === '') throw new S3Error(place, 'The credential has no access key.');
   return {
     accessKey,
     date,

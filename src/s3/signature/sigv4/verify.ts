@@ -53,7 +53,7 @@ export function verifyHeader(request: RawRequest, authorization: string, context
   const dateMs = parseAmzDate(amzDate) ?? Number.NaN;
   if (Math.abs(context.nowMs - dateMs) > CLOCK_SKEW_MAX_MS) throw skewed(amzDate, context.nowMs);
   if (!amzDate.startsWith(credential.date))
-    throw new S3Error('AuthorizationHeaderMalformed', "The credential's date is not that of the request.");
+    throw new S3Error('AuthorizationHeaderMalformed', 'The credential date does not match the request date.');
   const payloadHash = header(request, 'x-amz-content-sha256') ?? context.bodyHash ?? EMPTY_SHA256;
   refuseUnsignedHeaders(request, signedHeaders);
   return check(request, { signedHeaders, payloadHash }, signature, { credential, amzDate, identity, context });
@@ -64,7 +64,8 @@ export function verifyPresigned(request: RawRequest, context: AuthContext): Veri
   const { query } = request.target;
   const parameter = (name: string): string => {
     const value = query.get(name);
-    if (value === undefined) throw new S3Error(place, `A presigned URL of version 4 needs the parameter ${name}.`);
+    if (value === undefined)
+      throw new S3Error(place, `A Signature Version 4 presigned URL requires the parameter ${name}.`);
     return value;
   };
   if (parameter('X-Amz-Algorithm') !== ALGORITHM)
@@ -128,13 +129,13 @@ function parseAuthorization(authorization: string, { region, service }: AuthCont
     else
       throw new S3Error(
         place,
-        'The authorization header must hold Credential, SignedHeaders and Signature, each once.',
+        'The authorization header must contain Credential, SignedHeaders and Signature exactly once each.',
       );
   }
-  if (credential === undefined) throw new S3Error(place, 'The authorization header lacks Credential.');
-  if (signed === undefined) throw new S3Error(place, 'The authorization header lacks SignedHeaders.');
+  if (credential === undefined) throw new S3Error(place, 'The authorization header is missing Credential.');
+  if (signed === undefined) throw new S3Error(place, 'The authorization header is missing SignedHeaders.');
   if (signature === undefined || signature === '')
-    throw new S3Error(place, 'The authorization header lacks Signature.');
+    throw new S3Error(place, 'The authorization header is missing Signature.');
   return {
     credential: parseCredentialScope(decodeHeaderText(credential), region, place, service),
     signedHeaders: parseSignedHeaders(signed, place),
