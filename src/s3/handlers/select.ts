@@ -1,52 +1,48 @@
-/** SelectObjectContent: rows of an object by SQL, as a stream of events. */
+/** SelectObjectContent: runs SQL over an object and streams the result as event messages. */
 import { clientSize } from '../../content/index.js';
+import { select, SelectError, type SelectProgress, type Source } from '../../select/index.js';
 import { eventMessage } from '../../wire/index.js';
-import { selectFrom, type Input, type Output, type Source } from '../../select/index.js';
-import { child, childText, element, malformed, parseRoot, xmlDocument, type XmlElement } from '../../xml/index.js';
+import { element, xmlDocument } from '../../xml/index.js';
 import { readable, readBytes } from '../answer/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
 import type { Handler, S3Context } from '../handler.js';
 import type { SelectParameters } from '../parameters/read.js';
+import { parseSelectDocument } from '../parameters/select.js';
 import { readDocument } from '../request/document-body.js';
 import { asMethodNotAllowed } from './delete-marker.js';
 
-/** Rows are sent together up to this size; Amazon's messages have at most 1 MiB. */
-const MESSAGE_LENGTH = 128 * 1024;
+/** Clients reject very large messages; those of Amazon S3 have at most 1 MiB. */
+const PAYLOAD_BYTES_MAX = 1000 * 1024;
 
-export const selectObjectContent: Handler<SelectParameters> = async (context, { bucket, key, body }, parameters) => {
-  const wish = readWish(parseRoot(await readDocument(body, parameters.claims), 'SelectObjectContentRequest'));
-  const source = await openSource(context, bucket, key, parameters);
-  const rows = selectFrom(wish.expression, source, wish.input, wish.output);
+export const selectObjectContent: Handler<SelectParameters> = async (context, request, parameters) => {
+  const document = parseSelectDocument(await readDocument(request.body, parameters.claims));
+  const source = await openSource(context, request.bucket, request.key, parameters);
+  const results = select(document.requestFor(source.size), source, { signal: request.signal });
   return {
     status: 200,
     headers: { 'Content-Type': 'application/octet-stream' },
-    body: { stream: events(rows, source), length: undefined },
+    body: { stream: eventStream(results, document.reportsProgress), length: undefined },
   };
 };
 
-/** Each reading opens the object anew, so that a file can be read here and there. */
+/** Each read opens the object again, so a query that waits for a thread holds nothing open. */
 async function openSource(
   context: S3Context,
   bucket: string,
   key: string,
   { versionId, customer }: SelectParameters,
-): Promise<Source & { readonly readBytes: () => number }> {
+): Promise<Source> {
   const version = versionId === undefined ? {} : { versionId };
   const info = await context.store.stat(bucket, key, version).catch(asMethodNotAllowed(versionId));
-  const size = clientSize((await readable(context, bucket, info, customer?.key)).info);
-  let count = 0;
   return {
-    size,
-    readBytes: () => count,
+    size: clientSize((await readable(context, bucket, info, customer?.key)).info),
     async *read(start, length) {
-      if (length === 0) return;
       const object = await context.store.open(bucket, key, { versionId: info.versionId });
       try {
+        if (object.info.modTimeNs !== info.modTimeNs)
+          throw new S3Error('ServiceUnavailable', 'The object was overwritten during the query. Retry the request.');
         const { content } = await readable(context, bucket, object.info, customer?.key);
-        for await (const chunk of readBytes(object, content, { start, length })) {
-          count += chunk.length;
-          yield chunk;
-        }
+        yield* readBytes(object, content, { start, length });
       } finally {
         object.close();
       }
@@ -54,93 +50,52 @@ async function openSource(
   };
 }
 
-async function* events(
-  rows: AsyncIterable<string>,
-  source: { readonly readBytes: () => number },
+async function* eventStream(
+  results: AsyncIterable<SelectProgress>,
+  reportsProgress: boolean,
 ): AsyncGenerator<Uint8Array, void> {
-  let waiting = '';
-  let returned = 0;
-  const records = (): Buffer => {
-    const payload = Buffer.from(waiting);
-    waiting = '';
-    returned += payload.length;
-    return event('Records', 'application/octet-stream', payload);
-  };
+  let returnedBytes = 0;
+  let hasStarted = false;
   try {
-    for await (const row of rows) {
-      waiting += row;
-      if (waiting.length >= MESSAGE_LENGTH) yield records();
+    for await (const progress of results) {
+      const { records, isLast } = progress;
+      hasStarted = true;
+      returnedBytes += records.length;
+      for (const payload of split(records)) yield event('Records', 'application/octet-stream', payload);
+      if (records.length === 0 && !isLast) yield event('Cont');
+      if (reportsProgress) yield statistics('Progress', progress, returnedBytes);
+      if (isLast) yield Buffer.concat([statistics('Stats', progress, returnedBytes), event('End')]);
     }
-  } catch (error) {
-    // Before the first message a refusal has a status of its own.
-    if (returned === 0) throw error;
+  } catch (cause) {
+    const error = cause instanceof SelectError ? new S3Error(cause.code, cause.message) : cause;
+    // Until the first message, an error can still be sent with its own HTTP status.
+    if (!hasStarted) throw error;
     const { code, message } = toS3Error(error);
     yield eventMessage({ ':message-type': 'error', ':error-code': code, ':error-message': message });
-    return;
   }
-  if (waiting !== '') yield records();
-  const read = source.readBytes();
-  const stats = [
-    ['BytesScanned', read],
-    ['BytesProcessed', read],
-    ['BytesReturned', returned],
-  ] as const;
-  const document = xmlDocument('Stats', stats.map(([name, count]) => element(name, String(count))).join(''));
-  yield event('Stats', 'text/xml', Buffer.from(document));
-  yield eventMessage({ ':message-type': 'event', ':event-type': 'End' });
 }
 
-const event = (type: string, contentType: string, payload: Uint8Array): Buffer =>
-  eventMessage({ ':message-type': 'event', ':event-type': type, ':content-type': contentType }, payload);
-
-interface SelectWish {
-  readonly expression: string;
-  readonly input: Input;
-  readonly output: Output;
-}
-
-function readWish(request: XmlElement): SelectWish {
-  const expression = childText(request, 'Expression') ?? '';
-  if (expression === '' || childText(request, 'ExpressionType')?.toUpperCase() !== 'SQL')
-    throw new S3Error('InvalidArgument', 'An expression of the type SQL is needed.');
-  if (child(request, 'ScanRange') !== undefined)
-    throw new S3Error('NotImplemented', 'Ranges of an object are not selected from: leave ScanRange out.');
-  const input = child(request, 'InputSerialization');
-  const output = child(request, 'OutputSerialization');
-  if (input === undefined || output === undefined) throw malformed();
-  return { expression, input: inputOf(input), output: outputOf(output) };
-}
-
-function inputOf(of: XmlElement): Input {
-  const compression = childText(of, 'CompressionType')?.toUpperCase() || 'NONE';
-  if (compression !== 'NONE' && compression !== 'GZIP')
-    throw new S3Error('NotImplemented', `Objects compressed with ${compression} are not read: only NONE and GZIP.`);
-  const isGzip = compression === 'GZIP';
-  if (child(of, 'Parquet') !== undefined) {
-    if (isGzip) throw new S3Error('InvalidArgument', 'Parquet files are compressed in themselves: use NONE.');
-    return { kind: 'parquet', isGzip };
+/** Splits between characters, because many clients decode each payload on its own. */
+function* split(records: Uint8Array): Generator<Uint8Array, void> {
+  for (let start = 0; start < records.length;) {
+    let end = Math.min(records.length, start + PAYLOAD_BYTES_MAX);
+    while (((records[end] ?? 0) & 0xc0) === 0x80) end--;
+    yield records.subarray(start, end);
+    start = end;
   }
-  if (child(of, 'JSON') !== undefined) return { kind: 'json', isGzip };
-  const csv = child(of, 'CSV');
-  if (csv === undefined) throw malformed();
-  const header = childText(csv, 'FileHeaderInfo')?.toUpperCase() || 'NONE';
-  if (header !== 'USE' && header !== 'IGNORE' && header !== 'NONE')
-    throw new S3Error('InvalidArgument', 'FileHeaderInfo is NONE, USE or IGNORE.');
-  return { kind: 'csv', isGzip, header, comments: childText(csv, 'Comments') ?? '', ...signsOf(csv) };
 }
 
-function outputOf(of: XmlElement): Output {
-  const json = child(of, 'JSON');
-  if (json !== undefined) return { kind: 'json', recordDelimiter: childText(json, 'RecordDelimiter') || '\n' };
-  const csv = child(of, 'CSV');
-  if (csv === undefined) throw malformed();
-  return { kind: 'csv', quotesAll: childText(csv, 'QuoteFields')?.toUpperCase() === 'ALWAYS', ...signsOf(csv) };
+function statistics(type: 'Progress' | 'Stats', progress: SelectProgress, returnedBytes: number): Buffer {
+  const counts = {
+    BytesScanned: progress.scannedBytes,
+    BytesProcessed: progress.processedBytes,
+    BytesReturned: returnedBytes,
+  };
+  const elements = Object.entries(counts).map(([name, count]) => element(name, String(count)));
+  return event(type, 'text/xml', Buffer.from(xmlDocument(type, elements.join(''))));
 }
 
-/** What stands between and around the fields of a CSV file. */
-const signsOf = (csv: XmlElement) => ({
-  fieldDelimiter: childText(csv, 'FieldDelimiter') || ',',
-  recordDelimiter: childText(csv, 'RecordDelimiter') || '\n',
-  quote: childText(csv, 'QuoteCharacter') ?? '"',
-  escape: childText(csv, 'QuoteEscapeCharacter') || '"',
-});
+function event(type: string, contentType?: string, payload?: Uint8Array): Buffer {
+  const headers = { ':message-type': 'event', ':event-type': type };
+  return eventMessage(contentType === undefined ? headers : { ...headers, ':content-type': contentType }, payload);
+}

@@ -1,27 +1,58 @@
-/** What an expression is made of, once it is read. */
+/** The syntax tree of a query. */
+import type { ArithmeticOperator } from '../values/numbers.js';
+import type { Step } from '../values/paths.js';
+import type { Value } from '../values/value.js';
+import type { FunctionName } from './functions.js';
 
-/** The members of a record that a path goes through; a number is a place in a list, `*` all of it. */
-export type Path = readonly (string | number)[];
-
-export type Expression =
-  | { readonly kind: 'literal'; readonly value: string | number | boolean | null }
-  | { readonly kind: 'path'; readonly path: Path; readonly isExact: readonly boolean[] }
-  | { readonly kind: 'call'; readonly name: string; readonly operands: readonly Expression[] }
-  | { readonly kind: 'aggregate'; readonly name: AggregateName; readonly operand: Expression | undefined };
-
+export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=';
 export type AggregateName = 'COUNT' | 'SUM' | 'AVG' | 'MIN' | 'MAX';
+
+/** A reference to a record or to a field in it. */
+export interface Path {
+  readonly kind: 'path';
+  /** Relative to the record: the table alias is removed. */
+  steps: readonly Step[];
+  /** The table alias, if the path is nothing else. A CSV column of that name takes precedence. */
+  bareAlias?: string;
+  /**
+   * The first step is the name that an unaliased FROM path gives its records: `id` in `S3Object[*].rules[*].id`, or
+   * `_1` after a wildcard. It means the record itself unless the record has a field of that name.
+   */
+  startsWithImplicitAlias?: boolean;
+}
+
+/** Operators and functions have their arguments in `operands`, so that the tree can be traversed uniformly. */
+type Operation = { readonly operands: readonly Expression[] } & (
+  | { readonly kind: 'and' | 'or' | 'between' | 'in' | 'like' | 'coalesce' | 'nullif' }
+  | { readonly kind: 'compare'; readonly operator: ComparisonOperator }
+  /** A chain that is evaluated from left to right: one operator fewer than operands. */
+  | { readonly kind: 'arithmetic'; readonly operators: readonly ArithmeticOperator[] }
+  /** The subject if there is one, pairs of WHEN and THEN, and ELSE. */
+  | { readonly kind: 'case'; readonly hasSubject: boolean }
+  | { readonly kind: 'call'; readonly name: FunctionName }
+  /** COUNT(*) has no operand. */
+  | { readonly kind: 'aggregate'; readonly name: AggregateName }
+);
+
+export type Expression = { readonly kind: 'literal'; readonly value: Value } | Path | Operation;
 
 export interface Column {
   readonly expression: Expression;
-  /** As the answer calls it; undefined: by its place. */
-  readonly name: string | undefined;
+  readonly alias: string | undefined;
 }
 
 export interface Query {
-  /** undefined: all there are. */
+  /** undefined for `SELECT *`. */
   readonly columns: readonly Column[] | undefined;
-  /** Below each record of the input. */
-  readonly from: Path;
+  /** The steps after `S3Object` or `S3Object[*]`. */
+  readonly from: readonly Step[];
   readonly where: Expression | undefined;
   readonly limit: number;
+  /** The result is one row that is computed from all matching records. */
+  readonly isAggregate: boolean;
+  /** Every path in the columns and the condition, so that readers can skip the other fields. */
+  readonly paths: readonly Path[];
 }
+
+export const operandsOf = (expression: Expression): readonly Expression[] =>
+  'operands' in expression ? expression.operands : [];

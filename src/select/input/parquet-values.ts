@@ -1,0 +1,85 @@
+/** Converts Parquet's physical and logical types to values. */
+import { isUtf8 } from 'node:buffer';
+import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet';
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
+import { reserveText } from '../memory.js';
+import { Decimal } from '../values/decimal.js';
+import { float, integer } from '../values/numbers.js';
+import { DAY_SECONDS, Timestamp } from '../values/timestamp.js';
+import { WholeFloat, type Value } from '../values/value.js';
+
+const DECIMAL_BYTES_MAX = 256;
+const UNITS_PER_SECOND = { MILLIS: 1000n, MICROS: 1_000_000n, NANOS: 1_000_000_000n } as const;
+
+export const PARSERS: ParquetParsers = {
+  ...DEFAULT_PARSERS,
+  timestampFromMilliseconds: (count) => Timestamp.fromEpoch(count, UNITS_PER_SECOND.MILLIS),
+  timestampFromMicroseconds: (count) => Timestamp.fromEpoch(count, UNITS_PER_SECOND.MICROS),
+  timestampFromNanoseconds: (count) => Timestamp.fromEpoch(count, UNITS_PER_SECOND.NANOS),
+  dateFromDays: (days) => new Timestamp(days * DAY_SECONDS, '', 0, 'DATE'),
+  stringFromBytes: textOrBase64,
+  jsonFromBytes: (bytes): unknown => {
+    reserveText(bytes.length);
+    return DEFAULT_PARSERS.jsonFromBytes(bytes);
+  },
+};
+
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** Old writers store strings as binary without an annotation. */
+function textOrBase64(bytes: Uint8Array): string {
+  reserveText(bytes.length);
+  const buffer = asBuffer(bytes);
+  const text = buffer.toString();
+  return text.includes('\ufffd') && !isUtf8(buffer) ? buffer.toString('base64') : text;
+}
+
+/** How a leaf column is decoded. */
+export interface LeafType {
+  /** What hyparquet is told about the column: without the annotations that it would convert with a loss. */
+  readonly element: SchemaElement;
+  /** Applied to each non-null value that hyparquet returns. */
+  readonly convert?: (value: unknown) => unknown;
+  /** Byte arrays are not decoded as text. */
+  readonly isBinary?: boolean;
+}
+
+export function leafTypeOf({ element }: SchemaTree): LeafType {
+  const { converted_type: converted, logical_type: logical, ...physical } = element;
+  if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
+    const scale = logical?.type === 'DECIMAL' ? logical.scale : (element.scale ?? 0);
+    return { element: physical, convert: (value) => new Decimal(unscaled(value), -scale), isBinary: true };
+  }
+  if (logical?.type === 'TIME' || converted === 'TIME_MILLIS' || converted === 'TIME_MICROS') {
+    const unit = logical?.type === 'TIME' ? logical.unit : converted === 'TIME_MILLIS' ? 'MILLIS' : 'MICROS';
+    const convert = (value: unknown): string =>
+      Timestamp.fromEpoch(unscaled(value), UNITS_PER_SECOND[unit]).toString().slice('YYYY-MM-DDT'.length, -1);
+    return { element: physical, convert };
+  }
+  if (logical?.type === 'DATE') return { element: { ...physical, converted_type: 'DATE' } };
+  if (converted === 'BSON' || converted === 'INTERVAL') return { element: physical, isBinary: true };
+  if (element.type === 'FLOAT' || element.type === 'DOUBLE' || logical?.type === 'FLOAT16')
+    return { element, convert: (value) => float(value as number) };
+  return { element };
+}
+
+/** An integer, or its big-endian two's complement. */
+function unscaled(value: unknown): bigint {
+  if (!(value instanceof Uint8Array)) return BigInt(value as number | bigint);
+  if (value.length > DECIMAL_BYTES_MAX) throw new Error(`a decimal is longer than ${DECIMAL_BYTES_MAX} bytes`);
+  return BigInt.asIntN(value.length * 8, BigInt(`0x0${asBuffer(value).toString('hex')}`));
+}
+
+/** Converts what hyparquet has decoded or assembled. */
+export function toValue(decoded: unknown): Value {
+  if (typeof decoded === 'bigint') return integer(decoded);
+  if (typeof decoded === 'number') return Number.isSafeInteger(decoded) ? decoded : float(decoded);
+  if (typeof decoded !== 'object' || decoded === null) return (decoded ?? null) as Value;
+  if (decoded instanceof Timestamp || decoded instanceof Decimal || decoded instanceof WholeFloat) return decoded;
+  if (Array.isArray(decoded)) return decoded.map(toValue);
+  if (decoded instanceof Uint8Array) {
+    reserveText(decoded.length);
+    return asBuffer(decoded).toString('base64');
+  }
+  return new Map(Object.entries(decoded).map(([name, member]) => [name, toValue(member)]));
+}

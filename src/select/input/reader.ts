@@ -1,0 +1,23 @@
+import type { Fields } from '../sql/compile.js';
+import type { CsvSyntax } from '../request.js';
+import type { Value } from '../values/value.js';
+
+/** All fields of a record, for `SELECT *`. */
+export interface Row {
+  readonly names: readonly string[];
+  readonly values: readonly Value[];
+}
+
+/** A cursor over the records of an object. Input is buffered in batches, so that a record costs no promise. */
+export interface RecordReader extends Fields {
+  /** Moves to the next record. False if the buffered input is used up. */
+  next(): boolean;
+  /** Buffers more input. False at the end of the object. */
+  fill(): Promise<boolean>;
+  /** Where the current record starts, for error messages: `Line 7`. */
+  readonly position: string;
+  /** Returns a function that reads all fields of the current record. */
+  bindAll(needsNames: boolean): () => Row;
+  /** The current record as it is stored, if that is also how it is written in the given syntax. */
+  verbatim?(syntax: CsvSyntax): string | undefined;
+}

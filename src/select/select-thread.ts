@@ -1,0 +1,81 @@
+/** The entry point of a query thread. It runs one query at a time; an unexpected error ends the thread. */
+import { parentPort, type MessagePort } from 'node:worker_threads';
+import { SelectError } from './errors.js';
+import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
+import type { Source } from './request.js';
+import { runQuery } from './run-query.js';
+
+/** Chunks that are requested before they are needed, so that reading and scanning overlap. */
+const READ_AHEAD_MAX = 4;
+/** Results are sent when they reach this many characters, or this age. */
+const RESULT_LENGTH = 128 * 1024;
+const RESULT_DELAY_MS = 1000;
+
+class Channel {
+  readonly #pulls: ((bytes: Uint8Array | undefined) => void)[] = [];
+  readonly #encoder = new TextEncoder();
+  #acknowledged: Promise<void> | undefined;
+  #acknowledge: (() => void) | undefined;
+
+  constructor(private readonly port: MessagePort) {
+    port.on('message', (message: ServerMessage) => {
+      if (message.kind === 'chunk') this.#pulls.shift()?.(message.bytes);
+      else this.#acknowledge?.();
+    });
+  }
+
+  send(message: ThreadMessage): void {
+    this.port.postMessage(message, message.kind === 'result' ? [message.bytes.buffer as ArrayBuffer] : []);
+  }
+
+  /** The read-ahead grows with each chunk, so a query that stops early has read little more than it needed. */
+  async *read(start: number, length: number): AsyncGenerator<Uint8Array, void> {
+    if (length === 0) return;
+    this.send({ kind: 'open', start, length });
+    const ahead: Promise<Uint8Array | undefined>[] = [];
+    for (let wanted = 1; ; wanted = Math.min(wanted + 1, READ_AHEAD_MAX)) {
+      while (ahead.length < wanted) {
+        ahead.push(new Promise((resolve) => this.#pulls.push(resolve)));
+        this.send({ kind: 'pull' });
+      }
+      const bytes = await ahead.shift();
+      if (bytes === undefined) return;
+      yield bytes;
+    }
+  }
+
+  async sendResult(text: string, processedBytes: number, isLast: boolean): Promise<void> {
+    const bytes = this.#encoder.encode(text);
+    await this.#acknowledged;
+    this.#acknowledged = new Promise((resolve) => (this.#acknowledge = resolve));
+    this.send({ kind: 'result', bytes, processedBytes, isLast });
+  }
+}
+
+async function run({ request, size, port }: Job): Promise<void> {
+  const channel = new Channel(port);
+  const source: Source = { size, read: (start, length) => channel.read(start, length) };
+  let [text, processedBytes, sentMs] = ['', 0, performance.now()];
+  try {
+    for await (const batch of runQuery(request, source)) {
+      text += batch.text;
+      processedBytes = batch.processedBytes;
+      if (text.length < RESULT_LENGTH && performance.now() - sentMs < RESULT_DELAY_MS) continue;
+      await channel.sendResult(text, processedBytes, false);
+      [text, sentMs] = ['', performance.now()];
+    }
+    await channel.sendResult(text, processedBytes, true);
+  } catch (error) {
+    if (!(error instanceof SelectError)) throw error;
+    channel.send({ kind: 'refusal', code: error.code, message: error.message });
+  }
+}
+
+parentPort?.on('message', (job: Job) => {
+  run(job).catch((error: unknown) =>
+    // As an uncaught exception it reaches the server whatever --unhandled-rejections says.
+    queueMicrotask(() => {
+      throw error;
+    }),
+  );
+});
