@@ -4,26 +4,33 @@ import { list, loadSelect, type RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Sql extends MtsCommand<typeof Sql> {
-  static override summary = 'Select rows of CSV, JSON and Parquet objects by SQL.';
-  static override description = `The server reads the object and sends only what fits. What an object is, its name says: \`.csv\`, \`.json\`, \`.parquet\`, also with \`.gz\`. Options of formats are written \`rd=\\n,fd=;,fh=USE\`: record delimiter, field delimiter, file header (USE, IGNORE, NONE), quote (qc) and its escape (qec), comments (cc). ${EXIT_HELP}`;
+  static override summary = 'Run SQL queries on CSV, JSON and Parquet objects with S3 Select.';
+  static override description = `The server scans each object and returns only the result. The format and compression follow from the name: \`.csv\`, \`.tsv\`, \`.json\`, \`.jsonl\` or \`.parquet\`, optionally followed by \`.gz\` or \`.bz2\`. Other objects are read as CSV. Without --csv-input, the first line of a CSV file is its header, and semicolons, tabs and vertical bars are detected as delimiters.
+
+Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IGNORE or NONE), field delimiter (fd), record delimiter (rd), quote character (qc), quote escape character (qec), comment prefix (cc), and for output, quote fields (qf: ASNEEDED or ALWAYS). ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    query: Flags.string({ char: 'e', description: 'the expression', default: 'select * from s3object' }),
-    recursive: Flags.boolean({ char: 'r', description: 'all objects below the target' }),
-    'csv-input': Flags.string({ description: 'the objects are CSV, with these options' }),
-    'json-input': Flags.string({ description: 'the objects are JSON' }),
-    'csv-output': Flags.string({ description: 'rows as CSV, with these options' }),
-    'csv-output-header': Flags.string({ description: 'a first line with names of columns' }),
-    'json-output': Flags.string({ description: 'rows as JSON' }),
-    compression: Flags.string({ description: 'of the objects: NONE, GZIP, BZIP2' }),
+    query: Flags.string({ char: 'e', description: 'the SQL query', default: 'select * from s3object' }),
+    recursive: Flags.boolean({
+      char: 'r',
+      description: 'query all objects under the prefix, except images, documents and archives',
+    }),
+    'csv-input': Flags.string({ description: 'read the objects as CSV with these options (fh defaults to NONE)' }),
+    'json-input': Flags.string({ description: 'read the objects as JSON, with type=lines or type=document' }),
+    'csv-output': Flags.string({ description: 'print CSV with these options' }),
+    'csv-output-header': Flags.string({
+      description: 'print this header line first; if empty, the header of the CSV file (for "select *")',
+    }),
+    'json-output': Flags.string({ description: 'print JSON with these options (rd)' }),
+    compression: Flags.string({ description: 'compression of the objects: NONE, GZIP or BZIP2' }),
   };
   static override examples = [
     {
-      description: 'Whose orders were large?',
+      description: 'List the customers with large orders.',
       command: `<%= config.bin %> sql -e "select o.name from s3object o where o.total > 1000" local/shop/orders.csv`,
     },
     {
-      description: 'Count the lines of all logs of a day.',
+      description: 'Count the records in each log of one day.',
       command: '<%= config.bin %> sql -r -e "select count(*) from s3object" local/logs/2026-01-31/',
     },
   ];
@@ -31,32 +38,37 @@ export default class Sql extends MtsCommand<typeof Sql> {
   async run(): Promise<void> {
     const { flags } = this;
     const targets = await this.given(1);
-    const { selectRows } = await loadSelect();
-    if (flags['csv-output-header'] !== undefined && (flags['json-output'] !== undefined || flags.json))
-      throw new UsageError('--csv-output-header is for CSV.');
-    let hasHeader = false;
+    const { hasOwnHeader, selectRows } = await loadSelect();
+    let header = flags['csv-output-header'];
+    if (header !== undefined && (flags['json-output'] !== undefined || flags.json))
+      throw new UsageError('--csv-output-header cannot be used with JSON output.');
+    const options = {
+      query: flags.query,
+      csvInput: flags['csv-input'],
+      jsonInput: flags['json-input'],
+      csvOutput: flags['csv-output'] ?? (header ? '' : undefined),
+      jsonOutput: flags['json-output'],
+      compression: flags.compression,
+      isJson: flags.json,
+      signal: this.signal,
+    };
     for (const target of targets) {
+      let name = target;
       try {
         for await (const place of this.#objects(target)) {
-          const rows = selectRows(place, {
-            query: flags.query,
-            csvInput: flags['csv-input'],
-            jsonInput: flags['json-input'],
-            csvOutput: flags['csv-output'],
-            jsonOutput: flags['json-output'],
-            compression: flags.compression,
-            isJson: flags.json,
-            signal: this.signal,
-          });
-          for await (const piece of rows) {
-            if (!hasHeader && flags['csv-output-header']) process.stdout.write(`${flags['csv-output-header']}\n`);
-            hasHeader = true;
-            process.stdout.write(piece);
+          if (flags.recursive) name = [target.split('/')[0], place.bucket, place.key].join('/');
+          if (header === '' && !hasOwnHeader(place.key, options)) {
+            this.#warn('No header is printed: an empty --csv-output-header needs "select *" on a CSV file.');
+            header = undefined;
           }
+          for await (const piece of selectRows(place, { ...options, header }))
+            if (!process.stdout.write(piece)) await new Promise((resolve) => process.stdout.once('drain', resolve));
+          header = undefined;
+          name = target;
         }
       } catch (error) {
         if (error instanceof UsageError) throw error;
-        throw new Failure(`Unable to run sql on \`${target}\`.`, error);
+        throw new Failure(`Unable to run sql on \`${name}\`.`, error);
       }
     }
   }
@@ -64,10 +76,23 @@ export default class Sql extends MtsCommand<typeof Sql> {
   async *#objects(target: string): AsyncGenerator<RemotePlace> {
     const place = this.place(target);
     if (place.kind === 'local')
-      throw new UsageError(`\`${target}\` is no place on a server.`, 'Only objects can be selected from.');
-    if (!this.flags.recursive) yield place;
-    else
-      for await (const { type, bucket, key } of list(place, { isRecursive: true, signal: this.signal }))
-        if (type === 'file') yield { ...place, bucket, key };
+      throw new UsageError(`\`${target}\` is a local path.`, 'Queries run on a server: give ALIAS/BUCKET/KEY.');
+    if (!this.flags.recursive) {
+      yield place;
+      return;
+    }
+    const { mayHoldRecords } = await loadSelect();
+    const skipped = { count: 0, example: '' };
+    for await (const { type, bucket, key } of list(place, { isRecursive: true, signal: this.signal })) {
+      if (type !== 'file') continue;
+      if (mayHoldRecords(key)) yield { ...place, bucket, key };
+      else if (skipped.count++ === 0) skipped.example = key;
+    }
+    const more = skipped.count > 1 ? ` and ${skipped.count - 1} more` : '';
+    if (skipped.count > 0) this.#warn(`Skipped ${JSON.stringify(skipped.example)}${more}: not CSV, JSON or Parquet.`);
+  }
+
+  #warn(message: string): void {
+    if (!this.flags.quiet) process.stderr.write(`mts: ${message}\n`);
   }
 }
