@@ -10,6 +10,7 @@ import { run as benchKernel } from './kernel.js';
 import { run as benchMd5 } from './md5.js';
 import { run as benchPeer } from './peer.js';
 import { run as benchReactions, type ReactionRow } from './reactions.js';
+import { run as benchSelect } from './select.js';
 import { run as benchServer, type ServerRow } from './server.js';
 import { run as benchStartUp } from './start-up.js';
 
@@ -68,6 +69,7 @@ if (wants('big-folder')) {
   }
 }
 if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
+if (wants('select')) await benchSelect();
 if (wants('cluster')) await benchCluster(durationMs, printServerRow);
 if (wants('reactions')) {
   if (process.getuid?.() === 0) await benchReactions(printReactionRow);
