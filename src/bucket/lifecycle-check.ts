@@ -42,9 +42,10 @@ export function conditionCount(filter: LifecycleFilter | undefined): number {
  * "no date", the latter shifted by its time zone. Throws document-contradictory.
  */
 export function lifecycleDate(text: string | undefined): number | undefined {
-  if (text === undefined || text === '' || /^(0001-01-01|0000-12-31)(T|$)/.test(text)) return undefined;
-  const [, day] = /^(\d{4}-\d\d-\d\d)(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.exec(text) ?? [];
-  const dateMs = day === undefined ? NaN : Date.parse(text);
+  if (text === undefined || text === '' || /^(0001-01-01|0000-12-31)([T ]|$)/.test(text)) return undefined;
+  const [, day, time = '00:00', zone = 'Z'] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:?\d\d)?)?$/.exec(text) ?? [];
+  const dateMs = Date.parse(`${day}T${time}${zone}`);
   // Date.parse takes February 31 for a day in March.
   if (day === undefined || Number.isNaN(dateMs) || !new Date(day).toISOString().startsWith(day))
     throw contradictory(`Date must be in ISO 8601 format, such as 2030-01-31T00:00:00Z, not "${shortened(text)}".`);

@@ -41,6 +41,7 @@ export type { Usage } from './objects/disk-usage.js';
 export const loadProbe = () => import('./session/probe.js');
 export const loadFind = () => import('./objects/find.js');
 export type { Found } from './objects/find.js';
+export { refuseCaseCollision } from './transfer/case-collisions.js';
 export { parseSize } from './transfer/parts.js';
 export const loadShare = () => import('./objects/share.js');
 export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';

@@ -63,13 +63,20 @@ export function parseJson(input: string | Uint8Array): unknown {
         throw new SchemaError(`duplicate field ${JSON.stringify(shortened(name))}`, path(), line + 1);
       names.add(name);
     },
-    onError: (...[code, , , line, column]) => {
-      const problem = SYNTAX_ERRORS[printParseErrorCode(code)] ?? 'syntax error';
+    onError: (...[code, offset, length, line, column]) => {
+      const problem =
+        foreignWord(text.slice(offset, offset + length)) ?? SYNTAX_ERRORS[printParseErrorCode(code)] ?? 'syntax error';
       throw new SchemaError(`invalid JSON: ${problem} (column ${column + 1})`, [], line + 1);
     },
   };
   visit(text, visitor, { disallowComments: true });
   return JSON.parse(text);
+}
+
+/** Names what other languages and tools leave in a file. Other text is not quoted, since it may be a secret. */
+function foreignWord(token: string): string | undefined {
+  if (token.startsWith('```')) return 'remove the Markdown code fence';
+  return /^(NaN|Infinity|undefined|None|True|False)$/.test(token) ? `${token} is not a JSON value` : undefined;
 }
 
 /** The line of the value at a path, or of its nearest ancestor if it is missing. `text` has passed parseJson. */

@@ -55,6 +55,14 @@ describe('lifecycle rules in JSON', () => {
     expect(exported(document(members))).toEqual({ Rules: [{ ID: 'r', Status: 'Enabled', ...rule }] });
   });
 
+  it.each(['2030-01-02', '2030-01-02 00:00:00Z', '2030-01-02T00:00:00', '2030-01-02T01:00:00.000+0100'])(
+    'take the date %s',
+    (date) => {
+      const { rules } = lifecycleFromJson(document(`"Expiration": {"Date": "${date}"}`));
+      expect(rules[0]?.expiration?.dateMs).toBe(Date.UTC(2030, 0, 2));
+    },
+  );
+
   it.each([
     [`"Filter": "tmp/", ${DAYS}`, 'line 3: Rules[0].Filter: expected an object, found a string'],
     [`"Filter": [], ${DAYS}`, 'line 3: Rules[0].Filter: expected an object, found a list'],

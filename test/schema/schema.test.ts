@@ -42,6 +42,8 @@ describe('readJson', () => {
     ['"Status": "Enabled",\n"Status": "Disabled"', 'line 6: Rules[1]: duplicate field "Status"'],
     ['"Status": "Enabled",\n"status": "Disabled"', 'line 6: Rules[1].status: duplicate of field Status'],
     ['"Status": "Enabled"\n"Days": 1', 'line 6: invalid JSON: expected ","'],
+    ['"Days": NaN', 'line 5: invalid JSON: NaN is not a JSON value'],
+    ['```', 'line 5: invalid JSON: remove the Markdown code fence'],
     ['// note', 'line 5: invalid JSON: comments are not allowed'],
   ])('refuses %j', (members, message) => {
     expect(() => readJson(schema, rule(members))).toThrow(message);

@@ -4,6 +4,7 @@ import { mkdir, open, rename, rm, stat, utimes, writeFile } from 'node:fs/promis
 import { dirname, join } from 'node:path';
 import { StorageError, UsageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
+import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
 import { driveAround } from '../drive-around.js';
 import { isErrno } from '../read-file.js';
@@ -112,6 +113,7 @@ async function storeAs(path: string, { modTime }: CopyJob, write: (fresh: string
   try {
     await write(fresh);
     await utimes(fresh, modTime, modTime);
+    refuseCaseCollision(fresh, path);
     await rename(fresh, path);
   } catch (error) {
     await rm(fresh, { force: true });

@@ -21,6 +21,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { refuseCaseCollision } from './case-collisions.js';
 
 export type LocalTarget =
   | {
@@ -96,6 +97,7 @@ export async function publish(
   target: LocalTarget & { readonly kind: 'file' },
   finish: (path: string) => Promise<void>,
 ): Promise<void> {
+  refuseCaseCollision(partial, target.path);
   await file.datasync();
   await file.close();
   const { path, present } = target;

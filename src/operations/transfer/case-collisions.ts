@@ -1,0 +1,25 @@
+/** Keeps two keys that differ only in letter case from being saved to one file, as they would be on macOS and Windows. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { UsageError } from '../../base/index.js';
+
+/** The files of this process on case-insensitive volumes, by their path in lower case. */
+const saved = new Map<string, { readonly path: string; readonly temporary: string }>();
+
+/**
+ * Call it before `temporary`, whose name has lower-case letters, is renamed to `target`. Throws UsageError if that would
+ * replace a file that this process saved under another spelling.
+ */
+export function refuseCaseCollision(temporary: string, target: string): void {
+  if (!existsSync(join(dirname(temporary), basename(temporary).toUpperCase()))) return;
+  const path = resolve(target);
+  const folded = path.normalize('NFC').toLowerCase();
+  const other = saved.get(folded);
+  // In this order, so that a rename between the two calls is not missed.
+  if (other !== undefined && other.path !== path && (existsSync(other.temporary) || existsSync(other.path)))
+    throw new UsageError(
+      `\`${path}\` would overwrite \`${other.path}\`, because this file system ignores letter case.`,
+      'Copy the object separately under another name, or use a case-sensitive volume.',
+    );
+  saved.set(folded, { path, temporary });
+}
