@@ -53,8 +53,9 @@ export async function openTarget(path: string): Promise<LocalTarget> {
       code: 'EISDIR',
     });
   }
-  if (present.isFile()) return { kind: 'file', path: await realpath(path), present };
-  return { kind: 'stream', path };
+  if (!present.isFile()) return { kind: 'stream', path };
+  // Only a link is resolved: on macOS, realpath also changes the letter case, which would hide a collision of two keys.
+  return { kind: 'file', path: (await lstat(path)).isSymbolicLink() ? await realpath(path) : path, present };
 }
 
 /** Standard output or error, where `path` names one of them: opened anew, a file behind it would be written from its beginning. */
