@@ -29,7 +29,7 @@ export function mergedFilter({ rulePrefix, filter, and }: FilterParts): Lifecycl
 /** Throws document-malformed. Clients keep only one of several conditions outside And, which would widen the rule. */
 export function checkFilterParts({ filter, and }: FilterParts): void {
   if (conditionCount(filter) + Math.min(conditionCount(and), 1) > 1)
-    throw invalid('A Filter takes one condition; put several conditions inside And.');
+    throw invalid('A Filter can have only one condition; combine multiple conditions with And.');
 }
 
 export function conditionCount(filter: LifecycleFilter | undefined): number {
@@ -88,7 +88,7 @@ function expirationOf(given: LifecycleRule['expiration']): LifecycleRule['expira
 /** Throws document-malformed, document-contradictory. */
 export function checkLifecycle({ rules }: Lifecycle): void {
   if (rules.length === 0) throw invalid('A lifecycle configuration needs at least one Rule.');
-  if (rules.length > RULES_MAX) throw contradictory(`There can be at most ${RULES_MAX} rules.`);
+  if (rules.length > RULES_MAX) throw contradictory(`A lifecycle configuration can have at most ${RULES_MAX} rules.`);
   const ids = new Set<string>();
   for (const [index, rule] of rules.entries())
     inRule(index, rule.id, () => {
@@ -120,11 +120,11 @@ export function checkRule(rule: LifecycleRule): void {
   if (expiration !== undefined) {
     const { days, dateMs, deleteMarker, allVersions } = expiration;
     if ([days, dateMs, deleteMarker].filter((value) => value !== undefined).length > 1)
-      throw invalid('Expiration takes only one of Days, Date and ExpiredObjectDeleteMarker.');
+      throw invalid('Expiration can have only one of Days, Date and ExpiredObjectDeleteMarker.');
     if (allVersions !== undefined && days === undefined) throw contradictory('ExpiredObjectAllVersions needs Days.');
   }
   if (tagKeys.length > 0 && (expiration?.deleteMarker || deleteMarkerDays || abortUploadDays))
-    throw contradictory('A rule for delete markers or incomplete uploads cannot filter by tags: they have none.');
+    throw contradictory('A rule for delete markers or incomplete multipart uploads cannot filter by tags.');
   const transitions = [...rule.transitions, ...rule.noncurrentTransitions];
   if (transitions.some(({ tier }) => tier === '')) throw invalid('A transition needs a StorageClass.');
   if (transitions.length === 0 && (expiration ?? noncurrent ?? deleteMarkerDays ?? abortUploadDays) === undefined)

@@ -72,7 +72,10 @@ describe('lifecycle rules in JSON', () => {
     [`"Filter": {"Prefx": "a"}, ${DAYS}`, 'line 3: Rules[0].Filter.Prefx: unknown field; did you mean "Prefix"?'],
     [`"Filter": {"Tags": []}, ${DAYS}`, 'Rules[0].Filter.Tags: unknown field; did you mean "Tag"?'],
     [`"Filter": {"Tag": {"Value": "v"}}, ${DAYS}`, 'line 1: Rules[0]: A Tag needs a Key'],
-    [`"Filter": {"Prefix": "a", "ObjectSizeLessThan": 1}, ${DAYS}`, 'line 3: Rules[0].Filter: A Filter takes one'],
+    [
+      `"Filter": {"Prefix": "a", "ObjectSizeLessThan": 1}, ${DAYS}`,
+      'line 3: Rules[0].Filter: A Filter can have only one',
+    ],
     [`"Prefix": "a", "Filter": {"Prefix": "b"}, ${DAYS}`, 'Prefix may be given only once'],
     ['"Expiration": {"Days": "9"}', 'Rules[0].Expiration.Days: expected a number, found a string'],
     ['"Expiration": {"Days": -1}', 'Rules[0].Expiration.Days: expected a value >=0'],

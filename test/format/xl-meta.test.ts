@@ -542,8 +542,8 @@ describe('damage', () => {
     ['a shard too many', { erasure: { ...OBJECT.erasure, distribution: [1, 2, 3, 4, 1] } }, '[1,2,3,4,1]'],
     ['a shard beyond the last', { erasure: { ...OBJECT.erasure, distribution: [1, 2, 3, 33] } }, '[1,2,3,33]'],
     ['no mod time', { modTimeNs: 0n }, 'modification time'],
-    ['a part 0', { parts: [{ number: 0, size: 1, actualSize: 1 }] }, 'part 0'],
-    ['a part of negative size', { parts: [{ number: 1, size: -1, actualSize: 1 }] }, 'of -1 bytes'],
+    ['a part 0', { parts: [{ number: 0, size: 1, actualSize: 1 }] }, 'invalid part: number 0'],
+    ['a part of negative size', { parts: [{ number: 1, size: -1, actualSize: 1 }] }, ', -1 bytes'],
     ['a negative size', { size: -5 }, '-5'],
   ])('of a record, %s, is refused', (_, change, sentence) => {
     expect(refusal(() => decodeVersion(encodeVersion({ ...OBJECT, ...change }, { shardIndex: 1 })))).toContain(

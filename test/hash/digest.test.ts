@@ -125,6 +125,6 @@ describe('digest threads', () => {
   it('refuse chunks after the end', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     await digest.finish();
-    await expect(digest.update(new Uint8Array(1))).rejects.toThrow('after its end');
+    await expect(digest.update(new Uint8Array(1))).rejects.toThrow('receives no more data');
   });
 });

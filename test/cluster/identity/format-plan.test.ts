@@ -57,7 +57,7 @@ describe('drives without any format', () => {
   });
   it.each([
     ['one cannot be read', offline, 'EIO'],
-    ['one has a damaged format', damaged, 'damaged'],
+    ['one has a damaged format', damaged, 'corrupted'],
     ['one is of an old generation', old, 'version 1'],
   ])('are not formatted where %s', (_, answer, words) =>
     expect(() => plan([unformatted, answer, unformatted, unformatted])).toThrow(words),

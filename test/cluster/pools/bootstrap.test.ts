@@ -282,7 +282,7 @@ describe('a later start', () => {
 
   it.each([
     ['{"version":"1","format":"fs","fs":{"version":"2"}}', 'FS format version 2'],
-    ['{"version":"2","format":"xl"}', 'damaged'],
+    ['{"version":"2","format":"xl"}', 'corrupted'],
   ])('on the format %s is refused by generation', async (text, words) => {
     mkdirSync(path('d/.minio.sys'), { recursive: true });
     writeFileSync(path('d/.minio.sys/format.json'), text);

@@ -76,7 +76,7 @@ describe('a cluster started with other drives than its format has', () => {
     for (const one of cluster.nodes) await one.stop();
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });
-    for (const one of cluster.nodes) await one.says(/belongs to a pool of 6 drives, but .* gives 8/);
+    for (const one of cluster.nodes) await one.says(/belongs to a pool of 6 drives, but .* specifies 8/);
     for (const one of cluster.nodes) await until('it has ended', () => !one.isRunning);
   });
 });
