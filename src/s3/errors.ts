@@ -382,6 +382,7 @@ function messageOf(error: StorageError): string | undefined {
       return 'The object was stored using a form of Server Side Encryption. The correct parameters must be provided to retrieve the object.';
     case 'customer-key-needless':
       return 'The encryption parameters are not applicable to this object.';
+    case 'object-name-invalid':
     case 'store-read-only':
     case 'object-on-tier':
     case 'tier-away':
