@@ -8,6 +8,7 @@ import type { EventDesk } from '../events/index.js';
 import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
+import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { KeptLog } from './kept-log.js';
 import type { Nodes } from './node-report.js';
@@ -44,6 +45,7 @@ export interface AdminRoom {
   readonly kms: Kms | undefined;
   /** Whom rules of buckets may name. */
   readonly events: Pick<EventDesk, 'targets'>;
+  readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
   readonly authority: Authority;
   /** What is known of users, groups, policies and access keys, and how it changes. */

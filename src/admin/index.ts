@@ -8,6 +8,7 @@ export { HealSequences } from './heal-sequences.js';
 export { logEntry } from './calls/streams.js';
 export { KeptLog } from './kept-log.js';
 export { driveReport, localReport, type LocalNodeFacts } from './local-report.js';
+export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
 export { processReport } from './process-report.js';
 export {

@@ -24,6 +24,7 @@ import {
   setSettings,
   showSettings,
 } from './calls/configuration.js';
+import { listDeadLetters, removeDeadLetters, replayDeadLetters } from './calls/dead-letters.js';
 import { adoptFormerRoot } from './calls/former-root.js';
 import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQuarantined } from './calls/heal.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
@@ -270,6 +271,21 @@ export const ADMIN_CALLS: readonly Row[] = [
     call: restoreQuarantined,
   },
   { method: 'POST', path: 'mts/quarantine/empty', name: 'EmptyQuarantine', needs: ['Heal'], call: emptyQuarantine },
+  { method: 'GET', path: 'mts/dead-letters', name: 'ListDeadLetters', needs: ['ConfigUpdate'], call: listDeadLetters },
+  {
+    method: 'POST',
+    path: 'mts/dead-letters/replay',
+    name: 'ReplayDeadLetters',
+    needs: ['ConfigUpdate'],
+    call: replayDeadLetters,
+  },
+  {
+    method: 'POST',
+    path: 'mts/dead-letters/remove',
+    name: 'RemoveDeadLetters',
+    needs: ['ConfigUpdate'],
+    call: removeDeadLetters,
+  },
 ];
 
 /** The same below `/minio/kms/v1/`, with actions of their own: `kms:CreateKey`. */

@@ -33,6 +33,7 @@ function linesOf(settings: Settings, place: Place, isExport: boolean): string {
   );
   const pairs = ofTarget
     .filter(({ setting, value }) => {
+      if (setting.isHiddenIfDefault === true && value === setting.default) return false;
       if (value === '') return setting.isFormer !== true;
       return (isExport || setting.isSecret !== true) && !(setting.key === 'enable' && value === 'on');
     })

@@ -1,24 +1,39 @@
-/** Tells one target what is in its queue: in order for each object, again until the target has it, whatever becomes of either side. */
+/**
+ * Sends the queue of one target: at least once, and in order for each object. An outage is retried indefinitely with
+ * backoff. An event that the target keeps rejecting moves to the dead-letter store.
+ */
 import { pause, withLimit, type Clock, type Log } from '../base/index.js';
+import type { DeadLetterStore } from './dead-letter-store.js';
 import type { EventQueue, QueuedEvent, Told } from './event-queue.js';
+import { Lanes, type Lane } from './lanes.js';
+import { limited, reasonOf, RejectedError, type Receiver } from './receiver.js';
 
-const AT_ONCE = 16;
-/** Between two attempts; it doubles up to the longest. */
-const PAUSE_MS = 250;
-const PAUSE_MS_MAX = 3000;
-/** A target that does not answer by then is connected anew. */
-const SEND_MS_MAX = 15_000;
-const SAY_FULL_MS = 60_000;
+const CONCURRENCY = 16;
+/** Leaves slots for new events even if every retry runs into its timeout. */
+const RETRY_CONCURRENCY = 12;
+const BACKOFF_MS = 250;
+const BACKOFF_MS_MAX = 3000;
+/** The interval between retry rounds while the target is online. */
+const RETRY_MS = 500;
+const REJECTIONS_MAX = 5;
+const AMBIGUOUS_REJECTIONS_MAX = 10;
+/** Also keeps a failing log target from feeding on the messages about its own failures. */
+const LOG_INTERVAL_MS = 60_000;
+const REASON_LENGTH_MAX = 500;
 const CLOSE_MS_MAX = 1000;
 
 export interface DeliveryState {
-  /** Why it cannot be told at the moment; undefined where it can. */
+  /** Why the target is offline; undefined if it is online. */
   readonly fault: string | undefined;
   readonly waiting: number;
-  /** Since the server started. */
+  /** Events in the dead-letter store. */
+  readonly deadLetters: number;
+  /** Delivered. This and the following counters start with the server. */
   readonly sent: number;
-  /** Lost, because too many waited. */
+  /** Dropped because the queue or the dead-letter store was full. */
   readonly refused: number;
+  /** Moved to the dead-letter store. */
+  readonly rejected: number;
 }
 
 interface Tools {
@@ -26,176 +41,260 @@ interface Tools {
   readonly log: Log;
 }
 
-/** An open connection to a service. */
-export interface Receiver<E> {
-  /** Resolves when the service has it; rejects with the reason where that is not sure. */
-  send(event: E): Promise<void>;
-  close(): Promise<void>;
+interface Connection<E> {
+  readonly receiver: Receiver<E>;
+  /** Attempts in flight. */
+  active: number;
 }
+
+type LogTopic = 'offline' | 'queue-full' | 'rejected' | 'store-full' | 'store-failed';
 
 export class Delivery<E extends Told> {
   readonly #closing = new AbortController();
-  /** By path: the last event that is under way. */
-  readonly #lanes = new Map<string, Promise<void>>();
+  readonly #lanes: Lanes<E>;
   readonly #running = new Set<Promise<void>>();
+  /** Includes failed connections whose last attempts are still in flight. */
+  readonly #connections = new Set<Connection<E>>();
+  readonly #logged = new Map<LogTopic, { readonly ms: number; readonly message: string }>();
   readonly #done: Promise<void>;
   #wake: (() => void) | undefined;
-  #target: Promise<Receiver<E>> | undefined;
+  #connection: Connection<E> | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
+  #retrying = 0;
+  #backoffMs = BACKOFF_MS;
+  #mustPause = false;
+  /** After a connection failure, events are sent one at a time until one is accepted. This isolates a bad event. */
+  #isProbing = false;
+  #attempts = 0;
+  /** The number of the latest attempt that succeeded. */
+  #acceptedAt = 0;
   #fault: string | undefined = 'not connected yet';
+  #cannotConnect = true;
+  #mustLogOnline = true;
   #sent = 0;
   #refused = 0;
-  #saidFullMs = -Infinity;
+  #rejected = 0;
 
   constructor(
     /** `primary:webhook`. */
     readonly name: string,
     private readonly queue: EventQueue<E>,
+    readonly deadLetters: DeadLetterStore,
     private readonly open: () => Promise<Receiver<E>>,
     private readonly tools: Tools,
   ) {
+    this.#lanes = new Lanes(queue, (queued) => this.#discard(queued));
     this.#done = this.#run();
   }
 
   get state(): DeliveryState {
-    return { fault: this.#fault, waiting: this.queue.length, sent: this.#sent, refused: this.#refused };
+    return {
+      fault: this.#fault,
+      waiting: this.queue.length,
+      deadLetters: this.deadLetters.length,
+      sent: this.#sent,
+      refused: this.#refused,
+      rejected: this.#rejected,
+    };
   }
 
-  /** Resolves when the event outlives this process. Never rejects: what happened has happened, whoever hears of it. */
+  /** Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded. */
   async tell(event: E): Promise<void> {
-    const added = this.queue.add(event, this.tools.clock.now());
-    this.#wake?.();
-    if (await added) return;
-    this.#refused++;
-    const now = this.tools.clock.monotonicMs();
-    if (now - this.#saidFullMs < SAY_FULL_MS) return;
-    this.#saidFullMs = now;
-    this.tools.log.error(
-      `${this.queue.length} events wait for ${this.name}: further ones are lost until it takes some`,
-      {
-        lost: this.#refused,
-        reason: this.#fault,
-      },
-    );
+    if (await this.#enqueue(event)) return;
+    const fields = { waiting: this.queue.length, lost: ++this.#refused, reason: this.#fault };
+    this.#log('error', 'queue-full', `the queue of target ${this.name} is full; new events are dropped`, fields);
   }
 
-  /** What was not told stays in the queue. */
+  /** Moves dead letters to the end of the queue, as far as it has space. Returns their IDs. */
+  replay(ids: readonly string[]): Promise<string[]> {
+    return this.deadLetters.remove(ids, async ({ record }) => {
+      const event = record === '' ? undefined : this.queue.parse(record);
+      return event !== undefined && this.#enqueue(event);
+    });
+  }
+
+  /** Undelivered events stay in the queue. Does not wait for an unresponsive target. */
   async close(): Promise<void> {
     this.#closing.abort();
+    clearTimeout(this.#retryTimer);
     this.#wake?.();
-    // One that hangs is not waited for.
     await withLimit(this.#done, CLOSE_MS_MAX);
-    await withLimit(this.#disconnect(), CLOSE_MS_MAX);
+    await withLimit(Promise.all([...this.#connections].map((open) => this.#disconnect(open))), CLOSE_MS_MAX);
+  }
+
+  #enqueue(event: E): Promise<boolean> {
+    const added = this.queue.add(event, this.tools.clock.now());
+    this.#wake?.();
+    return added;
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    // Its operator hears of a target that cannot be told before there is anything to tell.
-    await this.#connected();
     while (!signal.aborted) {
-      const next = this.queue.take();
-      if (next === undefined) await new Promise<void>((resolve) => (this.#wake = resolve));
-      else await this.#begin(next);
+      const mayRetry = this.#retrying < RETRY_CONCURRENCY;
+      const isBusy = this.#running.size >= CONCURRENCY || (this.#isProbing && (this.#connection?.active ?? 0) > 0);
+      const canSend = !isBusy && this.#lanes.hasNext(mayRetry);
+      if (this.#mustPause) {
+        await pause(this.#backOff(), signal);
+        this.#mustPause = false;
+      } else if (this.#connection === undefined && (canSend || this.#cannotConnect)) await this.#connect();
+      else if (this.#connection !== undefined && canSend) await this.#startNext(this.#connection, mayRetry);
+      else await new Promise<void>((resolve) => (this.#wake = resolve));
     }
     await Promise.all(this.#running);
   }
 
-  /** Resolves when another one may begin. */
-  async #begin(queued: QueuedEvent<E>): Promise<void> {
-    const event = await this.queue.read(queued);
-    if (event === undefined) {
-      this.tools.log.error(`an event for ${this.name} cannot be read and is lost`, { file: queued.name });
-      return this.queue.remove(queued);
+  async #connect(): Promise<void> {
+    const opening = this.open();
+    try {
+      this.#connection = { receiver: await limited(opening), active: 0 };
+    } catch (error) {
+      void opening.then((late) => late.close()).catch(() => undefined);
+      this.#cannotConnect = this.#mustPause = true;
+      return this.#setOffline(reasonOf(error));
     }
-    const before = this.#lanes.get(event.path);
-    const work = (before ?? Promise.resolve()).then(() => this.#deliver(queued, event));
-    this.#lanes.set(event.path, work);
-    this.#running.add(work);
-    void work.then(() => {
+    this.#connections.add(this.#connection);
+    if (this.#closing.signal.aborted) return this.#disconnect(this.#connection);
+    if (this.#cannotConnect) this.#setOnline();
+    this.#cannotConnect = false;
+  }
+
+  async #disconnect(connection: Connection<E>): Promise<void> {
+    if (this.#connections.delete(connection)) await connection.receiver.close().catch(() => undefined);
+  }
+
+  async #startNext(connection: Connection<E>, mayRetry: boolean): Promise<void> {
+    const release = (): void => {
+      if (--connection.active === 0 && connection !== this.#connection) void this.#disconnect(connection);
+    };
+    connection.active++;
+    const lane = await this.#lanes.next(mayRetry);
+    if (lane === undefined) return release();
+    const isRetry = lane.failedAt !== undefined;
+    if (isRetry) this.#retrying++;
+    const work = this.#attempt(lane, connection).then(() => {
+      if (isRetry) this.#retrying--;
       this.#running.delete(work);
-      if (this.#lanes.get(event.path) === work) this.#lanes.delete(event.path);
+      release();
+      this.#wake?.();
     });
-    if (this.#running.size >= AT_ONCE) await Promise.race(this.#running);
+    this.#running.add(work);
   }
 
-  async #deliver(queued: QueuedEvent<E>, event: E): Promise<void> {
-    const { signal } = this.#closing;
-    for (let pauseMs = PAUSE_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      const target = await this.#connected();
-      if (target === undefined) return;
-      const failure = await sent(target, event);
-      if (failure === undefined) {
-        this.#sent++;
-        this.#heal();
-        return this.queue.remove(queued);
-      }
-      this.#fail(failure);
-      await this.#disconnect(target);
-      await pause(pauseMs, signal);
+  /** Never rejects. */
+  async #attempt(lane: Lane<E>, connection: Connection<E>): Promise<void> {
+    const [queued] = lane.events;
+    const event = await this.queue.read(queued);
+    if (event === undefined) await this.#discard(queued);
+    else if (await this.#send(event, lane, connection)) await this.queue.remove(queued);
+    else return this.#park(lane);
+    this.#lanes.advance(lane);
+  }
+
+  /** Returns true if the event was delivered or is in the dead-letter store. */
+  async #send(event: E, lane: Lane<E>, connection: Connection<E>): Promise<boolean> {
+    const attempt = ++this.#attempts;
+    try {
+      await limited(connection.receiver.send(event), connection.receiver.timeoutMs);
+    } catch (error) {
+      return this.#handleFailure(error, lane, connection) && this.#moveToDeadLetters(event, reasonOf(error));
     }
+    this.#sent++;
+    this.#acceptedAt = Math.max(this.#acceptedAt, attempt);
+    this.#backoffMs = BACKOFF_MS;
+    if (connection === this.#connection) this.#isProbing = false;
+    this.#setOnline();
+    return true;
   }
 
-  /** undefined only where the server closes. */
-  async #connected(): Promise<Receiver<E> | undefined> {
-    const { signal } = this.#closing;
-    for (let pauseMs = PAUSE_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      const opening = (this.#target ??= this.open());
-      try {
-        const target = await limited(opening);
-        if (this.#sent === 0) this.#heal();
-        return target;
-      } catch (error) {
-        if (this.#target === opening) this.#target = undefined;
-        // Nobody waits for one that opens after all.
-        void opening.then((late) => late.close()).catch(() => undefined);
-        this.#fail(reasonOf(error));
-      }
-      await pause(pauseMs, signal);
+  /** Returns true if the event has been rejected too often. */
+  #handleFailure(error: unknown, lane: Lane<E>, connection: Connection<E>): boolean {
+    const rejection = error instanceof RejectedError ? error : undefined;
+    if ((rejection?.closesConnection ?? true) && connection === this.#connection) {
+      this.#connection = undefined;
+      this.#isProbing = true;
+      this.#mustPause = rejection?.isAmbiguous ?? true;
     }
-    return undefined;
+    // During an outage nothing is accepted between two failures of an event, so no ambiguous failure counts.
+    const acceptsOthers = lane.failedAt !== undefined && this.#acceptedAt > lane.failedAt;
+    if (rejection === undefined || (rejection.isAmbiguous && !acceptsOthers)) {
+      this.#setOffline(reasonOf(error));
+      return false;
+    }
+    this.#setOnline();
+    return ++lane.rejections >= (rejection.isAmbiguous ? AMBIGUOUS_REJECTIONS_MAX : REJECTIONS_MAX);
   }
 
-  /** @param failed the connection that is meant: another event may have opened a new one */
-  async #disconnect(failed?: Receiver<E>): Promise<void> {
-    const open = this.#target;
-    if (open === undefined) return;
-    const target = await open.catch(() => undefined);
-    if (this.#target !== open || (failed !== undefined && failed !== target)) return;
-    this.#target = undefined;
-    await target?.close().catch(() => undefined);
+  async #moveToDeadLetters({ path, record }: E, reason: string): Promise<boolean> {
+    const { name } = this;
+    let evicted: number;
+    try {
+      const letter = { path, record, reason: reason.slice(0, REASON_LENGTH_MAX), rejectedMs: this.tools.clock.now() };
+      evicted = await this.deadLetters.add(letter);
+    } catch (error) {
+      const message = `cannot write to the dead-letter store of target ${name}; rejected events stay in the queue`;
+      this.#log('error', 'store-failed', message, { reason: reasonOf(error) });
+      return false;
+    }
+    this.#rejected++;
+    this.#refused += evicted;
+    const fields = { deadLetters: this.deadLetters.length, reason };
+    this.#log('warn', 'rejected', `target ${name} rejects events; see \`mts event dead-letter list\``, fields);
+    if (evicted > 0) {
+      const message = `the dead-letter store of target ${name} is full; its oldest events are dropped`;
+      this.#log('error', 'store-full', message, fields);
+    }
+    return true;
   }
 
-  #fail(reason: string): void {
-    if (this.#fault !== reason && !this.#closing.signal.aborted)
-      this.tools.log.warn(`events wait for ${this.name}: ${reason}`, { waiting: this.queue.length });
+  #park(lane: Lane<E>): void {
+    this.#lanes.park(lane, this.#attempts);
+    this.#scheduleRetries();
+  }
+
+  /** An offline target gets a few retries per round, however many events are parked. */
+  #scheduleRetries(): void {
+    if (this.#retryTimer !== undefined || !this.#lanes.hasParked || this.#closing.signal.aborted) return;
+    const round = (): void => {
+      this.#retryTimer = undefined;
+      this.#lanes.release(this.#fault === undefined ? Infinity : CONCURRENCY);
+      this.#scheduleRetries();
+      this.#wake?.();
+    };
+    this.#retryTimer = setTimeout(round, this.#fault === undefined ? RETRY_MS : this.#backOff()).unref();
+  }
+
+  #backOff(): number {
+    const ms = this.#backoffMs;
+    this.#backoffMs = Math.min(2 * ms, BACKOFF_MS_MAX);
+    return ms;
+  }
+
+  #discard(queued: QueuedEvent<E>): Promise<void> {
+    this.tools.log.error(`dropped an unreadable event from the queue of target ${this.name}`, { file: queued.name });
+    return this.queue.remove(queued);
+  }
+
+  #setOffline(reason: string): void {
+    if (this.#fault === reason) return;
     this.#fault = reason;
+    const message = `target ${this.name} is offline; events are queued: ${reason}`;
+    if (this.#log('warn', 'offline', message, { waiting: this.queue.length })) this.#mustLogOnline = true;
   }
 
-  #heal(): void {
-    if (this.#fault === undefined) return;
+  #setOnline(): void {
     this.#fault = undefined;
-    this.tools.log.info(`events reach ${this.name}`, { waiting: this.queue.length });
+    if (!this.#mustLogOnline) return;
+    this.#mustLogOnline = false;
+    this.tools.log.info(`target online: events reach ${this.name}`, { waiting: this.queue.length });
   }
-}
 
-/** Why it is not sure that the target has it; undefined where it is. */
-const sent = <E>(target: Receiver<E>, event: E): Promise<string | undefined> =>
-  limited(target.send(event)).then(() => undefined, reasonOf);
-
-/** Rejects where a target is silent for too long. */
-export async function limited<T>(work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`it did not answer within ${SEND_MS_MAX / 1000} s`)), SEND_MS_MAX);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
+  /** Suppresses repetitions. Returns true if the message was logged. */
+  #log(level: 'warn' | 'error', topic: LogTopic, message: string, fields: Record<string, unknown>): boolean {
+    const [ms, last] = [this.tools.clock.monotonicMs(), this.#logged.get(topic)];
+    if (this.#closing.signal.aborted || (last?.message === message && ms - last.ms < LOG_INTERVAL_MS)) return false;
+    this.#logged.set(topic, { ms, message });
+    this.tools.log[level](message, fields);
+    return true;
   }
-}
-
-/** Of an error that has none of its own, what is behind it. */
-export function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
-  return error instanceof Error ? error.message || reasonOf(error.cause) : String(error);
 }

@@ -1,23 +1,28 @@
 /**
- * What a target has yet to be told, as a folder with a file for each event: it outlives this process. Files and names are those of MinIO's
- * queues, so that either takes over what the other left. Names of mts begin with the time, for MinIO's order is only as fine as a folder's.
+ * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's queues,
+ * so either server delivers what the other left. mts starts names with the time, because MinIO's order is only as precise
+ * as modification times.
  */
 import { unlink as unlinkFile, writeFile as writeText } from 'node:fs';
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-/** These cost a third less processor time than those of fs/promises. */
+/** These use a third less CPU time than those of fs/promises. */
 const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
 
 const ENDING = '.event';
 /** Events that are also kept in memory: a target that keeps up never has one read from the folder. */
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
+/** Read errors that say nothing about the file. */
+const TRANSIENT: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
+const TRANSIENT_RETRY_MS = 250;
 
-/** What a target is told. */
+/** An entry of a queue. */
 export interface Told {
-  /** What has the same path is told in order. */
+  /** Entries with the same path are delivered in order. */
   readonly path: string;
   /** JSON, as it is kept. */
   readonly record: string;
@@ -26,18 +31,19 @@ export interface Told {
 export interface QueuedEvent<E extends Told> {
   readonly name: string;
   /** undefined: in the folder only. */
-  readonly event: E | undefined;
-  /** Resolves when it is in the folder, or could not be written. */
-  readonly written: Promise<void>;
+  event: E | undefined;
+  /** Resolves with true when the file is written, and with false if the event is in memory only. */
+  readonly written: Promise<boolean>;
 }
 
 export class EventQueue<E extends Told> {
-  #waiting: QueuedEvent<E>[] = [];
-  /** Of those, what was taken: an array is not shifted for each event. */
+  #waiting: (QueuedEvent<E> | undefined)[] = [];
+  /** The number of leading entries that were taken and cleared, which avoids shifting the array for each event. */
   #taken = 0;
   #count = 0;
   #lastMs = 0;
-  /** In the folder, told or not. */
+  #isFailing = false;
+  /** Includes events that were taken but not removed. */
   #kept = 0;
 
   private constructor(
@@ -61,7 +67,7 @@ export class EventQueue<E extends Told> {
       try {
         await mkdir(folder, { recursive: true });
         const left = await eventsIn(folder);
-        queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve() }));
+        queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve(true) }));
         queue.#kept = left.length;
         queue.#lastMs = (left.at(-1)?.ms ?? 0) + 1;
       } catch (error) {
@@ -83,22 +89,43 @@ export class EventQueue<E extends Told> {
     // Names never go back, whatever the clock does: what waits may be of an earlier process.
     this.#lastMs = Math.max(this.#lastMs, nowMs);
     const name = `${String(this.#lastMs).padStart(15, '0')}-${String(this.#count++ % 1e9).padStart(9, '0')}${ENDING}`;
-    const written = this.folder === undefined ? Promise.resolve() : this.#write(join(this.folder, name), event.record);
-    const isAtHand = this.folder === undefined || this.#waiting.length - this.#taken < AT_HAND_MAX;
-    this.#waiting.push({ name, event: isAtHand ? event : undefined, written });
+    const written =
+      this.folder === undefined ? Promise.resolve(false) : this.#write(join(this.folder, name), event.record);
+    const queued = { name, event, written };
+    if (this.#waiting.push(queued) - this.#taken > AT_HAND_MAX) this.evict(queued);
     await written;
     return true;
   }
 
-  async #write(path: string, text: string): Promise<void> {
-    await writeFile(path, text).catch(this.onUnkept);
+  async #write(path: string, text: string): Promise<boolean> {
+    try {
+      await writeFile(path, text);
+      this.#isFailing = false;
+      return true;
+    } catch (error) {
+      // Reported once: the report itself may be queued here, for a log target.
+      if (!this.#isFailing) this.onUnkept(error);
+      this.#isFailing = true;
+      return false;
+    }
+  }
+
+  /** Frees the memory of an event once it is on disk. */
+  evict(queued: QueuedEvent<E>): void {
+    void queued.written.then((isOnDisk) => {
+      if (isOnDisk) queued.event = undefined;
+    });
+  }
+
+  get hasNext(): boolean {
+    return this.#taken < this.#waiting.length;
   }
 
   /** The next one in order; undefined where there is none. It stays in the folder. */
   take(): QueuedEvent<E> | undefined {
     const next = this.#waiting[this.#taken];
     if (next === undefined) return undefined;
-    this.#taken++;
+    this.#waiting[this.#taken++] = undefined;
     if (this.#taken >= AT_HAND_MAX) {
       this.#waiting = this.#waiting.slice(this.#taken);
       this.#taken = 0;
@@ -107,17 +134,28 @@ export class EventQueue<E extends Told> {
   }
 
   /** undefined for a file that holds no event, or is gone: a process may have ended while it wrote it. */
-  async read({ name, event, written }: QueuedEvent<E>): Promise<E | undefined> {
+  async read({ name, event }: QueuedEvent<E>): Promise<E | undefined> {
     if (event !== undefined || this.folder === undefined) return event;
-    await written;
+    for (;;) {
+      try {
+        return this.parse(await readFile(join(this.folder, name), 'utf8'));
+      } catch (error) {
+        if (!TRANSIENT.includes((error as NodeJS.ErrnoException).code)) return undefined;
+      }
+      await sleep(TRANSIENT_RETRY_MS, undefined, { ref: false });
+    }
+  }
+
+  /** Returns undefined if the text is not a record. */
+  parse(text: string): E | undefined {
     try {
-      return this.readRecord(await readFile(join(this.folder, name), 'utf8'));
+      return this.readRecord(text);
     } catch {
       return undefined;
     }
   }
 
-  /** It was told. */
+  /** Call when the event was delivered or dead-lettered. */
   async remove({ name, written }: QueuedEvent<E>): Promise<void> {
     await written;
     if (this.folder !== undefined) await unlink(join(this.folder, name)).catch(() => undefined);

@@ -1,15 +1,18 @@
-/** The targets that administrators set up: `notify_webhook:primary` is told as `primary:webhook`. */
+/** The configured notification targets. `notify_webhook:primary` has the name `primary:webhook`. */
 import { join } from 'node:path';
 
 import { MAIN_TARGET, type Settings } from '../config/index.js';
 import type { Clock, Log } from '../base/index.js';
-import { Delivery, limited, reasonOf, type DeliveryState } from './delivery.js';
+import { DeadLetterStore } from './dead-letter-store.js';
+import type { DeadLetterSource } from './dead-letters.js';
+import { Delivery, type DeliveryState } from './delivery.js';
 import { EventQueue } from './event-queue.js';
+import { limited, reasonOf } from './receiver.js';
 import { readSentEvent, sentEvent, type EventRecord, type SentEvent } from './record.js';
 import type { TargetKind } from './target.js';
 import { TARGET_KINDS } from './targets/index.js';
 
-/** Where nobody says how many events may wait for a target. */
+/** The default of `queue_limit`. */
 const WAITING_MAX = 100_000;
 
 interface Options {
@@ -41,7 +44,11 @@ export class EventTargets {
     return new Map([...this.deliveries].map(([name, { state }]) => [name, state]));
   }
 
-  /** Resolves when the event outlives this process. Those that are not set up hear nothing. */
+  get deadLetterSources(): readonly DeadLetterSource[] {
+    return [...this.deliveries.values()];
+  }
+
+  /** Resolves when the event is queued. Unknown targets are ignored. */
   async tell(names: readonly string[], record: EventRecord): Promise<void> {
     const event = sentEvent(record);
     await Promise.all(names.flatMap((name) => this.deliveries.get(name)?.tell(event) ?? []));
@@ -75,18 +82,22 @@ async function openDelivery(
 ): Promise<Delivery<SentEvent>> {
   const name = nameOf(kind, target);
   const parent = settings.text(`${kind.subsystem}.queue_dir`, target) || folder;
+  const limit = Number(settings.text(`${kind.subsystem}.queue_limit`, target)) || WAITING_MAX;
   const queue = await EventQueue.open(
     // As MinIO calls it.
     parent && join(parent, `minio-${kind.kind}-${target}`),
-    Number(settings.text(`${kind.subsystem}.queue_limit`, target)) || WAITING_MAX,
+    limit,
     readSentEvent,
     (error) =>
-      log.error(`events for ${name} are kept in memory only, and lost with the server`, { reason: reasonOf(error) }),
+      log.error(`cannot write to the queue of target ${name}; its events do not survive a restart`, {
+        reason: reasonOf(error),
+      }),
   );
-  return new Delivery(name, queue, () => kind.open(settings, target, authorities), { clock, log });
+  const deadLetters = await DeadLetterStore.open(parent, name, limit, log);
+  return new Delivery(name, queue, deadLetters, () => kind.open(settings, target, authorities), { clock, log });
 }
 
-/** Connects once, as a trial. Rejects with what is wrong. Harmless for settings that are no target, or one that is off. */
+/** Tests the connection to a target. Does nothing for other subsystems and for disabled targets. */
 export async function tryTarget(
   settings: Settings,
   subsystem: string,

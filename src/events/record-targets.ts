@@ -1,26 +1,30 @@
-/** Programs that are given a record of every request, or the server's log. What they are set to counts at once. */
+/** The targets of the audit log and the server log. Changes to their settings take effect immediately. */
 import { join } from 'node:path';
 
 import type { Clock, Log } from '../base/index.js';
 import { settingNamed, subsystemNamed, type SettingName, type Settings } from '../config/index.js';
-import { Delivery, reasonOf, type DeliveryState, type Receiver } from './delivery.js';
+import { DeadLetterStore } from './dead-letter-store.js';
+import type { DeadLetterSource } from './dead-letters.js';
+import { Delivery, type DeliveryState } from './delivery.js';
 import { EventQueue, type Told } from './event-queue.js';
+import { reasonOf, type Receiver } from './receiver.js';
 import { openTopic } from './targets/kafka.js';
-import { openWebAddress } from './targets/webhook.js';
+import { openWebhook } from './targets/webhook.js';
 
 /** A request that was answered, or a line of the log. */
 type Subject = 'request' | 'log';
 
 type Subsystem = 'audit_webhook' | 'audit_kafka' | 'logger_webhook';
-type Open = (settings: OwnSettings, authorities: readonly string[]) => Promise<Receiver<Told>>;
+type Open = (settings: OwnSettings, options: Options) => Promise<Receiver<Told>>;
 
-const toWebAddress: Open = async (settings, authorities) => {
-  const { post, close } = await openWebAddress(settings, authorities);
-  return { send: ({ record }) => post(record), close };
+const toWebAddress: Open = async (settings, { authorities, deploymentId }) => {
+  const headers = { 'x-minio-deployment-id': deploymentId, 'x-minio-webhook-payload-count': '1' };
+  const receiver = await openWebhook(settings, authorities, { headers, isTokenVerbatim: true });
+  return { ...receiver, send: ({ record }) => receiver.send(record) };
 };
-const toTopic: Open = async (settings, authorities) => {
-  const { send, close } = await openTopic(settings, authorities);
-  return { send: ({ path, record }) => send(path, record), close };
+const toTopic: Open = async (settings, { authorities }) => {
+  const receiver = await openTopic(settings, authorities);
+  return { ...receiver, send: ({ path, record }) => receiver.send({ key: path, value: record }) };
 };
 
 const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; readonly open: Open }[] = [
@@ -30,6 +34,9 @@ const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; 
 ];
 
 interface Options {
+  /** For the dead letters of targets without `queue_dir`; undefined keeps them in memory. */
+  readonly folder: string | undefined;
+  readonly deploymentId: string;
   readonly authorities: readonly string[];
   readonly clock: Clock;
   readonly log: Log;
@@ -86,6 +93,10 @@ export class RecordTargets {
     );
   }
 
+  get deadLetterSources(): readonly DeadLetterSource[] {
+    return [...this.#targets.values()].flatMap(({ opened }) => opened ?? []);
+  }
+
   takes(kind: Subject): boolean {
     return [...this.#targets.values()].some((target) => target.takes === kind);
   }
@@ -105,15 +116,20 @@ export class RecordTargets {
   }
 
   async #open(name: string, open: Open, own: OwnSettings): Promise<Delivery<Told>> {
-    const { authorities, log } = this.options;
+    const { log } = this.options;
+    const limit = Number(own.text('queue_size'));
     const folder = own.text('queue_dir');
     const queue = await EventQueue.open<Told>(
       folder === '' ? undefined : join(folder, `minio-${name.replace(':', '-')}`),
-      Number(own.text('queue_size')),
+      limit,
       (record) => ({ path: String(this.#count++), record }),
-      (error) => log.error(`records for ${name} are kept in memory only`, { reason: reasonOf(error) }),
+      (error) =>
+        log.error(`cannot write to the queue of target ${name}; its records do not survive a restart`, {
+          reason: reasonOf(error),
+        }),
     );
-    return new Delivery(name, queue, () => open(own, authorities), this.options);
+    const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log);
+    return new Delivery(name, queue, deadLetters, () => open(own, this.options), this.options);
   }
 }
 

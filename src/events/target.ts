@@ -1,9 +1,9 @@
-/** A service that is told of events. Each kind is a file in `targets/`; `test/contracts/event-target.ts` holds them to these comments. */
+/** A notification target. Each kind is a file in `targets/` and is tested by `test/contracts/event-target.ts`. */
 import type { SettingName, Settings } from '../config/index.js';
-import type { Receiver } from './delivery.js';
+import type { Receiver } from './receiver.js';
 import type { SentEvent } from './record.js';
 
-/** Several events are under way at once, never two of one object. One may come again. */
+/** Several events are in flight at once, but never two of one object. An event can be sent more than once. */
 export type EventTarget = Receiver<SentEvent>;
 
 type Subsystem = SettingName extends infer Name
@@ -26,10 +26,11 @@ export interface TargetSettings<S extends Subsystem> {
 }
 
 /**
- * Connects, and makes sure that the service would take events: its address, who signs in, the table or topic. Rejects with a sentence for
- * the operator, and nothing left open. It is called again after each failure, so a target need not mend its connection.
+ * Connects and checks that the service would accept events: the address, the credentials, the table or topic. Rejects
+ * with a message for the operator and leaves nothing open. It is called again after an outage, so a target does not
+ * reconnect by itself.
  *
- * @param authorities PEM, beside the usual ones: who stands behind the service's certificate
+ * @param authorities additional CA certificates, PEM
  */
 type Open<S extends Subsystem> = (settings: TargetSettings<S>, authorities: readonly string[]) => Promise<EventTarget>;
 

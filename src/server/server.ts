@@ -26,7 +26,7 @@ import { FrontDoor } from './doors/front-door.js';
 import { openS3, type S3Settings } from './doors/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
 import { NodeDrives } from './node/drives.js';
-import { NodeEventTargets } from './node/event-targets.js';
+import { NodeEventTargets, queueFolder } from './node/event-targets.js';
 import { keysOf } from './node/identities.js';
 import { openNodeSettings } from './node/node-settings.js';
 import { ServedSettings } from './node/served-settings.js';
@@ -249,12 +249,10 @@ async function openServices(
   const { close, onPolicy, ...identities } = openNodeIdentities(s3, { ...own, store });
   services.defer(close);
   await served.loadedSoon();
-  const targets = await eventTargets.open(served.atStart, {
-    ...tools,
-    drive: isReadOnly ? undefined : ownFolders(layout)[0],
-  });
+  const folder = queueFolder(isReadOnly ? undefined : ownFolders(layout)[0]);
+  const targets = await eventTargets.open(served.atStart, { ...tools, folder });
   services.defer(() => targets.close());
-  const records = sendRecords({ ...s3, ...tools, served, deploymentId: deployment.id, node: self });
+  const records = sendRecords({ ...s3, ...tools, served, folder, deploymentId: deployment.id, node: self });
   services.defer(() => records.close());
 
   let ask: (what: 'restart' | 'stop') => void = () => undefined;

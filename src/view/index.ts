@@ -69,6 +69,7 @@ export { metadataReportObject, metadataReportText } from './drives/inspect-metad
 export { logObject, logText } from './admin/server-log.js';
 export { metricArguments, metricsObject, parseMetricKind, scrapeObject, scrapeYaml } from './admin/prometheus.js';
 export { restartObject, restartText } from './admin/service.js';
+export { DeadLetterCommand, deadLetterArguments, deadLetterFlags } from './admin/dead-letter-command.js';
 export { quarantineTable } from './admin/quarantine.js';
 export type { CommandTable } from './cli/arguments.js';
 export { expected, type Expected } from './cli/completion.js';

@@ -71,7 +71,9 @@ it('a target is tried when it is set up, and looked after', async () => {
       alias(),
     );
   const refused = await set(`http://127.0.0.1:${await freePort()}/`);
-  expect(refused.stderr).toMatch(/notify_webhook:second cannot be told of events: .*ECONNREFUSED.*nothing was changed/);
+  expect(refused.stderr).toMatch(
+    /notify_webhook:second failed its connection test: .*ECONNREFUSED.*nothing was changed/,
+  );
   expect(await set(endpoint)).toMatchObject({ code: 0 });
   await web.end();
   await server.mts('cp', import.meta.filename, 'srv/photos/late');
@@ -80,6 +82,27 @@ it('a target is tried when it is set up, and looked after', async () => {
     .toMatch(/Notification target _:webhook \(1 event queued\): .*ECONNREFUSED/);
   await web.listen();
   await expect.poll(() => web.messages.at(-1)?.Key, { timeout: 20_000 }).toBe('photos/late');
+});
+
+it('rejected events are counted, listed, replayed and removed', async () => {
+  const arn = 'arn:minio:sqs::_:webhook';
+  const run = (...words: string[]): Promise<Ended> => runMts(['event', 'dead-letter', ...words], alias());
+  const info = async (...flags: string[]): Promise<string> =>
+    (await runMts(['admin', 'info', 'srv', ...flags], alias())).stdout;
+  web.rejects = 'rejected-';
+  for (const key of ['rejected-1', 'rejected-2']) await server.mts('cp', import.meta.filename, `srv/photos/${key}`);
+  await expect.poll(info, { timeout: 30_000 }).toContain('Notification target _:webhook: 2 rejected events');
+  expect(JSON.parse(await info('--json'))).toMatchObject({ info: { sqsARN: [arn] } });
+  expect((await run('list', 'srv')).stdout).toMatch(/_:webhook +s3:ObjectCreated:Put photos\/rejected-1 +.*HTTP 400/);
+  const [first = ''] = (await run('list', 'srv', arn, '--json')).stdout.split('\n');
+  const { id, key } = JSON.parse(first) as { id: string; key: string };
+
+  web.rejects = undefined;
+  expect(JSON.parse((await run('replay', '--id', id, 'srv', '--json')).stdout)).toMatchObject({ replayed: 1 });
+  await expect.poll(() => web.messages.at(-1)?.Key).toBe(key);
+  expect(await run('replay', 'srv', '--id', id)).toMatchObject({ code: 1 });
+  expect((await run('remove', 'srv', '--all')).stderr).toContain('--force');
+  expect((await run('remove', 'srv', '--all', '--force')).stdout).toContain('Deleted 1 event.');
 });
 
 it('every request and the log are told, as soon as it is set', async () => {

@@ -1,60 +1,19 @@
-/** What every target of events holds to, tried with its real service. */
+/** The contract of every notification target, tested with its real service. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { SystemClock, silentLog } from '../../src/base/index.js';
-import { Settings } from '../../src/config/index.js';
-import { eventRecord, EventTargets, tryTarget, type EventRecord } from '../../src/events/index.js';
+import {
+  changeDeadLetters,
+  listDeadLetters,
+  type DeliveryState,
+  type EventRecord,
+  type EventTargets,
+} from '../../src/events/index.js';
+import { change, openTargets, stateOf, trial, type EventService } from '../events/services/event-service.js';
 
-/** A service on a loopback port, with data of its own that outlive its process. */
-export interface EventService extends AsyncDisposable {
-  /** Settings of a target that tells it every event (format `access` where there is a choice): `endpoint` -> its address. */
-  readonly settings: Readonly<Record<string, string>>;
-  /** Records of all that it was told so far, in order. */
-  heard(): Promise<readonly EventRecord[]>;
-  /** Ends its process as a power cut does. */
-  end(): Promise<void>;
-  /** Starts it again, at the same address. */
-  listen(): Promise<void>;
-}
-
-const CAUSE = { principal: 'ada', address: '127.0.0.1', userAgent: 'test', requestId: '1', hostId: '2' };
-const PLACE = { region: '', deploymentId: 'a', endpoint: 'http://127.0.0.1:9000' };
-
-/** The nth change of an object. */
-export function change(key: string, count: number): EventRecord {
-  const content = { size: count, etag: 'ab', metadata: new Map([['content-type', 'text/plain']]) };
-  const happening = { name: 's3:ObjectCreated:Put', bucket: 'photos', key, modTimeNs: BigInt(count) } as const;
-  return eventRecord(happening, CAUSE, PLACE, Date.UTC(2026, 0, 1) + count, content);
-}
-
-export const settingsFor = (kind: string, settings: EventService['settings']): Settings =>
-  new Settings(
-    {},
-    {
-      [`notify_${kind}`]: {
-        primary: Object.entries({ enable: 'on', ...settings }).map(([key, value]) => ({ key, value })),
-      },
-    },
-  );
-
-/** @param folder for what waits; without one it is in memory */
-export const openTargets = (kind: string, settings: EventService['settings'], folder?: string): Promise<EventTargets> =>
-  EventTargets.open(settingsFor(kind, settings), {
-    folder,
-    authorities: [],
-    clock: new SystemClock(),
-    log: silentLog,
-  });
-
-/** As an administrator’s change of its settings tries it. @param kind of its settings: `notify_webhook` is `webhook` */
-export const trial = (
-  kind: string,
-  settings: EventService['settings'],
-  authorities: readonly string[] = [],
-): Promise<void> => tryTarget(settingsFor(kind, settings), `notify_${kind}`, 'primary', authorities);
+export { change, openTargets, trial, type EventService } from '../events/services/event-service.js';
 
 /** @param kind of its settings */
 export function describeEventTarget(kind: string, start: () => Promise<EventService>): void {
@@ -79,7 +38,7 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
         .poll(async () => orderOf(await service.heard()), { timeout: 60_000, interval: 100 })
         .toEqual(Object.fromEntries(KEYS.map((key) => [key, Array.from({ length: last }, (_, index) => index + 1)])));
 
-    it('tells all of them, each object’s in order, also those of while the service or the server was away', async () => {
+    it('delivers each object’s events in order, across an outage and a server restart', async () => {
       const targets = await open();
       await tell(targets, 1, 10);
       await isToldUpTo(10);
@@ -90,11 +49,29 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
       await tell(later, 21, 30);
       await service.listen();
       await isToldUpTo(30);
-      await expect.poll(() => [...later.states().values()][0]).toMatchObject({ fault: undefined, waiting: 0 });
+      await reaches(later, { fault: undefined, waiting: 0, rejected: 0 });
       await later.close();
     });
 
-    it('says when it is tried that nobody is there', async () => {
+    it('moves a rejected event to the dead-letter store and delivers the events behind it', async () => {
+      await service.limitEventSize?.();
+      const targets = await open();
+      const key = KEYS[0] ?? '';
+      await targets.tell(targets.names, unacceptable(change(key, 99)));
+      await tell(targets, 31, 32);
+      await isToldUpTo(32);
+      await reaches(targets, { fault: undefined, waiting: 0, deadLetters: 1, rejected: 1, refused: 0 });
+      await targets.close();
+
+      const later = await open();
+      const [letter] = await listDeadLetters(later.deadLetterSources, '', 10);
+      expect(letter).toMatchObject({ target: later.names[0], path: `photos/${key}` });
+      expect(await changeDeadLetters(later.deadLetterSources, 'replay', 'all')).toMatchObject({ count: 1 });
+      expect(stateOf(later)).toMatchObject({ waiting: 1, deadLetters: 0 });
+      await later.close();
+    });
+
+    it('fails the connection test while the service is down', async () => {
       await trial(kind, service.settings);
       await service.end();
       await expect(trial(kind, service.settings)).rejects.toThrow(/\w/);
@@ -102,6 +79,16 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
     });
   });
 }
+
+const reaches = (targets: EventTargets, state: Partial<DeliveryState>): Promise<void> =>
+  expect.poll(() => stateOf(targets), { timeout: 30_000 }).toMatchObject(state);
+
+/** Larger than 1 MiB, and with a size that does not fit the mapping of a search index. */
+const unacceptable = (record: EventRecord): EventRecord => ({
+  ...record,
+  s3: { ...record.s3, object: { ...record.s3.object, size: 1e30 } },
+  source: { ...record.source, userAgent: 'x'.repeat(1_100_000) },
+});
 
 const KEYS = ['a b+c.txt', 'd/é%2F.txt', "it's (1)*!.txt"];
 

@@ -12,15 +12,15 @@ describe('amqp', { tags: ['long'] }, () => {
   });
   afterAll(() => broker[Symbol.asyncDispose]());
 
-  it('says what is wrong with its settings', async () => {
+  it('reports invalid settings', async () => {
     const { settings, port } = broker;
     const at = (rest: string): string => `amqp://${rest.replace('HOST', `127.0.0.1:${port}`)}`;
     const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
-      [{ url: at('ada:wrong@HOST') }, /does not take the user and the password in `url`/],
-      [{ url: at('ada:ada-secret@HOST/other') }, /has no such virtual host/],
-      [{ url: at('ada:ada-secret@127.0.0.1:1') }, /^127.0.0.1:1 cannot be reached: nothing listens there/],
-      [{ url: at('eve:eve-secret@HOST') }, /refused for user 'eve': let the user in `url` do that/],
-      [{ exchange: 'other', exchange_type: '' }, /no exchange 'other'.*: make it there/],
+      [{ url: at('ada:wrong@HOST') }, /authentication failed: check the user and password in `url`/],
+      [{ url: at('ada:ada-secret@HOST/other') }, /virtual host does not exist/],
+      [{ url: at('ada:ada-secret@127.0.0.1:1') }, /^cannot connect to 127.0.0.1:1: connection refused/],
+      [{ url: at('eve:eve-secret@HOST') }, /refused for user 'eve': grant the permission to the user in `url`/],
+      [{ exchange: 'other', exchange_type: '' }, /no exchange 'other'.*: create it/],
       [{ exchange_type: 'topic' }, /current is 'fanout': set `exchange_type`/],
       [{ exchange: 'other', exchange_type: 'best' }, /exchange type 'best': correct `exchange_type`/],
       [{ exchange: '', routing_key: 'other' }, /no queue 'other'/],
@@ -31,9 +31,9 @@ describe('amqp', { tags: ['long'] }, () => {
       await expect(trial('amqp', { ...settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
   });
 
-  it('goes over TLS to a broker that somebody vouches for', async () => {
+  it('verifies the TLS certificate', async () => {
     const url = `amqps://ada:ada-secret@127.0.0.1:${broker.tlsPort}`;
-    await expect(trial('amqp', { ...broker.settings, url })).rejects.toThrow(/nobody who is trusted here/);
+    await expect(trial('amqp', { ...broker.settings, url })).rejects.toThrow(/certificate is not trusted/);
     await trial('amqp', { ...broker.settings, url }, [one.cert]);
     await trial('amqp', { ...broker.settings, url: `${url}?cacertfile=${broker.folder}/public.crt` });
   });
@@ -42,7 +42,7 @@ describe('amqp', { tags: ['long'] }, () => {
     const changes = { exchange: 'made', exchange_type: 'direct', mandatory: 'on' };
     const targets = await openTargets('amqp', { ...broker.settings, ...changes });
     await targets.tell(targets.names, change('a b', 1));
-    await expect.poll(() => targets.states().get('primary:amqp')?.fault).toMatch(/^no queue takes its messages/);
+    await expect.poll(() => targets.states().get('primary:amqp')?.fault).toMatch(/^the message was not routed/);
     await broker.bind('made');
     await expect.poll(() => broker.heard(), { timeout: 20_000 }).toHaveLength(1);
     const [message] = broker.messages.splice(0);

@@ -26,7 +26,7 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
     expect(names).toContain('vlbztSwSOiZMKHK7H0URW7Rdcqg4Wnzkh4v4K2oFVgI=');
   });
 
-  it('says what is wrong with its settings', async () => {
+  it('reports invalid settings', async () => {
     await server.ask('PUT', '/other', { mappings: { properties: { Records: { type: 'keyword' } } } });
     const guarded = createServer((_, response) => response.writeHead(401).end());
     await new Promise<void>((resolve) => guarded.listen(0, '127.0.0.1', resolve));
@@ -34,20 +34,20 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
     const wrong: readonly (readonly [settings: Record<string, string>, sentence: string])[] = [
       [
         { url: `http://127.0.0.1:${port}`, username: 'ada', password: 'secret' },
-        'Elasticsearch does not take `username` and `password`: correct them',
+        'authentication failed: check `username` and `password`',
       ],
-      [{ url: '' }, '`url` is missing: set it to an address like http://HOST:9200'],
-      [{ username: 'ada' }, '`username` and `password` belong together: set both, or neither'],
+      [{ url: '' }, '`url` is not set: use a URL such as http://HOST:9200'],
+      [{ username: 'ada' }, '`username` and `password` must be set together'],
       [
         { url: 'http://127.0.0.1:1' },
-        '127.0.0.1:1 cannot be reached: nothing listens there: start the service, or correct its address',
+        'cannot connect to 127.0.0.1:1: connection refused: start the service or correct its address',
       ],
       [
         { url: `https://127.0.0.1:${server.port}` },
-        `127.0.0.1:${server.port} cannot be reached: it speaks no TLS there: go without, or correct its address`,
+        `cannot connect to 127.0.0.1:${server.port}: the port does not use TLS: disable TLS or correct the address`,
       ],
-      [{ index: 'other' }, 'there is another index of that name, which takes no events: set `index` to another one'],
-      [{ index: 'Events' }, 'Elasticsearch refuses (Invalid index name [Events], must be lowercase)'],
+      [{ index: 'other' }, 'the existing index cannot store events: set `index` to another name'],
+      [{ index: 'Events' }, 'Elasticsearch error (Invalid index name [Events], must be lowercase)'],
       [{ index: 'a,b' }, '`index` is "a,b": it must be the name of one index, such as events'],
     ];
     for (const [settings, sentence] of wrong)

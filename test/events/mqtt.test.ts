@@ -11,32 +11,32 @@ beforeAll(async () => {
 });
 afterAll(() => broker[Symbol.asyncDispose]());
 
-it('says what is wrong with its settings', async () => {
+it('reports invalid settings', async () => {
   const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
-    [{ password: 'wrong' }, /does not take who signs in.*: correct `username` and `password`/],
-    [{ username: '', password: '' }, /does not take who signs in/],
-    [{ broker: 'tcp://127.0.0.1:1' }, /^127.0.0.1:1 cannot be reached: nothing listens there/],
-    [{ broker: `tcp://127.0.0.1:${broker.tlsPort}` }, /does it want TLS/],
-    [{ broker: `http://127.0.0.1:${broker.port}` }, /let `broker` begin with tcp:/],
-    [{ topic: 'events/#' }, /set `topic` to one without # and \+/],
+    [{ password: 'wrong' }, /refused the connection.*: check `username` and `password`/],
+    [{ username: '', password: '' }, /refused the connection/],
+    [{ broker: 'tcp://127.0.0.1:1' }, /^cannot connect to 127.0.0.1:1: connection refused/],
+    [{ broker: `tcp://127.0.0.1:${broker.tlsPort}` }, /whether it requires TLS/],
+    [{ broker: `http://127.0.0.1:${broker.port}` }, /`broker` must start with tcp:/],
+    [{ topic: 'events/#' }, /must not contain the wildcards/],
   ];
   for (const [changes, reason] of wrong)
     await expect(trial('mqtt', { ...broker.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
 });
 
-it('says what its user may not publish', async () => {
+it('reports a missing permission to publish', async () => {
   const eve = { username: 'eve', password: 'eve-secret', qos: '0' };
   const targets = await openTargets('mqtt', { ...broker.settings, ...eve });
   await targets.tell(targets.names, change('a', 1));
   const isTold = expect.poll(() => targets.states().get('primary:mqtt')?.fault);
-  await isTold.toMatch(/does not take a message for `topic`.*: let the user publish there/);
+  await isTold.toMatch(/refused the message.*: allow the user to publish/);
   await targets.close();
 });
 
-it('goes over TLS to a broker that somebody vouches for, and over web sockets', async () => {
+it('connects with TLS and with WebSockets', async () => {
   const { settings, tlsPort, webPort } = broker;
   const secure = { ...settings, broker: `ssl://127.0.0.1:${tlsPort}` };
-  await expect(trial('mqtt', secure)).rejects.toThrow(/nobody who is trusted here/);
+  await expect(trial('mqtt', secure)).rejects.toThrow(/certificate is not trusted/);
   await trial('mqtt', secure, [one.cert]);
   await trial('mqtt', { ...settings, broker: `ws://127.0.0.1:${webPort}/mqtt` });
 });

@@ -30,9 +30,7 @@ it('takes TLS and variables as the address says', async () => {
   await tried({ dsn_string: `${server.address}?tls=true&parseTime=true&time_zone=%27%2B00%3A00%27` }, [one.cert]);
   await tried({ dsn_string: `${server.address}?tls=skip-verify&charset=utf8mb4` });
   await tried({ dsn_string: `${server.address}?tls=preferred` });
-  await expect(tried({ dsn_string: `${server.address}?tls=true` })).rejects.toThrow(
-    /nobody who is trusted here stands behind its certificate/,
-  );
+  await expect(tried({ dsn_string: `${server.address}?tls=true` })).rejects.toThrow(/certificate is not trusted/);
 });
 
 it('goes on with a table that MinIO made before 2022, whose key is the name', async () => {
@@ -46,40 +44,43 @@ it('goes on with a table that MinIO made before 2022, whose key is the name', as
   expect([...(await server.objects(table)).keys()]).toEqual(['photos/stays']);
 });
 
-it('says what is wrong with its settings', async () => {
+it('reports invalid settings', async () => {
   await server.ask('CREATE TABLE other (name TEXT)');
   await server.ask('CREATE TABLE keyless (key_name VARCHAR(100), value JSON)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
     [
       { dsn_string: server.address.replace('mts:', 'mts:x') },
-      "MySQL refuses (Access denied for user 'mts'@'localhost' (using password: YES)): correct user and password in `dsn_string`",
+      "MySQL error (Access denied for user 'mts'@'localhost' (using password: YES)): check the user and password in `dsn_string`",
     ],
     [
       { dsn_string: 'mts:secret@tcp(127.0.0.1:1)/events' },
-      '127.0.0.1:1 cannot be reached: nothing listens there: start the service, or correct its address',
+      'cannot connect to 127.0.0.1:1: connection refused: start the service or correct its address',
     ],
     [
       { dsn_string: 'mts:secret@127.0.0.1:1/events' },
-      '`dsn_string` must name the address as tcp(HOST:PORT) or unix(/PATH)',
+      '`dsn_string` must specify the address as tcp(HOST:PORT) or unix(/PATH)',
     ],
-    [{ dsn_string: 'mts:secret@tcp(127.0.0.1:1)' }, '`dsn_string` must be like USER:PASSWORD@tcp(HOST:PORT)/DATABASE'],
+    [
+      { dsn_string: 'mts:secret@tcp(127.0.0.1:1)' },
+      '`dsn_string` must have the form USER:PASSWORD@tcp(HOST:PORT)/DATABASE',
+    ],
     [{ dsn_string: `${server.address}?tls=own` }, 'tls in `dsn_string` must be true, false, skip-verify or preferred'],
-    [{ dsn_string: `${server.address}?loc=Local` }, '`dsn_string` has loc, which cannot be honoured: remove it'],
+    [{ dsn_string: `${server.address}?loc=Local` }, '`dsn_string` has loc, which is not supported: remove it'],
     [
       { dsn_string: `${server.address}?no_such=1` },
-      "MySQL refuses (Unknown system variable 'no_such'): correct `dsn_string`, or what its user may do",
+      "MySQL error (Unknown system variable 'no_such'): check `dsn_string` and the privileges of its user",
     ],
     [
       { table: 'other' },
-      '`other` is something else there (its columns are name): set `table` to another name, or change `format`',
+      '`other` has an incompatible schema (its columns are name): set `table` to another name, or change `format`',
     ],
     [
       { table: 'keyless', format: 'namespace' },
-      '`keyless` has no key for the names of objects: set `table` to another name',
+      '`keyless` has no unique key on the object name: set `table` to another name',
     ],
     [
       { table: 'a; DROP TABLE other' },
-      '`table` is "a; DROP TABLE other": it must consist of letters, digits and underscores, or stand in backticks',
+      '`table` is "a; DROP TABLE other": it must consist of letters, digits and underscores, or be enclosed in backticks',
     ],
   ];
   for (const [settings, sentence] of wrong) await expect(tried(settings)).rejects.toThrow(new Error(sentence));

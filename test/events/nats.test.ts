@@ -1,5 +1,10 @@
 // @module-tag system
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { connect, type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { createServer } from 'node:tls';
+import { nkeys } from '@nats-io/transport-node';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import type { EventTargets } from '../../src/events/index.js';
 import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
@@ -14,27 +19,27 @@ afterAll(() => server[Symbol.asyncDispose]());
 
 const eve = { username: 'eve', password: 'eve-secret' };
 
-it('says what is wrong with its settings', async () => {
+it('reports invalid settings', async () => {
   const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
-    [{ password: 'wrong' }, /does not take who signs in: correct `username` and `password`/],
-    [{ username: '', password: '', token: 'wrong' }, /does not take who signs in/],
-    [{ address: '127.0.0.1:1' }, /^127.0.0.1:1 cannot be reached: nothing listens there/],
-    [{ tls: 'on' }, /does not speak TLS: set `tls` to off/],
-    [{ subject: 'other' }, /no stream of JetStream keeps the subject: make one/],
-    [{ streaming: 'on' }, /NATS Streaming has ended.*set `streaming` to off, and `jetstream` to on/],
-    [{ client_cert: '/nowhere' }, /belong together/],
-    [{ client_cert: '/nowhere', client_key: '/nowhere' }, /^\/nowhere cannot be read: name a PEM file/],
-    [{ cert_authority: '/nowhere' }, /^\/nowhere holds no certificate/],
+    [{ password: 'wrong' }, /authentication failed: check `username` and `password`/],
+    [{ username: '', password: '', token: 'wrong' }, /authentication failed/],
+    [{ address: '127.0.0.1:1' }, /^cannot connect to 127.0.0.1:1: connection refused/],
+    [{ tls: 'on' }, /TLS is not enabled on the server: set `tls` to off/],
+    [{ subject: 'other' }, /no JetStream stream covers the subject/],
+    [{ streaming: 'on' }, /NATS Streaming is discontinued.*set `streaming` to off and `jetstream` to on/],
+    [{ client_cert: '/nowhere' }, /must be set together/],
+    [{ client_cert: '/nowhere', client_key: '/nowhere' }, /^cannot read \/nowhere \(ENOENT\)/],
+    [{ cert_authority: '/nowhere' }, /^\/nowhere contains no readable certificate/],
   ];
   for (const [changes, reason] of wrong)
     await expect(trial('nats', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
 });
 
-it.each(['on', 'off'])('says what its user may not publish, with JetStream %s', async (jetstream) => {
+it.each(['on', 'off'])('reports a missing permission to publish, with JetStream %s', async (jetstream) => {
   const targets = await opened({ ...eve, jetstream });
   await targets.tell(targets.names, change('a', 1));
   const isTold = expect.poll(() => targets.states().get('primary:nats')?.fault);
-  await isTold.toMatch(/Permissions Violation for Publish to "events": let the user publish there/);
+  await isTold.toMatch(/Permissions Violation for Publish to "events": allow the user to publish/);
   await targets.close();
 });
 
@@ -50,13 +55,70 @@ it('tells those who listen, without JetStream', async () => {
   });
 });
 
-it('goes over TLS to a server that somebody vouches for', async () => {
+it('verifies the TLS certificate', async () => {
   await using other = await NatsServer.start(true);
   const settings = { ...other.settings, jetstream: 'off', tls: 'on' };
-  await expect(trial('nats', settings)).rejects.toThrow(/nobody who is trusted here/);
+  await expect(trial('nats', settings)).rejects.toThrow(/certificate is not trusted/);
   await trial('nats', settings, [one.cert]);
   await trial('nats', { ...settings, tls: 'off', cert_authority: `${other.folder}/public.crt` });
   await trial('nats', { ...settings, tls_skip_verify: 'on' });
+});
+
+type KeyPair = ReturnType<typeof nkeys.createUser>;
+
+const seedOf = (pair: KeyPair): string => Buffer.from(pair.getSeed()).toString();
+
+function jwt(issuer: KeyPair, subject: KeyPair, claims: object): string {
+  const payload = { iat: 1, iss: issuer.getPublicKey(), sub: subject.getPublicKey(), nats: { version: 2, ...claims } };
+  const signed = [{ typ: 'JWT', alg: 'ed25519-nkey' }, payload]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  return `${signed}.${Buffer.from(issuer.sign(Buffer.from(signed))).toString('base64url')}`;
+}
+
+function tryWithFile({ folder, port }: NatsServer, setting: string, text: string): Promise<void> {
+  writeFileSync(join(folder, 'secret'), text);
+  return trial('nats', { address: `127.0.0.1:${port}`, subject: 'events', [setting]: join(folder, 'secret') });
+}
+
+it('authenticates with an NKey seed file', async () => {
+  const user = nkeys.createUser();
+  await using other = await NatsServer.startWith(`authorization { users: [{ nkey: ${user.getPublicKey()} }] }`);
+  await tryWithFile(other, 'nkey_seed', `# user\n${seedOf(user)}\n`);
+  await expect(tryWithFile(other, 'nkey_seed', seedOf(nkeys.createUser()))).rejects.toThrow(/authentication failed/);
+  await expect(tryWithFile(other, 'nkey_seed', 'text')).rejects.toThrow(/contains no NKey user seed/);
+});
+
+it('authenticates with a credentials file', async () => {
+  const [operator, account, user] = [nkeys.createOperator(), nkeys.createAccount(), nkeys.createUser()];
+  const unlimited = { subs: -1, data: -1, payload: -1 };
+  const accountJwt = jwt(operator, account, { type: 'account', limits: { ...unlimited, conn: -1 } });
+  await using other = await NatsServer.startWith(`
+operator: "${jwt(operator, operator, { type: 'operator' })}"
+resolver: MEMORY
+resolver_preload: { ${account.getPublicKey()}: "${accountJwt}" }`);
+  const block = (name: string, text: string): string => `-----BEGIN ${name}-----\n${text}\n------END ${name}------`;
+  const credentials = (issuer: KeyPair): string =>
+    `${block('NATS USER JWT', jwt(issuer, user, { type: 'user', ...unlimited }))}\n\n${block('USER NKEY SEED', seedOf(user))}`;
+  const tried = (text: string): Promise<void> => tryWithFile(other, 'user_credentials', text);
+  await tried(credentials(account));
+  await expect(tried(credentials(nkeys.createAccount()))).rejects.toThrow(/authentication failed/);
+  await expect(tried('text')).rejects.toThrow(/is not a NATS credentials file/);
+});
+
+it('starts with the TLS handshake if `tls_handshake_first` is on', async () => {
+  // The server has this option only since 2.10.4, so a TLS proxy stands in front of it.
+  const proxy = createServer({ cert: one.cert, key: one.key }, (client) => {
+    const upstream = connect(server.port, '127.0.0.1').on('error', () => client.destroy());
+    client.on('error', () => upstream.destroy()).pipe(upstream);
+    upstream.on('data', (bytes) => client.write(String(bytes).replace('INFO {', 'INFO {"tls_required":true,')));
+  });
+  onTestFinished(() => void proxy.close());
+  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const settings = { ...server.settings, address, tls_handshake_first: 'on' };
+  await trial('nats', settings, [one.cert]);
+  await expect(trial('nats', settings)).rejects.toThrow(/certificate is not trusted/);
 });
 
 describeEventTarget('nats', () => Promise.resolve(server));

@@ -12,21 +12,21 @@ describe.runIf(Nsqd.isThere)('nsq', () => {
   });
   afterAll(() => server[Symbol.asyncDispose]());
 
-  it('says what is wrong with its settings', async () => {
+  it('reports invalid settings', async () => {
     const wrong: readonly (readonly [changes: Record<string, string>, reason: RegExp])[] = [
-      [{ nsqd_address: '127.0.0.1:1' }, /^127.0.0.1:1 cannot be reached: nothing listens there/],
-      [{ nsqd_address: `127.0.0.1:${server.webPort}` }, /no nsqd: correct `nsqd_address`/],
+      [{ nsqd_address: '127.0.0.1:1' }, /^cannot connect to 127.0.0.1:1: connection refused/],
+      [{ nsqd_address: `127.0.0.1:${server.webPort}` }, /not nsqd: correct `nsqd_address`/],
       [{ topic: 'a b' }, /correct `topic`/],
-      [{ tls: 'on' }, /nsqd does not speak TLS: set `tls` to off/],
+      [{ tls: 'on' }, /TLS is not enabled on nsqd: set `tls` to off/],
     ];
     for (const [changes, reason] of wrong)
       await expect(trial('nsq', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
   });
 
-  it('goes over TLS to a server that somebody vouches for', async () => {
+  it('verifies the TLS certificate', async () => {
     await using other = await Nsqd.start(true);
     const settings = { ...other.settings, tls: 'on' };
-    await expect(trial('nsq', settings)).rejects.toThrow(/nobody who is trusted here/);
+    await expect(trial('nsq', settings)).rejects.toThrow(/certificate is not trusted/);
     await trial('nsq', settings, [one.cert]);
     await trial('nsq', { ...settings, tls_skip_verify: 'on' });
     // Only who publishes hears that it wants TLS.

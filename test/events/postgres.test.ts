@@ -33,38 +33,38 @@ it('takes a connection as a URL, and speaks TLS as it says', async () => {
   await tried({ connection_string: wanted });
   await tried({ connection_string: connection });
   await expect(tried({ connection_string: `${connection} sslmode=verify-full` })).rejects.toThrow(
-    /nobody who is trusted here stands behind its certificate/,
+    /certificate is not trusted/,
   );
 });
 
-it('says what is wrong with its settings', async () => {
+it('reports invalid settings', async () => {
   await server.ask('CREATE TABLE other (name TEXT)');
   await server.ask('CREATE TABLE keyless (key VARCHAR, value JSONB)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
-    [{ connection_string: '' }, '`connection_string` is missing: set it to one like host=HOST dbname=DATABASE'],
+    [{ connection_string: '' }, '`connection_string` is not set: use the form host=HOST dbname=DATABASE'],
     [
       { connection_string: `${server.connection} sslmode=disable password=other` },
-      'PostgreSQL refuses (password authentication failed for user "mts"): correct user and password in `connection_string`',
+      'PostgreSQL error (password authentication failed for user "mts"): check the user and password in `connection_string`',
     ],
     [
       { connection_string: `${server.connection} sslmode=disable password=` },
-      'PostgreSQL wants a password: add password=PASSWORD to `connection_string`',
+      'PostgreSQL requires a password: add password=PASSWORD to `connection_string`',
     ],
     [
       { connection_string: `${server.connection} sslmode=disable dbname=other` },
-      'PostgreSQL refuses (database "other" does not exist): create the database, or correct dbname in `connection_string`',
+      'PostgreSQL error (database "other" does not exist): create the database, or correct dbname in `connection_string`',
     ],
     [
       { connection_string: `${server.connection} port=1` },
-      '127.0.0.1:1 cannot be reached: nothing listens there: start the service, or correct its address',
+      'cannot connect to 127.0.0.1:1: connection refused: start the service or correct its address',
     ],
     [
       { connection_string: 'host=127.0.0.1 secret' },
-      '`connection_string` makes no sense from character 16 on: it must be like host=HOST port=5432 dbname=DATABASE user=USER password=PASSWORD',
+      '`connection_string` has a syntax error at character 16: use the form host=HOST port=5432 dbname=DATABASE user=USER password=PASSWORD',
     ],
     [
       { connection_string: 'postgres://mts:secret@127.0.0.1:1:2/' },
-      '`connection_string` is no address: it must be like postgres://USER:PASSWORD@HOST:5432/DATABASE',
+      '`connection_string` is not a valid URL: use the form postgres://USER:PASSWORD@HOST:5432/DATABASE',
     ],
     [
       { connection_string: 'host=127.0.0.1 sslmode=prefer' },
@@ -72,15 +72,15 @@ it('says what is wrong with its settings', async () => {
     ],
     [
       { table: 'other' },
-      '"other" is something else there (column "event_time" of relation "other" does not exist): set `table` to another name, or change `format`',
+      '"other" has an incompatible schema (column "event_time" of relation "other" does not exist): set `table` to another name, or change `format`',
     ],
     [
       { table: 'keyless', format: 'namespace' },
-      '"keyless" is something else there (there is no unique or exclusion constraint matching the ON CONFLICT specification): set `table` to another name, or change `format`',
+      '"keyless" has an incompatible schema (there is no unique or exclusion constraint matching the ON CONFLICT specification): set `table` to another name, or change `format`',
     ],
     [
       { table: 'a; DROP TABLE other' },
-      '`table` is "a; DROP TABLE other": it must begin with a letter and go on with letters, digits and underscores, or stand in double quotes',
+      '`table` is "a; DROP TABLE other": it must start with a letter and contain only letters, digits and underscores, or be enclosed in double quotes',
     ],
   ];
   for (const [change, sentence] of wrong) await expect(tried(change)).rejects.toThrow(new Error(sentence));

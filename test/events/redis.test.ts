@@ -17,18 +17,18 @@ describeKeptObjects(
   () => server.objects('objects'),
 );
 
-it('says what is wrong with its settings', async () => {
+it('reports invalid settings', async () => {
   const { settings } = server;
   await server.ask((client) => client.set('other', 'text'));
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
-    [{ key: '' }, 'Redis wants `address` and `key`: set both'],
-    [{ password: 'other' }, 'Redis does not take `user` and `password`: correct them'],
-    [{ user: 'eve' }, 'Redis does not take `user` and `password`: correct them'],
-    [{ password: '' }, 'Redis wants a password: set `password`'],
-    [{ key: 'other' }, '"other" is a string there, not a list: set `key` to another one, or change `format`'],
+    [{ key: '' }, '`address` and `key` must both be set'],
+    [{ password: 'other' }, 'authentication failed: check `user` and `password`'],
+    [{ user: 'eve' }, 'authentication failed: check `user` and `password`'],
+    [{ password: '' }, 'Redis requires a password: set `password`'],
+    [{ key: 'other' }, '"other" is a string, not a list: set `key` to another name, or change `format`'],
     [
       { address: '127.0.0.1:1' },
-      '127.0.0.1:1 cannot be reached: nothing listens there: start the service, or correct its address',
+      'cannot connect to 127.0.0.1:1: connection refused: start the service or correct its address',
     ],
   ];
   for (const [change, sentence] of wrong)

@@ -55,6 +55,6 @@ async function checkTarget({ authorities }: AdminRoom, settings: Settings, place
     await tryTarget(settings, place.subsystem.name, place.target, authorities);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new UsageError(`${nameOf(place)} cannot be told of events: ${reason}`, 'nothing was changed');
+    throw new UsageError(`${nameOf(place)} failed its connection test: ${reason}`, 'nothing was changed');
   }
 }

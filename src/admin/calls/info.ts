@@ -1,4 +1,5 @@
 /** `info`, `storageinfo`, `datausageinfo`: what the cluster is, has and holds. */
+import { arnOf } from '../../bucket/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../store/index.js';
 import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
@@ -21,6 +22,7 @@ export async function serverInfo(room: AdminRoom, request: AdminRequest): Promis
   return {
     json: {
       mode: 'online',
+      ...(room.events.targets.length > 0 && { sqsARN: room.events.targets.map((name) => arnOf(name, room.region)) }),
       deploymentID: room.deployment.id,
       ...(room.region !== '' && { region: room.region }),
       // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
@@ -67,10 +69,13 @@ function targetStatuses(reports: readonly NodeReport[], of: 'eventTargets' | 're
     const [id = '', kind = ''] = name.split(':');
     const own = all.filter((target) => target.name === name);
     const ill = own.find(({ fault }) => fault !== undefined);
-    const waiting = own.reduce((sum, target) => sum + target.waiting, 0);
+    // A node that runs an older release does not report dead letters.
+    const total = (field: 'waiting' | 'deadLetters' | 'refused'): number =>
+      own.reduce((sum, target) => sum + (target[field] || 0), 0);
+    const counts = { waiting: total('waiting'), deadLetters: total('deadLetters'), dropped: total('refused') };
     const status = {
       status: ill === undefined ? 'online' : 'offline',
-      mts: { waiting, ...(ill !== undefined && { node: ill.endpoint, reason: ill.fault }) },
+      mts: { ...counts, ...(ill !== undefined && { node: ill.endpoint, reason: ill.fault }) },
     };
     return { id, kind, status };
   });

@@ -44,7 +44,12 @@ export function nodeFamilies(room: AdminRoom, report: NodeReport): Family[] {
   ];
 }
 
-function eventFamilies({ eventTargets = {} }: NodeReport, server: Labels): Family[] {
+function eventFamilies({ eventTargets = {}, recordTargets = {} }: NodeReport, server: Labels): Family[] {
+  const samples = (targets: typeof eventTargets, of: (state: DeliveryState) => number): Family['samples'] =>
+    Object.entries(targets).map(([target, state]) => {
+      const [id = '', kind = ''] = target.split(':');
+      return [{ ...server, target_id: id, target_name: kind }, of(state)];
+    });
   const perTarget = (
     type: Family['type'],
     name: string,
@@ -54,15 +59,36 @@ function eventFamilies({ eventTargets = {} }: NodeReport, server: Labels): Famil
     name: `minio_notify_target_${name}`,
     help,
     type,
-    samples: Object.entries(eventTargets).map(([target, state]) => {
-      const [id = '', kind = ''] = target.split(':');
-      return [{ ...server, target_id: id, target_name: kind }, of(state)];
-    }),
+    samples: samples(eventTargets, of),
+  });
+  const deadLetterFamily = (
+    type: Family['type'],
+    name: string,
+    help: string,
+    field: 'deadLetters' | 'rejected',
+  ): Family => ({
+    name,
+    help,
+    type,
+    // A node that runs an older release does not report these fields.
+    samples: samples({ ...eventTargets, ...recordTargets }, (state) => state[field] || 0),
   });
   return [
-    perTarget('gauge', 'queue_length', 'Events that wait for the target.', ({ waiting }) => waiting),
-    perTarget('counter', 'total_events', 'Events that the target was told.', ({ sent }) => sent),
-    perTarget('counter', 'failed_events', 'Events that are lost, because too many waited.', ({ refused }) => refused),
+    perTarget('gauge', 'queue_length', 'Events queued for the target.', ({ waiting }) => waiting),
+    perTarget('counter', 'total_events', 'Events delivered to the target.', ({ sent }) => sent),
+    perTarget(
+      'counter',
+      'failed_events',
+      'Events dropped because the queue or the dead-letter store was full.',
+      ({ refused }) => refused,
+    ),
+    deadLetterFamily('gauge', 'mts_target_dead_letters', 'Events in the dead-letter store.', 'deadLetters'),
+    deadLetterFamily(
+      'counter',
+      'mts_target_rejected_events_total',
+      'Events moved to the dead-letter store.',
+      'rejected',
+    ),
   ];
 }
 

@@ -17,6 +17,8 @@ import type {
   HealStart,
   HealStatus,
   InspectedFile,
+  DeadLetterPage,
+  DeadLetterResult,
   KmsKeyStatus,
   LogLine,
   QuarantinedItem,
@@ -251,6 +253,20 @@ export class Admin {
 
   emptyQuarantine(olderThanMs: number): Promise<{ readonly removed: number }> {
     return this.#json('POST', 'mts/quarantine/empty', { query: { olderThanMs: String(olderThanMs) } });
+  }
+
+  /** @param target an ARN or `NAME:TYPE`; empty for all targets */
+  listDeadLetters(target: string, after: string): Promise<DeadLetterPage> {
+    return this.#json('GET', 'mts/dead-letters', { query: { target, after } });
+  }
+
+  changeDeadLetters(
+    action: 'replay' | 'remove',
+    target: string,
+    ids: readonly string[] | 'all',
+  ): Promise<DeadLetterResult> {
+    const selection = ids === 'all' ? { all: 'true' } : { ids: ids.join(',') };
+    return this.#json('POST', `mts/dead-letters/${action}`, { query: { target, ...selection }, attempts: 1 });
   }
 
   async #json<T>(method: 'GET' | 'POST', path: string, options: CallOptions = {}): Promise<T> {

@@ -108,11 +108,53 @@ export interface WireServer {
 
 export interface EventTargetStatus {
   readonly status?: string;
-  readonly mts?: { readonly waiting: number; readonly node?: string; readonly reason?: string };
+  readonly mts?: {
+    readonly waiting: number;
+    readonly deadLetters?: number;
+    readonly dropped?: number;
+    readonly node?: string;
+    readonly reason?: string;
+  };
+}
+
+export interface DeadLetterEntry {
+  readonly id: string;
+  readonly node: string;
+  /** `primary:webhook`. */
+  readonly target: string;
+  readonly rejected: string;
+  readonly reason: string;
+  /** For bucket notifications only. */
+  readonly eventName?: string;
+  readonly key?: string;
+  /** null if the stored event is damaged. */
+  readonly record: unknown;
+}
+
+/** A node whose dead letters are missing from a result. */
+export interface NodeFailure {
+  readonly node: string;
+  readonly reason: string;
+}
+
+export interface DeadLetterPage {
+  readonly events: readonly DeadLetterEntry[];
+  /** The `after` parameter of the next page. */
+  readonly next?: string;
+  readonly failures: readonly NodeFailure[];
+}
+
+export interface DeadLetterResult {
+  readonly count: number;
+  /** Selected events that are still in the store. */
+  readonly skipped: number;
+  readonly notFound: readonly string[];
+  readonly failures: readonly NodeFailure[];
 }
 
 export interface ServerInfo {
   readonly mode: string;
+  readonly sqsARN?: readonly string[];
   readonly deploymentID?: string;
   readonly region?: string;
   /** Only from an mts server. */

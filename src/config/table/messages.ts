@@ -22,7 +22,12 @@ const queueFolder = setting(
   '',
   'directory for undelivered events; if empty, the node’s first drive is used',
 );
-const queueLimit = setting('queue_limit', 'number', '0', 'maximum number of queued events; 0 means 100000');
+const queueLimit = setting(
+  'queue_limit',
+  'number',
+  '0',
+  'maximum number of queued events, and of dead letters; 0 means 100000',
+);
 
 const kafka = [
   setting('topic', 'string', '', 'topic to publish to'),
@@ -86,9 +91,15 @@ export const EVENT_TARGETS = [
     idle('version', 'string', '', 'Kafka version; mts detects it'),
     idle('batch_size', 'number', '0', 'events per batch; mts sends those that are queued'),
     idle('batch_commit_timeout', 'duration', '0s', 'maximum time to wait for a full batch'),
-    setting('compression_codec', 'none|snappy|gzip|lz4|zstd', '', 'message compression: `gzip` or `snappy`', {
-      variables: ['MINIO_NOTIFY_KAFKA_PRODUCER_COMPRESSION_CODEC'],
-    }),
+    setting(
+      'compression_codec',
+      'none|snappy|gzip|lz4|zstd',
+      '',
+      'message compression; `zstd` requires Node 22.15 or later',
+      {
+        variables: ['MINIO_NOTIFY_KAFKA_PRODUCER_COMPRESSION_CODEC'],
+      },
+    ),
     idle('compression_level', 'string', '', 'compression level'),
   ]),
   notify('mqtt', 'MQTT', [
@@ -108,8 +119,15 @@ export const EVENT_TARGETS = [
     setting('username', 'string', '', 'user name'),
     password,
     setting('token', 'string', '', 'authentication token', { isSecret: true }),
+    setting('user_credentials', 'path', '', 'credentials file with a user JWT and an NKey seed', {
+      isHiddenIfDefault: true,
+    }),
+    setting('nkey_seed', 'path', '', 'file with an NKey user seed', { isHiddenIfDefault: true }),
     tls,
     skipVerify,
+    setting('tls_handshake_first', 'on|off', 'off', 'start TLS before the server sends its INFO message', {
+      isHiddenIfDefault: true,
+    }),
     setting('cert_authority', 'path', '', 'CA certificate file for verifying the server'),
     certificate,
     privateKey,
@@ -171,10 +189,10 @@ export const EVENT_TARGETS = [
 const endpoint = setting('endpoint', 'url', '', 'webhook URL', { isRequired: true });
 const address = [enable, endpoint, token, certificate, privateKey] as const;
 const queue = [
-  setting('queue_size', 'count', '100000', 'maximum number of queued records'),
+  setting('queue_size', 'count', '100000', 'maximum number of queued records, and of dead letters'),
   setting('queue_dir', 'path', '', 'directory for undelivered records; if empty, they are kept in memory'),
 ] as const;
-/** Records are sent to a webhook one at a time and retried until they are delivered. */
+/** Each record is sent in its own request, with the same retries as bucket notifications. */
 const delivery = [
   ...queue,
   idle('batch_size', 'count', '1', 'records per batch'),

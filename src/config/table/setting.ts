@@ -14,6 +14,8 @@ export interface Setting<Key extends string = string> {
   readonly isSecret?: true;
   /** Deprecated: shown only if it is set. */
   readonly isFormer?: true;
+  /** MinIO reads it from the environment only and rejects it in an import, so it is shown only if it is set. */
+  readonly isHiddenIfDefault?: true;
   /** Alternative environment variables. MINIO_<SUBSYSTEM>_<KEY> overrides them. */
   readonly variables?: readonly string[];
 }

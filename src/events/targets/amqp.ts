@@ -1,5 +1,6 @@
 /** AMQP 0-9-1, such as RabbitMQ: each event is a message for an exchange, and the broker confirms it. */
 import { withLimit } from '../../base/index.js';
+import { RejectedError } from '../receiver.js';
 import { messageOf } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -15,9 +16,9 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
     settings.text('routing_key'),
   ];
   if (settings.isOn('internal'))
-    throw new Error('an internal exchange takes messages of other exchanges only: set `internal` to off');
+    throw new Error('clients cannot publish to an internal exchange: set `internal` to off');
   if (exchange === '' && routingKey === '')
-    throw new Error('no exchange is named, and no queue: set `exchange`, or `routing_key` to the name of a queue');
+    throw new Error('no destination is configured: set `exchange`, or `routing_key` to the name of a queue');
 
   const url = new URL(settings.text('url'));
   const { connect, credentials } = await import('amqplib');
@@ -71,10 +72,12 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
           const done = (error: Error | null): void => (error ? reject(error) : resolve());
           channel.publish(exchange, routingKey, message, { ...options, headers, messageId }, done);
         }).catch((error: unknown) => {
-          throw refusal(fault ?? error, url);
+          throw tooLarge(fault, message.length) ?? refusal(fault ?? error, url);
         });
         if (returned.delete(messageId))
-          throw new Error('no queue takes its messages: bind one to the exchange, or set `mandatory` to off');
+          throw new Error(
+            'the message was not routed to any queue: bind one to the exchange, or set `mandatory` to off',
+          );
       },
       close,
     };
@@ -99,11 +102,19 @@ function tlsOf(url: URL, authorities: readonly string[]): Promise<object> {
   }));
 }
 
-/** What to do, by the code with which the broker refuses. */
+/** RabbitMQ closes the channel, which also fails the smaller messages in flight. */
+function tooLarge(fault: Error | undefined, size: number): Error | undefined {
+  const limit = Number(/is larger than (?:configured )?max size (\d+)/.exec(fault?.message ?? '')?.[1]);
+  return size > limit
+    ? new RejectedError(`the message exceeds the broker's limit of ${limit} bytes`, { closesConnection: true })
+    : undefined;
+}
+
+/** By AMQP reply code. */
 const REMEDIES: Readonly<Record<string, string>> = {
-  403: 'let the user in `url` do that, or name another one',
-  404: 'make it there, or set `exchange_type` so that it is made',
-  406: 'set `exchange_type`, `durable` and `auto_deleted` to what it was made with',
+  403: 'grant the permission to the user in `url`',
+  404: 'create it, or set `exchange_type` to declare the exchange',
+  406: 'set `exchange_type`, `durable` and `auto_deleted` to match the existing exchange',
   503: 'correct `exchange_type`',
 };
 
@@ -111,9 +122,9 @@ function refusal(error: unknown, url: URL): Error {
   const { message } = error as Error;
   const [, code = '', said = ''] = /(\d{3}) \([A-Z-]+\) with message "(?:[A-Z_]+ - )?(.*)"/s.exec(message) ?? [];
   if (said.startsWith('Login was refused'))
-    return new Error('the broker does not take the user and the password in `url`: correct them');
+    return new Error('authentication failed: check the user and password in `url`');
   if (message.startsWith('Expected ConnectionOpenOk'))
-    return new Error('the broker has no such virtual host for this user: correct the path in `url`');
-  if (said !== '') return new Error(`the broker refuses: ${said}: ${REMEDIES[code] ?? 'see its log'}`);
+    return new Error('the virtual host does not exist or the user cannot access it: correct the path in `url`');
+  if (said !== '') return new Error(`broker error: ${said}: ${REMEDIES[code] ?? 'see its log'}`);
   return connectionFault(error, url.host);
 }

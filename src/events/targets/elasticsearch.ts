@@ -1,6 +1,7 @@
 /** Elasticsearch or OpenSearch: an index with a document for each object, or for each event. */
 import { highwayHash256 } from '../../hash/index.js';
 import { openAgent } from '../../net/index.js';
+import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -19,12 +20,11 @@ type Ask = (method: 'GET' | 'PUT' | 'POST', path: string, body?: string) => Prom
 export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch', async (settings, authorities) => {
   const isByObject = settings.text('format') === 'namespace';
   const index = encodeURIComponent(indexName(settings.text('index')));
-  if (settings.text('url') === '') throw new Error('`url` is missing: set it to an address like http://HOST:9200');
+  if (settings.text('url') === '') throw new Error('`url` is not set: use a URL such as http://HOST:9200');
   const url = new URL(settings.text('url'));
   const user = settings.text('username') || decodeURIComponent(url.username);
   const password = settings.text('password') || decodeURIComponent(url.password);
-  if ((user === '') !== (password === ''))
-    throw new Error('`username` and `password` belong together: set both, or neither');
+  if ((user === '') !== (password === '')) throw new Error('`username` and `password` must be set together');
   const dispatcher = await openAgent({
     authorities,
     connections: 1,
@@ -62,11 +62,16 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
         ...gone.map((event) => JSON.stringify({ delete: placeOf(event) })),
       ];
       if (lines.length === 0) return;
-      const { items } = demand(
-        await ask('POST', `/${index}/_bulk`, lines.map((line) => `${line}\n`).join('')),
-      ) as Written;
+      const response = await ask('POST', `/${index}/_bulk`, lines.map((line) => `${line}\n`).join(''));
+      if (response.status === 413) throw new RejectedError('the document exceeds the request size limit (HTTP 413)');
+      const { items } = demand(response) as Written;
       const refused = items.flatMap((item) => Object.values(item)).find(({ error }) => error !== undefined);
-      if (refused !== undefined) throw new Error(`Elasticsearch refuses (${refused.error?.reason ?? refused.status})`);
+      if (refused === undefined) return;
+      const { type = '', reason = `HTTP ${refused.status}` } = refused.error ?? {};
+      const message = `Elasticsearch error (${reason})`;
+      if (refused.status !== 400) throw new Error(message);
+      // A closed index, for example, also gives status 400.
+      throw new RejectedError(message, { isAmbiguous: !/parsing|mapping/.test(type) });
     }),
     close: () => dispatcher.destroy(),
   };
@@ -75,7 +80,7 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
 /** By what was asked for: `index` or `delete`. */
 interface Written {
   readonly items: readonly Readonly<
-    Record<string, { readonly status: number; readonly error?: { readonly reason?: string } }>
+    Record<string, { readonly status: number; readonly error?: { readonly type?: string; readonly reason?: string } }>
   >[];
 }
 
@@ -95,9 +100,9 @@ async function checkVersion(ask: Ask): Promise<void> {
   const { version } = demand(answer) as {
     readonly version?: { readonly number?: string; readonly distribution?: string };
   };
-  if (version?.number === undefined) throw new Error('another service answers at `url`: correct it');
+  if (version?.number === undefined) throw new Error('the service at `url` is not Elasticsearch or OpenSearch');
   if (version.distribution === undefined && Number.parseInt(version.number) < 7)
-    throw new Error(`this is Elasticsearch ${version.number}: it must be 7 or later, or OpenSearch`);
+    throw new Error(`Elasticsearch ${version.number} is not supported: use version 7 or later, or OpenSearch`);
 }
 
 async function openIndex(ask: Ask, index: string): Promise<void> {
@@ -112,7 +117,7 @@ async function openIndex(ask: Ask, index: string): Promise<void> {
   for (const [name, { mappings }] of Object.entries(demand(answer) as Mappings)) {
     const type = mappings.properties?.Records?.type;
     if (name.startsWith('.ds-') || (type !== undefined && !OBJECT_TYPES.includes(type)))
-      throw new Error('there is another index of that name, which takes no events: set `index` to another one');
+      throw new Error('the existing index cannot store events: set `index` to another name');
   }
 }
 
@@ -123,11 +128,11 @@ const OBJECT_TYPES = ['object', 'nested', 'flattened', 'flat_object'];
 
 /** What it answers, where that is what was asked for. */
 function demand({ status, text }: Answer): unknown {
-  if (status === 401) throw new Error('Elasticsearch does not take `username` and `password`: correct them');
+  if (status === 401) throw new Error('authentication failed: check `username` and `password`');
   const body = parsed(text);
   if (status >= 200 && status <= 299) return body;
   const { error } = body as { readonly error?: { readonly reason?: string } };
-  throw new Error(`Elasticsearch refuses (${error?.reason ?? `status ${status}`})`);
+  throw new Error(`Elasticsearch error (${error?.reason ?? `status ${status}`})`);
 }
 
 function parsed(text: string): object {

@@ -1,7 +1,10 @@
-/** Kafka: each event is a message of one topic, whose key is the path of the object: what happens to it stays in order. */
-import type { ICustomPartitioner, SASLOptions } from 'kafkajs';
+/** Kafka: each event is a message whose key is the object's path, which keeps the events of an object in order. */
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CompressionAlgorithmValue, Connection, SASLOptions } from '@platformatic/kafka';
 
 import { withLimit } from '../../base/index.js';
+import { limited, RejectedError, type Receiver } from '../receiver.js';
 import { messageOf } from '../record.js';
 import { targetKind, type TargetSettings } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -9,16 +12,18 @@ import { gather } from './gather.js';
 import { serviceTls, type ServiceTls } from './service-tls.js';
 
 const PORT = 9092;
-const ANSWER_MS_MAX = 4000;
+const RESPONSE_MS_MAX = 4000;
+const OPEN_MS_MAX = 12_000;
 const CLOSE_MS_MAX = 1000;
-/** Brokers that make a topic take a moment for it. */
-const RETRY = { retries: 2, initialRetryTime: 300 };
+/** A topic that the brokers create on first use takes a moment to appear. */
+const TOPIC_DELAYS_MS = [300, 600, 1200];
+const ALL_REPLICAS = -1;
 
 type KafkaSettings = Pick<TargetSettings<'notify_kafka'>, 'text' | 'isOn'>;
 
 export const kafka = targetKind('notify_kafka', 'kafka', async (settings, authorities) => {
-  const { send, close } = await openTopic(settings, authorities);
-  return { send: (event) => send(event.path, messageOf(event)), close };
+  const receiver = await openTopic(settings, authorities);
+  return { ...receiver, send: (event) => receiver.send({ key: event.path, value: messageOf(event) }) };
 });
 
 interface Message {
@@ -26,115 +31,143 @@ interface Message {
   readonly value: string;
 }
 
-interface Topic {
-  /** Resolves when the brokers have confirmed it. */
-  readonly send: (key: string, value: string) => Promise<void>;
-  readonly close: () => Promise<void>;
-}
-
-/** Connects, and looks the topic up. */
-export async function openTopic(settings: KafkaSettings, authorities: readonly string[]): Promise<Topic> {
+/** Connects and looks up the topic. */
+export async function openTopic(settings: KafkaSettings, authorities: readonly string[]): Promise<Receiver<Message>> {
   const [topic, addresses] = [settings.text('topic'), settings.text('brokers')];
-  if (topic === '') throw new Error('no topic is named: set `topic`');
-  const brokers = addresses.split(',').map((address) => {
-    const broker = address.trim();
-    return /:\d+$/.test(broker) ? broker : `${broker}:${PORT}`;
-  });
-  const compression = await compressionOf(settings);
-  const ssl = await tlsOf(settings, authorities);
-  const { Kafka, logLevel } = (await import('kafkajs')).default;
-  const client = new Kafka({
+  if (topic === '') throw new Error('`topic` is not set');
+  const brokers = addresses.split(',').map(brokerOf);
+  const tls = await tlsOf(settings, authorities);
+  const { Producer, compressionsAlgorithms } = await import('@platformatic/kafka');
+  const compression = (settings.text('compression_codec') || 'none') as CompressionAlgorithmValue;
+  try {
+    compressionsAlgorithms[compression].compressSync(Buffer.from('test'));
+  } catch {
+    throw new Error(`${compression} compression is not available on this system: set \`compression_codec\` to gzip`);
+  }
+  const producer = new Producer({
     clientId: 'mts',
-    brokers,
-    connectionTimeout: ANSWER_MS_MAX,
-    authenticationTimeout: ANSWER_MS_MAX,
-    requestTimeout: ANSWER_MS_MAX,
-    retry: RETRY,
-    logLevel: logLevel.NOTHING,
-    logCreator: () => () => undefined,
-    ...(ssl !== undefined && { ssl }),
+    bootstrapBrokers: brokers,
+    connectTimeout: RESPONSE_MS_MAX,
+    timeout: RESPONSE_MS_MAX,
+    // Delivery retries, with a new producer.
+    retries: 0,
+    repeatOnStaleMetadata: false,
+    autocreateTopics: true,
+    compression,
+    ...(tls !== undefined && { tls, tlsServerName: brokers.every(({ host }) => isIP(host) === 0) }),
     ...(settings.isOn('sasl') && { sasl: saslOf(settings) }),
   });
-  const producer = client.producer({ createPartitioner });
-  const close = (): Promise<void> =>
-    withLimit(
-      producer.disconnect().catch(() => undefined),
-      CLOSE_MS_MAX,
-    );
-  const send = async (messages: Message[]): Promise<void> => {
-    await producer.send({ topic, messages, compression, timeout: ANSWER_MS_MAX }).catch((error: unknown) => {
-      throw refusal(error as Error, addresses);
-    });
+  // The client throws from socket callbacks if a connection fails twice or a response arrives after `close`.
+  const connections = new Set<Connection>();
+  const track = ({ connection }: { readonly connection: Connection }): void => {
+    connections.add(connection);
+    connection.on('error', () => connection.socket.destroy());
+    connection.once('close', () => connections.delete(connection));
   };
-  try {
-    await producer.connect().catch((error: unknown) => {
-      throw refusal(error as Error, addresses);
-    });
-    // Nothing is sent, but the topic is looked up.
-    await send([]);
-  } catch (error) {
+  producer.on('client:broker:connect', track).on('client:broker:failed', track);
+  const close = (): Promise<void> => {
+    const closed = producer.close().catch(() => undefined);
+    for (const { socket } of connections) socket.destroy();
+    return withLimit(closed, CLOSE_MS_MAX);
+  };
+  const countPartitions = async ([delayMs, ...later]: readonly number[]): Promise<number> => {
+    try {
+      const count = (await producer.metadata({ topics: [topic] })).topics.get(topic)?.partitionsCount;
+      if (count !== undefined && count > 0) return count;
+    } catch (error) {
+      if (delayMs === undefined || !codesOf(error).some((code) => NO_TOPIC_YET.includes(code)))
+        throw failure(error, addresses);
+      await sleep(delayMs);
+      return countPartitions(later);
+    }
+    throw new Error('the topic is internal or has no partitions: correct `topic`');
+  };
+  await limited(countPartitions(TOPIC_DELAYS_MS), OPEN_MS_MAX).catch(async (error: unknown) => {
     await close();
     throw error;
-  }
-  const gathered = gather<Message>((messages) => send([...messages]));
-  return { send: (key, value) => gathered({ key, value }), close };
+  });
+  const send = gather<Message>(async (batch) => {
+    const partitions = await countPartitions([]);
+    const messages = batch.map(({ key, value }) => {
+      const bytes = Buffer.from(key);
+      return { topic, key: bytes, value: Buffer.from(value), partition: partitionOf(bytes, partitions) };
+    });
+    await producer.send({ messages, acks: ALL_REPLICAS }).catch((error: unknown) => {
+      throw failure(error, addresses);
+    });
+  });
+  return { send, close };
 }
 
-/** As MinIO’s client spreads keys (FNV-1a): the events of an object stay in the partition where they were. */
-const createPartitioner: ICustomPartitioner =
-  () =>
-  ({ partitionMetadata, message }) => {
-    let hash = 0x811c9dc5;
-    for (const byte of Buffer.from(message.key ?? '')) hash = Math.imul(hash ^ byte, 0x01000193);
-    return Math.abs(hash % partitionMetadata.length);
-  };
+function brokerOf(address: string): { readonly host: string; readonly port: number } {
+  const [, host = '', port = PORT] = /^(.*?)(?::(\d+))?$/s.exec(address.trim()) ?? [];
+  return { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) };
+}
 
-async function compressionOf(settings: KafkaSettings): Promise<number> {
-  const { CompressionCodecs, CompressionTypes } = (await import('kafkajs')).default;
-  const name = settings.text('compression_codec');
-  if (name === 'lz4' || name === 'zstd')
-    throw new Error(
-      `mts cannot compress with ${name}: set \`compression_codec\` to gzip or snappy, which all consumers read`,
-    );
-  CompressionCodecs[CompressionTypes.Snappy] = () => ({
-    compress: async ({ buffer }: { readonly buffer: Buffer }) => (await import('snappy')).compress(buffer),
-    decompress: async (buffer: Buffer) => (await import('snappy')).uncompress(buffer),
-  });
-  return { gzip: CompressionTypes.GZIP, snappy: CompressionTypes.Snappy }[name] ?? CompressionTypes.None;
+/** FNV-1a, as in MinIO's client, so that the events of an object stay in their partition after a migration. */
+function partitionOf(key: Buffer, partitions: number): number {
+  let hash = 0x811c9dc5;
+  for (const byte of key) hash = Math.imul(hash ^ byte, 0x01000193);
+  return Math.abs(hash % partitions);
 }
 
 function tlsOf(settings: KafkaSettings, authorities: readonly string[]): Promise<ServiceTls> | undefined {
   const [certificate, key] = [settings.text('client_tls_cert'), settings.text('client_tls_key')];
   if (settings.isOn('tls')) return serviceTls(authorities, { certificate, key }, settings.isOn('tls_skip_verify'));
   if (certificate !== '')
-    throw new Error('a certificate is shown over TLS only: set `tls` to on, or empty `client_tls_cert`');
+    throw new Error('a client certificate requires TLS: set `tls` to on, or clear `client_tls_cert`');
   return undefined;
 }
 
 function saslOf(settings: KafkaSettings): SASLOptions {
   const [username, password] = [settings.text('sasl_username'), settings.text('sasl_password')];
-  const mechanisms = { sha256: 'scram-sha-256', sha512: 'scram-sha-512' } as const;
+  const mechanisms = { sha256: 'SCRAM-SHA-256', sha512: 'SCRAM-SHA-512' } as const;
   return {
-    mechanism: mechanisms[settings.text('sasl_mechanism') as keyof typeof mechanisms] ?? 'plain',
+    mechanism: mechanisms[settings.text('sasl_mechanism') as keyof typeof mechanisms] ?? 'PLAIN',
     username,
     password,
   };
 }
 
-/** By what brokers answer, or by the name of the client’s error. */
+const NO_TOPIC_YET = ['UNKNOWN_TOPIC_OR_PARTITION', 'LEADER_NOT_AVAILABLE'];
+const REJECTIONS = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD'];
+const TOO_OLD = 'the brokers are too old: Kafka 2.4 or later is required';
+
+/** By the broker's error name or the client's error code. */
 const REASONS: Readonly<Record<string, string>> = {
-  KafkaJSSASLAuthenticationError:
-    'the brokers do not take who signs in: correct `sasl_username` and `sasl_password`, or `sasl_mechanism`',
-  KafkaJSConnectionClosedError: 'the brokers close the connection: do they want TLS (`tls`), or a user (`sasl`)?',
-  ILLEGAL_SASL_STATE: 'nobody signs in at these brokers: set `sasl` to off',
-  TOPIC_AUTHORIZATION_FAILED: 'the user may not write to the topic: let him, or correct `topic`',
-  UNKNOWN_TOPIC_OR_PARTITION:
-    'there is no such topic, and the brokers make none by themselves: make it, or correct `topic`',
-  INVALID_TOPIC_EXCEPTION: 'no topic can have that name: correct `topic`',
+  ILLEGAL_SASL_STATE: 'the brokers do not use SASL on this port: set `sasl` to off',
+  UNSUPPORTED_SASL_MECHANISM: 'the brokers do not support the SASL mechanism: correct `sasl_mechanism`',
+  PLT_KFK_AUTHENTICATION: 'authentication failed: check `sasl_username`, `sasl_password` and `sasl_mechanism`',
+  TOPIC_AUTHORIZATION_FAILED: 'the user is not authorized to write to the topic: grant access or correct `topic`',
+  UNKNOWN_TOPIC_OR_PARTITION: 'the topic does not exist: create it or correct `topic`',
+  INVALID_TOPIC_EXCEPTION: 'the topic name is not valid: correct `topic`',
+  UNSUPPORTED_VERSION: TOO_OLD,
+  PLT_KFK_UNSUPPORTED_API: TOO_OLD,
 };
 
-function refusal(error: Error, addresses: string): Error {
-  if (error.cause instanceof Error) return refusal(error.cause, addresses);
-  const reason = REASONS[(error as Error & { readonly type?: string }).type ?? error.name];
-  return reason === undefined ? connectionFault(error, addresses) : new Error(reason);
+interface KafkaError extends Error {
+  readonly apiId?: string;
+  readonly code?: string;
+}
+
+/** An error and all errors nested in it, the innermost first. */
+function causesOf(error: unknown): KafkaError[] {
+  if (!(error instanceof Error)) return [];
+  const nested: readonly unknown[] = error instanceof AggregateError ? error.errors : [error.cause];
+  return [...nested.flatMap(causesOf), error];
+}
+
+const codesOf = (error: unknown): string[] => causesOf(error).map(({ apiId, code }) => apiId ?? code ?? '');
+
+function failure(error: unknown, addresses: string): Error {
+  const causes = causesOf(error);
+  const rejection = causes.find(({ apiId = '' }) => REJECTIONS.includes(apiId));
+  if (rejection !== undefined) return new RejectedError(`Kafka rejected the message: ${rejection.message}`);
+  const reason = codesOf(error).flatMap((code) => REASONS[code] ?? [])[0];
+  if (reason !== undefined) return new Error(reason);
+  const [cause] = causes;
+  if (cause?.apiId !== undefined) return new Error(`Kafka returned ${cause.apiId}: ${cause.message}`);
+  if (cause?.message === 'Connection closed')
+    return new Error('the brokers closed the connection: check whether they require `tls` or `sasl`');
+  return connectionFault(cause ?? error, addresses);
 }

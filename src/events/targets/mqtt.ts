@@ -1,4 +1,5 @@
 /** MQTT: each event is a message of one topic, which the broker confirms. */
+import { RejectedError } from '../receiver.js';
 import { messageOf } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -24,9 +25,9 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
   const protocol = PROTOCOLS[url.protocol];
   if (protocol === undefined)
     throw new Error(
-      `MQTT does not go over ${url.protocol}//: let \`broker\` begin with tcp://, ssl://, ws:// or wss://`,
+      `${url.protocol}// is not supported for MQTT: \`broker\` must start with tcp://, ssl://, ws:// or wss://`,
     );
-  if (/[#+]/.test(topic)) throw new Error('a message has one topic: set `topic` to one without # and +');
+  if (/[#+]/.test(topic)) throw new Error('`topic` must not contain the wildcards # and +');
   const tls = /^(mqtts|wss)/.test(protocol) ? await serviceTls(authorities, {}) : {};
   const [username, password] = [settings.text('username'), settings.text('password')];
   const options = {
@@ -49,20 +50,30 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
     .catch((error: unknown) => {
       throw refusal(error as Refusal, url.host);
     });
-  /** The client forgets what was under way when the connection ends. */
-  const ended = new Promise<never>((_, reject) => {
-    client.on('error', reject);
-    client.on('close', () => reject(new Error('connection closed')));
-  });
-  ended.catch(() => undefined);
-  // Of a message without confirmation nobody knows whether it arrived.
+  // The client never settles a publication that is in flight when the connection ends.
+  const inFlight = new Set<(error: Error) => void>();
+  let fault: Error | undefined;
+  const end = (error: Error): void => {
+    fault ??= connectionFault(error, url.host);
+    // Before version 5, closing the connection is a broker's only way to reject a message.
+    for (const reject of inFlight)
+      reject(new RejectedError(fault.message, { isAmbiguous: true, closesConnection: true }));
+    inFlight.clear();
+  };
+  client.on('error', end).on('close', () => end(new Error('connection closed')));
+  // QoS 0 has no acknowledgment, so delivery could not be confirmed.
   const qos = settings.text('qos') === '2' ? 2 : 1;
   return {
-    async send(event) {
-      await Promise.race([client.publishAsync(topic, messageOf(event), { qos }), ended]).catch((error: unknown) => {
-        throw refusal(error as Refusal, url.host);
-      });
-    },
+    send: (event) =>
+      new Promise((resolve, reject) => {
+        if (fault !== undefined) return reject(fault);
+        inFlight.add(reject);
+        client.publish(topic, messageOf(event), { qos }, (error) => {
+          inFlight.delete(reject);
+          if (error) reject(refusal(error as Refusal, url.host));
+          else resolve();
+        });
+      }),
     close: () => client.endAsync(true),
   };
 });
@@ -73,17 +84,21 @@ interface Refusal extends Error {
 }
 
 const VERSION_REFUSED: readonly unknown[] = [1, 132];
-/** Brokers often say no more than that somebody may not do something. */
-const USER_REFUSED: readonly unknown[] = [4, 5, 134, 135];
+/** Bad user name or password, and not authorized. */
+const NOT_AUTHORIZED: readonly unknown[] = [4, 5, 134, 135];
+/** Packet too large, and payload format invalid. */
+const BAD_MESSAGE: readonly unknown[] = [149, 153];
+/** Unspecified error, and implementation-specific error. */
+const UNSPECIFIED: readonly unknown[] = [128, 131];
 
 function refusal(error: Refusal, address: string): Error {
   const { code, message } = error;
+  if (message.includes('exceeds the server Maximum Packet Size')) return new RejectedError(message);
   if (typeof code !== 'number') return connectionFault(error, address);
-  const what = message.startsWith('Publish error') ? 'a message for `topic`' : 'who signs in';
-  const remedy = !USER_REFUSED.includes(code)
-    ? 'see its log'
-    : message.startsWith('Publish error')
-      ? 'let the user publish there, or correct `topic`'
-      : 'correct `username` and `password`';
-  return new Error(`the broker does not take ${what} (${message}): ${remedy}`);
+  const hint = (remedy: string): string => (NOT_AUTHORIZED.includes(code) ? remedy : 'see its log');
+  if (!message.startsWith('Publish error'))
+    return new Error(`the broker refused the connection (${message}): ${hint('check `username` and `password`')}`);
+  const text = `the broker refused the message (${message}): ${hint('allow the user to publish to `topic`')}`;
+  if (BAD_MESSAGE.includes(code)) return new RejectedError(text);
+  return UNSPECIFIED.includes(code) ? new RejectedError(text, { isAmbiguous: true }) : new Error(text);
 }

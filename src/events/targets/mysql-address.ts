@@ -34,11 +34,11 @@ const UNSERVED = ['loc', 'serverPubKey', 'timeTruncate'];
 export function mysqlAddress(text: string): MysqlAddress {
   const match = PATTERN.exec(text);
   // Its text holds a password.
-  if (match === null) throw new Error('`dsn_string` must be like USER:PASSWORD@tcp(HOST:PORT)/DATABASE');
+  if (match === null) throw new Error('`dsn_string` must have the form USER:PASSWORD@tcp(HOST:PORT)/DATABASE');
   const [, user = '', password = '', network = '', address = '', database = '', query = ''] = match;
   const parameters = new Map(new URLSearchParams(query));
   const unserved = UNSERVED.find((name) => parameters.has(name));
-  if (unserved !== undefined) throw new Error(`\`dsn_string\` has ${unserved}, which cannot be honoured: remove it`);
+  if (unserved !== undefined) throw new Error(`\`dsn_string\` has ${unserved}, which is not supported: remove it`);
   const mode = (parameters.get('tls') ?? '').toLowerCase();
   const tls = TLS[mode];
   if (tls === undefined) throw new Error('tls in `dsn_string` must be true, false, skip-verify or preferred');
@@ -61,6 +61,6 @@ function placeOf(network: string, address: string): { readonly host: string; rea
   const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d{1,5}))?$/.exec(address) ?? [];
   const host = bracketed ?? plain;
   if (!/^(tcp[46]?)?$/.test(network) || host === undefined)
-    throw new Error('`dsn_string` must name the address as tcp(HOST:PORT) or unix(/PATH)');
+    throw new Error('`dsn_string` must specify the address as tcp(HOST:PORT) or unix(/PATH)');
   return { host: host || '127.0.0.1', port: Number(port ?? 3306) };
 }

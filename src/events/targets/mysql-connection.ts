@@ -29,7 +29,7 @@ export async function connectMysql(address: MysqlAddress, authorities: readonly 
     });
   } catch (error) {
     if (codeOf(error) === NO_TLS)
-      throw new Error('MySQL offers no TLS: remove tls from `dsn_string`, or set it up there');
+      throw new Error('TLS is not enabled on the MySQL server: enable it, or remove tls from `dsn_string`');
     // Else nothing is there, or it is no MySQL.
     const isRefusal = (error as { readonly sqlState?: string }).sqlState !== undefined;
     throw isRefusal ? error : connectionFault(error, port === 0 ? host : `${host}:${port}`);

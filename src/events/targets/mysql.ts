@@ -1,4 +1,5 @@
 /** MySQL or MariaDB: a table with a row for each object, or for each event. */
+import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { gather } from './gather.js';
@@ -59,12 +60,12 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
     })) as readonly { readonly Field: string; readonly Key: string }[];
     if (!columns.every((name) => found.some(({ Field }) => Field === name)))
       throw new Error(
-        `${table} is something else there (its columns are ${found.map(({ Field }) => Field).join(', ')}): set \`table\` to another name, or change \`format\``,
+        `${table} has an incompatible schema (its columns are ${found.map(({ Field }) => Field).join(', ')}): set \`table\` to another name, or change \`format\``,
       );
     // Tables of 2021 and before have the name itself as their key.
     key = found.find(({ Field, Key }) => /^key_(hash|name)$/.test(Field) && /^(PRI|UNI)$/.test(Key))?.Field;
     if (isByObject && key === undefined)
-      throw new Error(`${table} has no key for the names of objects: set \`table\` to another name`);
+      throw new Error(`${table} has no unique key on the object name: set \`table\` to another name`);
     await connection.prepare(put(1));
   } catch (error) {
     await close();
@@ -80,7 +81,9 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
         await ask(
           put(kept.length),
           kept.flatMap((event) => [nameOf(event), recordsOf(event)]),
-        );
+        ).catch((error: unknown) => {
+          throw rejection(error as Error) ?? error;
+        });
     }),
     close,
   };
@@ -88,16 +91,28 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
 
 const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
 
+/** Data exceptions, constraint violations and errors raised by triggers. */
+const BAD_ROW_STATE = /^(22|23|45)/;
+/** Incorrect string value and a violated CHECK constraint, for which MySQL has no specific state. */
+const BAD_ROW_NUMBERS: readonly unknown[] = [1366, 3819];
+
+function rejection(error: Error & { readonly sqlState?: string; readonly errno?: number }): Error | undefined {
+  const closesConnection = codeOf(error) === 'ER_NET_PACKET_TOO_LARGE';
+  return closesConnection || BAD_ROW_STATE.test(error.sqlState ?? '') || BAD_ROW_NUMBERS.includes(error.errno)
+    ? new RejectedError(`MySQL rejected the row (${error.message})`, { closesConnection })
+    : undefined;
+}
+
 const REMEDIES: Readonly<Record<string, string>> = {
-  ER_ACCESS_DENIED_ERROR: 'correct user and password in `dsn_string`',
+  ER_ACCESS_DENIED_ERROR: 'check the user and password in `dsn_string`',
   ER_BAD_DB_ERROR: 'create the database, or correct its name in `dsn_string`',
 };
 
 /** Its own errors hold the statement. */
 function refusal(error: Error & { readonly sqlState?: string }): Error {
   if (error.sqlState === undefined) return error;
-  const remedy = REMEDIES[codeOf(error)] ?? 'correct `dsn_string`, or what its user may do';
-  return new Error(`MySQL refuses (${error.message}): ${remedy}`);
+  const remedy = REMEDIES[codeOf(error)] ?? 'check `dsn_string` and the privileges of its user';
+  return new Error(`MySQL error (${error.message}): ${remedy}`);
 }
 
 /** With the name of its database before it, if need be; each may stand in backticks. */
@@ -105,7 +120,7 @@ function identifier(name: string): string {
   const parts = /^(?:(`[^`\0]+`|[\w$\u0080-\uFFFF]+)\.)?(`[^`\0]+`|[\w$\u0080-\uFFFF]+)$/.exec(name)?.slice(1);
   if (parts === undefined)
     throw new Error(
-      `\`table\` is ${JSON.stringify(name)}: it must consist of letters, digits and underscores, or stand in backticks`,
+      `\`table\` is ${JSON.stringify(name)}: it must consist of letters, digits and underscores, or be enclosed in backticks`,
     );
   return parts
     .filter((part) => part !== undefined)

@@ -1,28 +1,30 @@
 /** NATS: each event is a message on one subject. JetStream keeps them; without it only those hear of them who listen just then. */
 import { setImmediate as turn } from 'node:timers/promises';
+import type { Authenticator } from '@nats-io/transport-node';
 
+import { RejectedError } from '../receiver.js';
 import { messageOf } from '../record.js';
-import { targetKind } from '../target.js';
+import { targetKind, type TargetSettings } from '../target.js';
 import { connectionFault } from './connection-fault.js';
-import { serviceTls } from './service-tls.js';
+import { readSettingFile, serviceTls } from './service-tls.js';
 
 const ANSWER_MS_MAX = 10_000;
 
 export const nats = targetKind('notify_nats', 'nats', async (settings, authorities) => {
   const [address, subject] = [settings.text('address'), settings.text('subject')];
   if (settings.isOn('streaming'))
-    throw new Error(
-      'NATS Streaming has ended, and nobody keeps a client for it: set `streaming` to off, and `jetstream` to on',
-    );
+    throw new Error('NATS Streaming is discontinued and not supported: set `streaming` to off and `jetstream` to on');
   const [user, pass, token] = [settings.text('username'), settings.text('password'), settings.text('token')];
   const files = {
     authority: settings.text('cert_authority'),
     certificate: settings.text('client_cert'),
     key: settings.text('client_key'),
   };
-  // As MinIO has it, whoever names certificates wants TLS.
-  const isTls = settings.isOn('tls') || Object.values(files).some((path) => path !== '');
+  const handshakeFirst = settings.isOn('tls_handshake_first');
+  // As with MinIO, a certificate setting implies TLS.
+  const isTls = settings.isOn('tls') || handshakeFirst || Object.values(files).some((path) => path !== '');
   const pingInterval = settings.number('ping_interval') * 1000;
+  const authenticator = await authenticatorOf(settings);
   const { connect } = await import('@nats-io/transport-node');
   const connection = await connect({
     servers: address,
@@ -31,8 +33,11 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     reconnect: false,
     ...(user !== '' && { user, pass }),
     ...(token !== '' && { token }),
+    ...(authenticator !== undefined && { authenticator }),
     ...(pingInterval > 0 && { pingInterval }),
-    ...(isTls && { tls: await serviceTls(authorities, files, settings.isOn('tls_skip_verify')) }),
+    ...(isTls && {
+      tls: { ...(await serviceTls(authorities, files, settings.isOn('tls_skip_verify'))), handshakeFirst },
+    }),
   }).catch((error: unknown) => {
     throw refusal(error as Error, address);
   });
@@ -46,7 +51,11 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
   if (!settings.isOn('jetstream'))
     return {
       async send(event) {
-        connection.publish(subject, messageOf(event));
+        try {
+          connection.publish(subject, messageOf(event));
+        } catch (error) {
+          throw refusal(error as Error, address);
+        }
         await connection.flush();
         await turn();
         if (denied !== undefined) throw refusal(denied, address);
@@ -76,18 +85,49 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
   };
 });
 
+/** Both settings name files. */
+async function authenticatorOf(settings: TargetSettings<'notify_nats'>): Promise<Authenticator | undefined> {
+  const [credentials, seed] = [settings.text('user_credentials'), settings.text('nkey_seed')];
+  if (credentials === '' && seed === '') return undefined;
+  if (credentials !== '' && seed !== '') throw new Error('set either `user_credentials` or `nkey_seed`, not both');
+  const { credsAuthenticator, nkeyAuthenticator } = await import('@nats-io/transport-node');
+  const text = (await readSettingFile(credentials || seed)).toString();
+  try {
+    const authenticator =
+      seed === ''
+        ? credsAuthenticator(Buffer.from(`${text}\n`))
+        : nkeyAuthenticator(Buffer.from(/^\s*(SU[A-Z2-7]+)\s*$/m.exec(text)?.[1] ?? 'invalid'));
+    // The file is parsed on first use.
+    authenticator('test');
+    return authenticator;
+  } catch {
+    throw new Error(
+      seed === ''
+        ? `${credentials} is not a NATS credentials file: correct \`user_credentials\``
+        : `${seed} contains no NKey user seed: correct \`nkey_seed\``,
+    );
+  }
+}
+
+/** JetStream's error code for a message that exceeds the stream's `max_msg_size`. */
+const MESSAGE_TOO_LARGE = 10054;
+
 /** By the name of the client’s error. */
 const REASONS: Readonly<Record<string, string>> = {
-  AuthorizationError: 'the server does not take who signs in: correct `username` and `password`, or `token`',
-  StreamNotFoundError: 'no stream of JetStream keeps the subject: make one for it, or set `jetstream` to off',
-  JetStreamNotEnabled: 'no stream of JetStream keeps the subject: make one for it, or set `jetstream` to off',
+  AuthorizationError:
+    'authentication failed: check `username` and `password`, `token`, `user_credentials` or `nkey_seed`',
+  StreamNotFoundError: 'no JetStream stream covers the subject: create one, or set `jetstream` to off',
+  JetStreamNotEnabled: 'no JetStream stream covers the subject: create one, or set `jetstream` to off',
 };
 
 function refusal(error: Error, address: string): Error {
   const { name, message, cause } = error;
+  if (message.includes('max_payload') || (error as { readonly code?: unknown }).code === MESSAGE_TOO_LARGE)
+    return new RejectedError(`the message is too large for NATS (${message})`);
   if (message.startsWith('Permissions Violation'))
-    return new Error(`the server refuses: ${message}: let the user publish there, or correct \`subject\``);
-  if (message.includes("not support 'tls'")) return new Error('the server does not speak TLS: set `tls` to off');
+    return new Error(`${message}: allow the user to publish to \`subject\``);
+  if (message.includes("not support 'tls'")) return new Error('TLS is not enabled on the server: set `tls` to off');
+  if (name === 'JetStreamApiError') return new Error(`JetStream error: ${message}`);
   const reason = REASONS[name];
   return reason === undefined ? connectionFault(cause ?? error, address) : new Error(reason);
 }

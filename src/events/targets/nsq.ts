@@ -2,6 +2,7 @@
 import { connect as connectPlainly, isIP, type Socket } from 'node:net';
 import { connect as connectSafely } from 'node:tls';
 
+import { RejectedError } from '../receiver.js';
 import { messageOf } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -16,7 +17,9 @@ const ANSWER_MAX = 64 * 1024;
 export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities) => {
   const [address, topic] = [settings.text('nsqd_address'), settings.text('topic')];
   if (!/^[.a-zA-Z0-9_-]{1,64}(#ephemeral)?$/.test(topic))
-    throw new Error('a topic of NSQ has up to 64 letters, digits, dots, hyphens and underscores: correct `topic`');
+    throw new Error(
+      'an NSQ topic consists of up to 64 letters, digits, dots, hyphens and underscores: correct `topic`',
+    );
   const isTls = settings.isOn('tls');
   const tls = isTls ? await serviceTls(authorities, {}, settings.isOn('tls_skip_verify')) : undefined;
   const { hostname, port } = new URL(`nsq://${address}`);
@@ -30,14 +33,14 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
       readonly tls_v1: boolean;
       readonly auth_required: boolean;
     };
-    if (isTls && !has.tls_v1) throw new Refusal('nsqd does not speak TLS: set `tls` to off');
+    if (isTls && !has.tls_v1) throw new Refusal('TLS is not enabled on nsqd: set `tls` to off');
     if (tls !== undefined) {
       plain.removeAllListeners('data');
       link = new NsqdLink(connectSafely({ socket: plain, ...tls, ...(isIP(host) === 0 && { servername: host }) }));
       await link.answer();
     }
     if (has.auth_required)
-      throw new Refusal('nsqd wants clients to sign in, for which there is no setting: let this one in without');
+      throw new Refusal('nsqd requires authentication, which is not supported: use an nsqd without it');
   } catch (error) {
     plain.destroy();
     throw refusal(error, address);
@@ -59,7 +62,7 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
 class Refusal extends Error {}
 
 const refusal = (error: unknown, address: string): Error =>
-  error instanceof Refusal ? error : connectionFault(error, address);
+  error instanceof Refusal || error instanceof RejectedError ? error : connectionFault(error, address);
 
 interface Asker {
   readonly resolve: (answer: string) => void;
@@ -100,17 +103,24 @@ class NsqdLink {
     while (this.#unread.length >= 8) {
       const end = 4 + this.#unread.readUInt32BE(0);
       if (end > ANSWER_MAX) {
-        this.#end(new Refusal('what answers there is no nsqd: correct `nsqd_address`'));
+        this.#end(new Refusal('the service at this address is not nsqd: correct `nsqd_address`'));
         return;
       }
       if (this.#unread.length < end) return;
       const [isError, text] = [this.#unread.readUInt32BE(4) === 1, this.#unread.toString('utf8', 8, end)];
       this.#unread = this.#unread.subarray(end);
       if (text === '_heartbeat_') this.socket.write('NOP\n');
-      else if (isError)
-        this.#end(new Refusal(`nsqd refuses: ${text}${text.includes('TLS required') ? ': set `tls` to on' : ''}`));
+      else if (isError) this.#fail(text);
       else this.#askers.shift()?.resolve(text);
     }
+  }
+
+  /** nsqd closes the connection after an error. The error applies to the oldest command only. */
+  #fail(text: string): void {
+    const message = `nsqd error: ${text}${text.includes('TLS required') ? ': set `tls` to on' : ''}`;
+    if (text.startsWith('E_BAD_MESSAGE'))
+      this.#askers.shift()?.reject(new RejectedError(message, { closesConnection: true }));
+    this.#end(new Refusal(message));
   }
 
   #end(fault: Error): void {

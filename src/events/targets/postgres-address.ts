@@ -32,11 +32,11 @@ const TLS_MODES = ['require', 'verify-ca', 'verify-full'];
 
 /** @param authorities PEM, beside the usual ones. Rejects with what is wrong */
 export async function postgresAddress(text: string, authorities: readonly string[]): Promise<PostgresAddress> {
-  if (text === '') throw new Error('`connection_string` is missing: set it to one like host=HOST dbname=DATABASE');
+  if (text === '') throw new Error('`connection_string` is not set: use the form host=HOST dbname=DATABASE');
   const given = /^postgres(ql)?:\/\//.test(text) ? pairsOfUrl(text) : pairsOf(text);
   const unserved = UNSERVED.find((name) => given.has(name));
   if (unserved !== undefined)
-    throw new Error(`\`connection_string\` has ${unserved}, which cannot be honoured: remove it`);
+    throw new Error(`\`connection_string\` has ${unserved}, which is not supported: remove it`);
   const host = given.get('host') ?? 'localhost';
   const session = [...given].filter(([name]) => !OF_CONNECTION.includes(name));
   return {
@@ -64,7 +64,7 @@ function pairsOf(text: string): ReadonlyMap<string, string> {
     // Its text may be a password.
     if (name === undefined)
       throw new Error(
-        `\`connection_string\` makes no sense from character ${start + 1} on: it must be like host=HOST port=5432 dbname=DATABASE user=USER password=PASSWORD`,
+        `\`connection_string\` has a syntax error at character ${start + 1}: use the form host=HOST port=5432 dbname=DATABASE user=USER password=PASSWORD`,
       );
     pairs.set(name, (quoted ?? plain).replaceAll(/\\(.)/gsu, '$1'));
   }
@@ -73,7 +73,7 @@ function pairsOf(text: string): ReadonlyMap<string, string> {
 
 function pairsOfUrl(text: string): ReadonlyMap<string, string> {
   if (!URL.canParse(text))
-    throw new Error('`connection_string` is no address: it must be like postgres://USER:PASSWORD@HOST:5432/DATABASE');
+    throw new Error('`connection_string` is not a valid URL: use the form postgres://USER:PASSWORD@HOST:5432/DATABASE');
   const { hostname, port, username, password, pathname, searchParams } = new URL(text);
   const parts = { host: hostname.replaceAll(/[[\]]/g, ''), port, user: username, password, dbname: pathname.slice(1) };
   const stated = Object.entries(parts).filter(([, value]) => value !== '');
@@ -95,7 +95,7 @@ async function tlsOf(
     const value = given.get(name);
     if (value === undefined || value === '' || given.get('sslinline') === 'true') return value;
     return readFile(value, 'utf8').catch(() => {
-      throw new Error(`${name} in \`connection_string\` names ${value}, which cannot be read: correct it`);
+      throw new Error(`cannot read ${value}: check ${name} in \`connection_string\``);
     });
   };
   const [cert, key, root] = await Promise.all([pem('sslcert'), pem('sslkey'), pem('sslrootcert')]);
@@ -112,7 +112,7 @@ function contextOf(files: SecureContextOptions): SecureContext {
     return createSecureContext(files);
   } catch {
     throw new Error(
-      'sslcert, sslkey and sslrootcert in `connection_string` are no certificates and key that fit together: name PEM files',
+      'sslcert, sslkey and sslrootcert in `connection_string` must be PEM files, and the key must match the certificate',
     );
   }
 }

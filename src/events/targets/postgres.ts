@@ -1,6 +1,7 @@
 /** PostgreSQL: a table with a row for each object, or for each event. */
 import { Socket } from 'node:net';
 
+import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -72,7 +73,10 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
           put,
           kept.map(({ path, time }) => (isByObject ? path : time)),
           kept.map(recordsOf),
-        );
+        ).catch((error: unknown) => {
+          const isBadRow = error instanceof pg.DatabaseError && BAD_ROW.test(codeOf(error));
+          throw isBadRow ? new RejectedError(`PostgreSQL rejected the row (${error.message})`) : error;
+        });
     }),
     close,
   };
@@ -80,11 +84,13 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
 
 const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
 
+/** Data exceptions, constraint violations, values too large for an index, and errors raised by triggers. */
+const BAD_ROW = /^(22|23|54000|P0001)/;
 const NO_TABLE = '42P01';
 /** Without these columns, with others that want a value or a type, without the key, or no table at all. */
 const OTHER_TABLE = ['42703', '42804', '42P10', '42809'];
 const REMEDIES: Readonly<Record<string, string>> = {
-  '28P01': 'correct user and password in `connection_string`',
+  '28P01': 'check the user and password in `connection_string`',
   '3D000': 'create the database, or correct dbname in `connection_string`',
 };
 
@@ -92,17 +98,19 @@ function refusal(error: Error, table: string): Error {
   const code = codeOf(error);
   if (OTHER_TABLE.includes(code))
     return new Error(
-      `${table} is something else there (${error.message}): set \`table\` to another name, or change \`format\``,
+      `${table} has an incompatible schema (${error.message}): set \`table\` to another name, or change \`format\``,
     );
-  const remedy = REMEDIES[code] ?? 'correct `connection_string`, or what its user may do';
-  return new Error(`PostgreSQL refuses (${error.message}): ${remedy}`);
+  const remedy = REMEDIES[code] ?? 'check `connection_string` and the privileges of its user';
+  return new Error(`PostgreSQL error (${error.message}): ${remedy}`);
 }
 
 function fault(error: Error, { host, port }: { readonly host: string; readonly port: number }): Error {
   if (/does not support SSL/.test(error.message))
-    return new Error('PostgreSQL offers no TLS: add sslmode=disable to `connection_string`, or set it up there');
+    return new Error(
+      'TLS is not enabled on the PostgreSQL server: enable it, or add sslmode=disable to `connection_string`',
+    );
   if (/client password/.test(error.message))
-    return new Error('PostgreSQL wants a password: add password=PASSWORD to `connection_string`');
+    return new Error('PostgreSQL requires a password: add password=PASSWORD to `connection_string`');
   return connectionFault(error, `${host}:${port}`);
 }
 
@@ -112,6 +120,6 @@ function identifier(name: string): string {
   if (/^[\p{L}_][\p{L}\p{Nd}_$]*$/u.test(name))
     return `"${name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase())}"`;
   throw new Error(
-    `\`table\` is ${JSON.stringify(name)}: it must begin with a letter and go on with letters, digits and underscores, or stand in double quotes`,
+    `\`table\` is ${JSON.stringify(name)}: it must start with a letter and contain only letters, digits and underscores, or be enclosed in double quotes`,
   );
 }

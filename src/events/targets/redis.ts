@@ -1,4 +1,5 @@
 /** Redis: one key, which is a hash with a field for each object, or a list of events. */
+import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
@@ -10,7 +11,7 @@ const PORT = 6379;
 
 export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   const [address, key] = [settings.text('address'), settings.text('key')];
-  if (address === '' || key === '') throw new Error('Redis wants `address` and `key`: set both');
+  if (address === '' || key === '') throw new Error('`address` and `key` must both be set');
   const [user, password] = [settings.text('user'), settings.text('password')];
   const { hostname, port } = new URL(`redis://${address}`);
   const isHash = settings.text('format') === 'namespace';
@@ -42,15 +43,21 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   const wanted = isHash ? 'hash' : 'list';
   if (type !== 'none' && type !== wanted) {
     client.disconnect();
-    throw new Error(`"${key}" is a ${type} there, not a ${wanted}: set \`key\` to another one, or change \`format\``);
+    throw new Error(`"${key}" is a ${type}, not a ${wanted}: set \`key\` to another name, or change \`format\``);
   }
+  const write = async (events: readonly SentEvent[]): Promise<void> => {
+    const { kept, gone } = sortEvents(events, isHash);
+    if (!isHash) await client.rpush(key, ...kept.map(entryOf));
+    else if (kept.length > 0) await client.hset(key, ...kept.flatMap((event) => [event.path, recordsOf(event)]));
+    if (gone.length > 0) await client.hdel(key, ...gone.map(({ path }) => path));
+  };
   return {
-    send: gather<SentEvent>(async (events) => {
-      const { kept, gone } = sortEvents(events, isHash);
-      if (!isHash) await client.rpush(key, ...kept.map(entryOf));
-      else if (kept.length > 0) await client.hset(key, ...kept.flatMap((event) => [event.path, recordsOf(event)]));
-      if (gone.length > 0) await client.hdel(key, ...gone.map(({ path }) => path));
-    }),
+    send: gather<SentEvent>((events) =>
+      write(events).catch((error: unknown) => {
+        if (!(error as Error).message.includes('invalid bulk length')) throw refusal(error as Error);
+        throw new RejectedError('the event exceeds `proto-max-bulk-len` of Redis', { closesConnection: true });
+      }),
+    ),
     close() {
       client.disconnect();
       return Promise.resolve();
@@ -63,9 +70,9 @@ const entryOf = ({ record, time }: SentEvent): string => `[{"Event":[${record}],
 
 /** By what Redis says. */
 const REFUSALS: Readonly<Record<string, string>> = {
-  'WRONGPASS ': 'Redis does not take `user` and `password`: correct them',
-  'NOAUTH ': 'Redis wants a password: set `password`',
-  'ERR AUTH ': 'Redis asks for no password: empty `password`',
+  'WRONGPASS ': 'authentication failed: check `user` and `password`',
+  'NOAUTH ': 'Redis requires a password: set `password`',
+  'ERR AUTH ': 'Redis has no password configured: clear `password`',
 };
 
 /** The client's own errors hold the command, and so the password. */

@@ -1,13 +1,13 @@
-/** How a service and this server show each other over TLS who they are. */
+/** TLS options for connections to targets. */
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 
 import { certificatesAt, trusted } from '../../net/index.js';
 
 interface Files {
-  /** Who stands behind the certificate of the service, beside the usual ones. */
+  /** An additional certificate authority. */
   readonly authority?: string;
-  /** What this server shows. Empty: nothing. */
+  /** The client certificate; empty for none. */
   readonly certificate?: string;
   readonly key?: string;
 }
@@ -18,29 +18,35 @@ export interface ServiceTls {
   readonly rejectUnauthorized: boolean;
 }
 
-/** Rejects with what is wrong with the files. @param authorities PEM */
+/** Rejects if a file is missing or invalid. @param authorities PEM */
 export async function serviceTls(
   authorities: readonly string[],
   { authority = '', certificate = '', key = '' }: Files,
   isUnchecked = false,
 ): Promise<ServiceTls> {
-  if ((certificate === '') !== (key === ''))
-    throw new Error('a certificate and its private key belong together: name the files of both, or of neither');
+  const identity = await readIdentity(certificate, key);
   const named = authority === '' ? [] : await certificatesAt(authority);
   if (authority !== '' && named.length === 0)
-    throw new Error(`${authority} holds no certificate that can be read: name a PEM file`);
-  const identity = certificate === '' ? {} : { cert: await pemAt(certificate), key: await pemAt(key) };
+    throw new Error(`${authority} contains no readable certificate: specify a PEM file`);
   const ca = await trusted([...authorities, ...named]);
   try {
     return { secureContext: createSecureContext({ ca, ...identity }), rejectUnauthorized: !isUnchecked };
   } catch {
-    throw new Error(
-      `${certificate} and ${key} are no certificate and its private key: name PEM files that fit together`,
-    );
+    throw new Error(`${certificate} and ${key} are not a matching certificate and private key in PEM format`);
   }
 }
 
-const pemAt = (path: string): Promise<Buffer> =>
-  readFile(path).catch(() => {
-    throw new Error(`${path} cannot be read: name a PEM file that this server may read`);
+/** Reads a client certificate and its key. Returns undefined if both paths are empty. */
+export async function readIdentity(
+  certificate: string,
+  key: string,
+): Promise<{ readonly cert: Buffer; readonly key: Buffer } | undefined> {
+  if ((certificate === '') !== (key === ''))
+    throw new Error('a client certificate and its private key must be set together');
+  return certificate === '' ? undefined : { cert: await readSettingFile(certificate), key: await readSettingFile(key) };
+}
+
+export const readSettingFile = (path: string): Promise<Buffer> =>
+  readFile(path).catch((error: unknown) => {
+    throw new Error(`cannot read ${path} (${(error as NodeJS.ErrnoException).code}): check its path and permissions`);
   });

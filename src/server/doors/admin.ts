@@ -1,6 +1,7 @@
 /** The admin door of a server, and what it can do to the server. */
 import type { Clock, Random, Tracer } from '../../base/index.js';
 import {
+  clusterDeadLetters,
   createAdminHandler,
   HealSequences,
   localReport,
@@ -33,7 +34,7 @@ interface AdminOptions {
   readonly store: Store;
   readonly kms: Kms | undefined;
   readonly targets: EventTargets;
-  readonly records: Pick<RecordTargets, 'states'>;
+  readonly records: Pick<RecordTargets, 'states' | 'deadLetterSources'>;
   readonly locker: Locker;
   readonly authority: Authority;
   readonly changes: Changes;
@@ -112,6 +113,10 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       store,
       kms: options.kms,
       events: { targets: options.targets.names },
+      deadLetters: clusterDeadLetters(endpoint, cluster, () => [
+        ...options.targets.deadLetterSources,
+        ...options.records.deadLetterSources,
+      ]),
       healing,
       authority: options.authority,
       changes: options.changes,

@@ -1,4 +1,4 @@
-/** The services that this node tells of events, for its request workers too. */
+/** The notification targets of this node, which its request workers also use. */
 import { join } from 'node:path';
 
 import type { Clock, Log } from '../../base/index.js';
@@ -6,12 +6,13 @@ import type { Settings } from '../../config/index.js';
 import { EventTargets, type EventRecord } from '../../events/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 
-/** On the node's first drive: what waits for targets that name no folder of their own. */
-const QUEUES = join(SYSTEM_VOLUME, 'mts', 'events');
+/** The directory for the queues and dead letters of targets without `queue_dir`. */
+export const queueFolder = (drive: string | undefined): string | undefined =>
+  drive && join(drive, SYSTEM_VOLUME, 'mts', 'events');
 
 interface Options {
-  /** undefined where nothing may be written. */
-  readonly drive: string | undefined;
+  /** undefined on a read-only server. */
+  readonly folder: string | undefined;
   readonly authorities: readonly string[];
   readonly clock: Clock;
   readonly log: Log;
@@ -22,8 +23,8 @@ export class NodeEventTargets {
   readonly #opened = new Promise<EventTargets>((resolve) => (this.#have = resolve));
 
   /** Called once, when the settings are read. */
-  async open(settings: Settings, { drive, ...options }: Options): Promise<EventTargets> {
-    const targets = await EventTargets.open(settings, { ...options, folder: drive && join(drive, QUEUES) });
+  async open(settings: Settings, options: Options): Promise<EventTargets> {
+    const targets = await EventTargets.open(settings, options);
     this.#have(targets);
     return targets;
   }

@@ -6,6 +6,8 @@ import type { ServedSettings } from '../node/served-settings.js';
 
 interface Options {
   readonly served: ServedSettings;
+  /** For dead letters; undefined on a read-only server. */
+  readonly folder: string | undefined;
   readonly authorities: readonly string[];
   readonly deploymentId: string;
   /** `host:port` of this node. */
@@ -15,12 +17,12 @@ interface Options {
   readonly clock: Clock;
 }
 
-interface SentRecords extends Pick<RecordTargets, 'states'> {
+interface SentRecords extends Pick<RecordTargets, 'states' | 'deadLetterSources'> {
   close(): Promise<void>;
 }
 
 export function sendRecords({ served, deploymentId, node, tracer, log, ...options }: Options): SentRecords {
-  const targets = new RecordTargets({ ...options, log });
+  const targets = new RecordTargets({ ...options, deploymentId, log });
   let stop: (() => void) | undefined;
   served.follow((latest) => {
     targets.follow(latest);
@@ -35,6 +37,9 @@ export function sendRecords({ served, deploymentId, node, tracer, log, ...option
   });
   return {
     states: () => targets.states(),
+    get deadLetterSources() {
+      return targets.deadLetterSources;
+    },
     close: async () => {
       stop?.();
       endLog();

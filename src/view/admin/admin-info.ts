@@ -1,5 +1,5 @@
 /** `admin info`, as mc shows it. */
-import type { ServerInfo, WireServer } from '../../client/index.js';
+import type { EventTargetStatus, ServerInfo, WireServer } from '../../client/index.js';
 import { formatRoughDuration, plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
@@ -37,30 +37,33 @@ function kmsLines({ services }: ServerInfo, paint: Palette): string[] {
     .map(({ endpoint = '', mts }) => `${paint.bad('✖')} KMS ${endpoint}: ${mts?.reason ?? 'offline'}`);
 }
 
-/** Of those that cannot be given the log, or the record of requests. */
 function recordLines({ services }: ServerInfo, paint: Palette): string[] {
   return [...(services?.logger ?? []), ...(services?.audit ?? [])].flatMap((target) =>
-    Object.entries(target).flatMap(([name, { status, mts }]) => {
-      if (status === 'online') return [];
-      const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'record')} queued)`;
-      return [`${paint.bad('✖')} Log target ${name}${waiting}: ${mts?.reason ?? 'offline'}`];
-    }),
+    Object.entries(target).flatMap(([name, status]) => targetLines(`Log target ${name}`, 'record', status, paint)),
   );
 }
 
-/** Of targets that cannot be told. */
 function eventLines({ services }: ServerInfo, paint: Palette): string[] {
   return (services?.notifications ?? []).flatMap((kinds) =>
     Object.entries(kinds).flatMap(([kind, targets]) =>
       targets.flatMap((target) =>
-        Object.entries(target).flatMap(([id, { status, mts }]) => {
-          if (status === 'online') return [];
-          const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, 'event')} queued)`;
-          return [`${paint.bad('✖')} Notification target ${id}:${kind}${waiting}: ${mts?.reason ?? 'offline'}`];
-        }),
+        Object.entries(target).flatMap(([id, status]) =>
+          targetLines(`Notification target ${id}:${kind}`, 'event', status, paint),
+        ),
       ),
     ),
   );
+}
+
+/** Returns no lines for a healthy target. */
+function targetLines(title: string, noun: string, { status, mts }: EventTargetStatus, paint: Palette): string[] {
+  const { deadLetters = 0, dropped = 0 } = mts ?? {};
+  const waiting = mts === undefined ? '' : ` (${plural(mts.waiting, noun)} queued)`;
+  return [
+    ...(status === 'online' ? [] : [`${waiting}: ${mts?.reason ?? 'offline'}`]),
+    ...(deadLetters > 0 ? [`: ${plural(deadLetters, `rejected ${noun}`)}; see \`mts event dead-letter list\``] : []),
+    ...(dropped > 0 ? [`: ${plural(dropped, noun)} dropped because the queue or the dead-letter store was full`] : []),
+  ].map((problem) => `${paint.bad('✖')} ${title}${problem}`);
 }
 
 function hasTrouble({ state, drives = [] }: WireServer): boolean {

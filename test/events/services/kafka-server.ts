@@ -1,11 +1,11 @@
-/** A real Kafka of one node, which hears itself what the topic `events` is told. */
+/** A real single-node Kafka, with a reader for the topic `events`. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel, type Consumer } from 'kafkajs';
+import { Consumer } from '@platformatic/kafka';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -36,7 +36,8 @@ export class KafkaServer extends ServiceProcess implements EventService {
   /** People may lack Maven, which brings it; CI may not. */
   static readonly isThere = process.env['CI'] !== undefined || existsSync(JARS);
   readonly messages: Message[] = [];
-  #consumer: Consumer | undefined;
+  /** The next offset to read, by partition. */
+  readonly #offsets = [0n, 0n, 0n];
 
   private constructor(readonly ports: Ports) {
     super('kafka', ports.client);
@@ -70,30 +71,34 @@ export class KafkaServer extends ServiceProcess implements EventService {
   }
 
   async heard(): Promise<readonly EventRecord[]> {
-    this.#consumer ??= await this.#listen();
+    const bootstrapBrokers = [`127.0.0.1:${this.ports.inner}`];
+    const consumer = new Consumer({ clientId: 'test', groupId: 'test', bootstrapBrokers, retries: 0 });
+    try {
+      await this.#fetch(consumer);
+    } finally {
+      await consumer.close();
+    }
     return this.messages.flatMap(({ text }) => (JSON.parse(text) as { readonly Records: EventRecord[] }).Records);
   }
 
-  async #listen(): Promise<Consumer> {
-    const client = new Kafka({ brokers: [`127.0.0.1:${this.ports.inner}`], logLevel: logLevel.NOTHING });
-    const consumer = client.consumer({ groupId: 'test' });
-    await consumer.connect();
-    await consumer.subscribe({ topic: 'events', fromBeginning: true });
-    await consumer.run({
-      eachMessage: ({ partition, message: { key, value } }) => {
-        this.messages.push({ key: String(key), partition, text: String(value) });
-        return Promise.resolve();
-      },
-    });
-    return consumer;
-  }
-
-  override async end(): Promise<void> {
-    const consumer = this.#consumer;
-    this.#consumer = undefined;
-    // It goes on where it was: one that lives through the end of its broker takes long to find back.
-    await consumer?.disconnect();
-    await super.end();
+  /** Reads without joining a group, which takes long after a broker restart. */
+  async #fetch(consumer: Consumer): Promise<void> {
+    const { topics } = await consumer.metadata({ topics: ['events'] });
+    const partitions = this.#offsets.map((fetchOffset, partition) => ({
+      partition,
+      fetchOffset,
+      currentLeaderEpoch: -1,
+      lastFetchedEpoch: -1,
+      partitionMaxBytes: 1024 * 1024,
+    }));
+    const topicId = topics.get('events')?.id ?? '';
+    const { responses } = await consumer.fetch({ node: 1, maxWaitTime: 100, topics: [{ topicId, partitions }] });
+    for (const { partitionIndex: partition, records: batches } of responses.flatMap((topic) => topic.partitions))
+      for (const { firstOffset, records } of batches ?? [])
+        for (const { offsetDelta, key, value } of records) {
+          this.messages.push({ key: String(key), partition, text: String(value) });
+          this.#offsets[partition] = firstOffset + BigInt(offsetDelta) + 1n;
+        }
   }
 }
 

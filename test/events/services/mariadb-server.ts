@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
@@ -82,6 +82,10 @@ GRANT ALL ON events.* TO mts@'%';
     } finally {
       await connection.end();
     }
+  }
+
+  async limitEventSize(): Promise<void> {
+    await this.ask('ALTER TABLE events ADD CHECK (LENGTH(event_data) <= 1048576)');
   }
 
   async heard(): Promise<readonly EventRecord[]> {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { connectAsync, type MqttClient } from 'mqtt';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -29,6 +29,7 @@ export class Mosquitto extends ServiceProcess implements EventService {
       'mosquitto.conf': `
 user root
 allow_anonymous false
+max_packet_size 1048576
 password_file ${folder}/users
 acl_file ${folder}/rights
 persistence true

@@ -5,7 +5,7 @@ import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -38,6 +38,14 @@ authorization {
         const { streams } = await jetstreamManager(connection);
         await streams.add({ name: 'kept', subjects: ['events'] });
       });
+    return server;
+  }
+
+  /** Starts a server without JetStream whose authentication is configured by `lines`. */
+  static async startWith(lines: string): Promise<NatsServer> {
+    const server = new NatsServer('nats', await freePort());
+    writeFileSync(join(server.folder, 'server.conf'), `listen: "127.0.0.1:${server.port}"\n${lines}\n`);
+    await server.listen();
     return server;
   }
 

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';

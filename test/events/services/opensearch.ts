@@ -4,7 +4,7 @@ import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';

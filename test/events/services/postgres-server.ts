@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import pg from 'pg';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
@@ -79,6 +79,10 @@ export class PostgresServer extends ServiceProcess implements EventService {
     } finally {
       await client.end();
     }
+  }
+
+  async limitEventSize(): Promise<void> {
+    await this.ask('ALTER TABLE events ADD CHECK (length(event_data::text) <= 1048576)');
   }
 
   async heard(): Promise<readonly EventRecord[]> {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { connect, type Channel } from 'amqplib';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -57,6 +57,7 @@ listeners.ssl.local = 127.0.0.1:${tlsPort}
 ssl_options.cacertfile = ${folder}/public.crt
 ssl_options.certfile = ${folder}/public.crt
 ssl_options.keyfile = ${folder}/private.key
+max_message_size = 1048576
 load_definitions = ${folder}/definitions.json
 `,
       'definitions.json': JSON.stringify(DEFINITIONS),

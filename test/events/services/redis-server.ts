@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
 import { freePort } from '../../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
@@ -27,6 +27,7 @@ export class RedisServer extends ServiceProcess implements EventService {
       dir: this.folder,
       appendonly: 'yes',
       save: '',
+      'proto-max-bulk-len': '1mb',
       requirepass: PASSWORD,
     };
     return {

@@ -1,13 +1,15 @@
-/** A web address that is told of events. */
+/** A webhook receiver. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 import type { EventRecord } from '../../../src/events/index.js';
-import type { EventService } from '../../contracts/event-target.js';
+import type { EventService } from './event-service.js';
 
 export class WebAddress implements EventService {
   readonly messages: { readonly EventName: string; readonly Key: string; readonly Records: EventRecord[] }[] = [];
+  /** Events that contain this text get HTTP 400. */
+  rejects: string | undefined;
   #server: Server | undefined;
   #port = 0;
 
@@ -24,10 +26,11 @@ export class WebAddress implements EventService {
   async listen(): Promise<void> {
     const server = createServer((request, response) => {
       void text(request).then((body) => {
-        const isRight = request.headers.authorization === 'Bearer token-1';
-        if (isRight && request.method === 'POST')
-          this.messages.push(JSON.parse(body) as (typeof this.messages)[number]);
-        response.writeHead(isRight ? 200 : 403).end();
+        if (request.headers.authorization !== 'Bearer token-1') response.statusCode = 403;
+        else if (body.length > 1024 * 1024) response.statusCode = 413;
+        else if (this.rejects !== undefined && body.includes(this.rejects)) response.statusCode = 400;
+        else this.messages.push(JSON.parse(body) as (typeof this.messages)[number]);
+        response.end();
       });
     });
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));

@@ -1,0 +1,17 @@
+import { DeadLetterCommand, deadLetterArguments, EXIT_HELP } from '../../../src/view/index.js';
+
+export default class EventDeadLetterList extends DeadLetterCommand<typeof EventDeadLetterList> {
+  static override summary = 'List the dead letters of notification, audit and log targets.';
+  static override description =
+    'A dead letter is an event that its target rejected repeatedly. The list covers all nodes and starts with the ' +
+    `oldest event. With --json it includes the complete records. ${EXIT_HELP}`;
+  static override hiddenAliases = ['event:dead-letter:ls'];
+  static override args = deadLetterArguments;
+  static override examples = [
+    { description: 'List the dead letters of all targets.', command: '<%= config.bin %> event dead-letter list local' },
+  ];
+
+  run(): Promise<void> {
+    return this.list();
+  }
+}

@@ -1,0 +1,23 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../../src/base/index.js';
+import { DeadLetterCommand, deadLetterArguments, deadLetterFlags, EXIT_HELP } from '../../../src/view/index.js';
+
+export default class EventDeadLetterRemove extends DeadLetterCommand<typeof EventDeadLetterRemove> {
+  static override summary = 'Permanently delete dead letters.';
+  static override description = EXIT_HELP;
+  static override hiddenAliases = ['event:dead-letter:rm'];
+  static override args = deadLetterArguments;
+  static override flags = { ...deadLetterFlags, force: Flags.boolean({ description: 'confirm --all' }) };
+  static override examples = [
+    {
+      description: 'Delete all events that a webhook rejected.',
+      command: '<%= config.bin %> event dead-letter remove local arn:minio:sqs::primary:webhook --all --force',
+    },
+  ];
+
+  async run(): Promise<void> {
+    if (this.flags.all && !this.flags.force)
+      throw new UsageError('--all permanently deletes events that were not delivered.', 'Add --force to confirm.');
+    await this.change('remove', this.flags);
+  }
+}
