@@ -16,3 +16,15 @@ export const AWS_ONLY_ACTIONS: readonly string[] = [
   ...SUBJECTS.split(/\s+/).flatMap((subject) => ['Get', 'Put', 'Delete'].map((verb) => verb + subject)),
   ...OTHERS.split(/\s+/),
 ].map((name) => `s3:${name}`);
+
+/** STS and KMS have actions here too, so the AWS names are listed: a misspelt one must not pass for one of them. */
+const AWS_STS_AND_KMS_ACTIONS: readonly string[] = `sts:AssumeRole sts:AssumeRoleWithSAML sts:GetCallerIdentity
+  sts:GetFederationToken sts:GetSessionToken kms:Decrypt kms:DescribeKey kms:Encrypt kms:GenerateDataKey kms:ReEncryptFrom
+  kms:ReEncryptTo`.split(/\s+/);
+
+/** Other services that AWS policies commonly name beside S3, as in `"NotAction": ["iam:*"]`. */
+const OTHER_SERVICES = /^(?:account|aws-portal|cloudfront|ec2|iam|organizations|route53|support):[\w*?]+$/;
+
+/** True for an action of another AWS service. No request to this server needs one. */
+export const isOfOtherService = (action: string): boolean =>
+  OTHER_SERVICES.test(action) || AWS_STS_AND_KMS_ACTIONS.includes(action);

@@ -28,7 +28,8 @@ const not =
     return (values, facts) => !test(values, facts);
   };
 
-const VARIABLE = /\$\{([^}]*)\}/g;
+/** A name ends at the next `$`, so that many unclosed variables do not take quadratic time. */
+const VARIABLE = /\$\{([^$}]*)\}/g;
 
 /**
  * Replaces the wildcards in a variable's value, and in the text it is matched with, by Unicode noncharacters. Otherwise a
@@ -81,7 +82,9 @@ const compared =
             ? isSame(substituted(text, facts, literal), literal(value))
             : isSame(substituted(text, facts), value),
         );
-      return given.isForAll ? values.every(fits) : values.some(fits);
+      // The values of the copy source are spellings of one value.
+      const isOneValue = given.key === 's3:x-amz-copy-source' && values.length > 0;
+      return given.isForAll && !isOneValue ? values.every(fits) : values.some(fits);
     };
   };
 const equal = compared((wanted, value) => wanted === value);

@@ -5,6 +5,7 @@
 import { shortened, suggestion } from '../../base/index.js';
 import { defineSchema, readJson, SchemaError, validate, type SchemaOutput } from '../../schema/index.js';
 import { COMMON_KEYS, isDocumentedAction, unknownAction } from './actions.js';
+import { isOfOtherService } from './aws-actions.js';
 import { TAG_KEYS } from './condition-keys.js';
 import { checkBucketStatement, parsePolicy, POLICY_VERSION } from './policy.js';
 import { PolicyError, refuse, within } from './refusal.js';
@@ -23,6 +24,10 @@ const POLICY_LENGTH_MAX = 256 * 1024;
 /** Go, in which MinIO and mc are written, matches field names in any case. */
 const ANY_CASE = { ignoreCase: true };
 
+/** Serializers write `""` or `{}` for a field that has no value. */
+const isUnset = (input: unknown): boolean =>
+  input === '' || (typeof input === 'object' && input !== null && !Array.isArray(input) && Object.keys(input).length === 0);
+
 const statementSchema = defineSchema((v) => {
   const texts = v.nullish(v.oneOrMany(v.string()), []);
   const principals = v.fields({ AWS: texts, Service: texts }, ANY_CASE);
@@ -30,13 +35,17 @@ const statementSchema = defineSchema((v) => {
     v.literal('*', 'expected "*" or an object such as {"AWS": ["*"]}'),
     v.transform(() => ({ AWS: ['*'], Service: [] as string[] })),
   );
+  const unset = v.pipe(
+    v.unknown(),
+    v.transform(() => undefined),
+  );
   const values = v.oneOrMany(v.union([v.string(), v.number(), v.boolean()]));
   return v.fields(
     {
       Sid: v.nullish(v.string()),
       Effect: v.oneOf(['Allow', 'Deny']),
-      Principal: v.nullish(v.lazy((input) => (typeof input === 'string' ? everyone : principals))),
-      NotPrincipal: v.optional(v.never('is not supported')),
+      Principal: v.nullish(v.lazy((input) => (isUnset(input) ? unset : typeof input === 'string' ? everyone : principals))),
+      NotPrincipal: v.nullish(v.never('is not supported')),
       Action: texts,
       NotAction: texts,
       Resource: texts,
@@ -135,7 +144,7 @@ function storedForm(statement: SentStatement): Members {
 function checkNames(statement: SentStatement): void {
   for (const field of ['Action', 'NotAction'] as const)
     for (const [index, action] of statement[field].entries())
-      if (!isDocumentedAction(action)) refuse(unknownAction(action), field, index);
+      if (!isDocumentedAction(action) && !isOfOtherService(action)) refuse(unknownAction(action), field, index);
   for (const field of ['Resource', 'NotResource'] as const)
     for (const [index, resource] of statement[field].entries()) within([field, index], () => checkVariables(resource));
   for (const [operator, keys] of statement.Condition ?? [])

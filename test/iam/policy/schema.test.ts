@@ -82,3 +82,16 @@ it('still loads a stored policy that would be refused today', () => {
   const wish = { action: 's3:GetObject', bucket: 'docs', key: 'a', facts: () => undefined };
   expect(decide(directory.policies(['old']), wish)).toBe('allowed');
 });
+
+it.each([{ Principal: {} }, { Principal: '' }, { NotPrincipal: null }])('reads %j as not set', (changes) => {
+  expect(validatePolicy(policy(changes))).toEqual(validatePolicy(policy({})));
+  expect(() => validatePolicy(policy(changes), 'docs')).toThrow('Principal');
+});
+
+it('accepts actions of other AWS services in NotAction, but not a misspelt service or STS action', () => {
+  const except = (NotAction: string[]): object => policy({ Effect: 'Deny', Action: null, NotAction });
+  const NotAction = ['s3:GetObject', 'iam:*', 'sts:GetSessionToken', 'kms:Decrypt'];
+  expect(validatePolicy(except(NotAction)).Statement).toMatchObject([{ NotAction }]);
+  for (const action of ['s4:GetObject', 'sts:AssumeRoleWithWebIdentiy'])
+    expect(() => validatePolicy(except([action]))).toThrow('unknown action');
+});
