@@ -167,3 +167,18 @@ describe('aws:SourceIp', () => {
 it('refuses to start with an invalid list of trusted proxies', async () => {
   await expect(AccessServer.start({ MTS_TRUSTED_PROXIES: 'nginx' })).rejects.toThrow('MTS_TRUSTED_PROXIES is invalid');
 });
+
+it('applies a condition on the copy source to every spelling of the object', async () => {
+  const server = await AccessServer.start();
+  for (const target of ['/bkt', '/bkt/private', '/bkt/public']) await server.status(ROOT, 'PUT', target, { body: '' });
+  const operators = ['StringEquals', 'ForAllValues:StringLike'];
+  for (const [index, operator] of operators.entries()) {
+    const deny = { ...allow('s3:PutObject', { [operator]: { 's3:x-amz-copy-source': 'bkt/private' } }), Effect: 'Deny' };
+    const user = await server.addUser(`copier${index}`, allow('s3:*'), deny);
+    const copy = (source: string): Promise<number> =>
+      server.status(user, 'PUT', '/bkt/copy', { headers: { 'x-amz-copy-source': source }, body: '' });
+    for (const source of ['bkt/private', '/bkt/private', 'bkt/%70rivate', 'bkt%2Fprivate', 'bkt/private?versionId=null'])
+      expect(await copy(source), source).toBe(403);
+    expect(await copy('/bkt/public')).toBe(200);
+  }
+});

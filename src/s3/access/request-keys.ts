@@ -5,6 +5,7 @@
 import type { Retention, Tag } from '../../bucket/index.js';
 import type { KeyName } from '../../iam/index.js';
 import type { OperationName } from '../operations.js';
+import { copySourceOf } from '../parameters/copy.js';
 import { parseTags } from '../parameters/tag-text.js';
 import { namedVersion } from '../parameters/values.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -85,6 +86,18 @@ function copiedVersion({ request, operation }: Input): string | undefined {
   return /[?&]versionId=([^&]*)/.exec(header(request, 'x-amz-copy-source') ?? '')?.[1];
 }
 
+/**
+ * The copy source as sent, and the object that it names, decoded, with and without a leading slash. With the header alone,
+ * a client could avoid a Deny by another spelling of the same object.
+ */
+function copySourceSpellings({ request, operation }: Input): Values {
+  const sent = COPIES.has(operation) ? header(request, 'x-amz-copy-source') : undefined;
+  const source = sent === undefined ? undefined : copySourceOf(request);
+  if (sent === undefined || source === undefined) return one(sent);
+  const name = `${source.bucket}/${source.key}`;
+  return [...new Set([sent, name, `/${name}`])];
+}
+
 function requestTags({ request, operation, details }: Input): readonly Tag[] {
   if (details.tags !== undefined || !UPLOADS.has(operation)) return details.tags ?? [];
   if (operation === 'CopyObject' && header(request, 'x-amz-tagging-directive')?.toUpperCase() !== 'REPLACE') return [];
@@ -114,7 +127,7 @@ export const REQUEST_KEYS: Readonly<Record<KeyName<'request'>, Reader>> = {
     const keys = requestTags(input).map(([key]) => key);
     return keys.length === 0 ? undefined : keys;
   },
-  'x-amz-copy-source': fromHeader('x-amz-copy-source', COPIES),
+  'x-amz-copy-source': copySourceSpellings,
   'x-amz-metadata-directive': ({ request, operation }) =>
     COPIES.has(operation) ? one(header(request, 'x-amz-metadata-directive')?.toUpperCase()) : undefined,
   'x-amz-storage-class': fromHeader('x-amz-storage-class', UPLOADS),
