@@ -85,8 +85,11 @@ function expirationOf(given: LifecycleRule['expiration']): LifecycleRule['expira
   return Object.values(expiration).every((value) => value === undefined) ? undefined : expiration;
 }
 
+/** True for a rule that is imported or already stored. It may have parts that MinIO accepts and that have no effect. */
+type IsExisting = (rule: LifecycleRule) => boolean;
+
 /** Throws document-malformed, document-contradictory. */
-export function checkLifecycle({ rules }: Lifecycle): void {
+export function checkLifecycle({ rules }: Lifecycle, isExisting?: IsExisting): void {
   if (rules.length === 0) throw invalid('A lifecycle configuration needs at least one Rule.');
   if (rules.length > RULES_MAX) throw contradictory(`A lifecycle configuration can have at most ${RULES_MAX} rules.`);
   const ids = new Set<string>();
@@ -95,7 +98,7 @@ export function checkLifecycle({ rules }: Lifecycle): void {
       if (rule.id !== '' && ids.has(rule.id))
         throw contradictory('Rule ID must be unique. Found same ID for more than one rule.');
       ids.add(rule.id);
-      checkRule(rule);
+      checkRule(rule, isExisting);
     });
 }
 
@@ -111,7 +114,7 @@ export function inRule<T>(index: number, id: string, work: () => T): T {
 }
 
 /** Throws document-malformed, document-contradictory. */
-export function checkRule(rule: LifecycleRule): void {
+export function checkRule(rule: LifecycleRule, isExisting?: IsExisting): void {
   const { id, filter, expiration, noncurrent, deleteMarkerDays, abortUploadDays } = rule;
   if (id.length > ID_LENGTH_MAX) throw contradictory(`ID length is limited to ${ID_LENGTH_MAX} characters.`);
   const tagKeys = filter.tags.map(([key]) => key);
@@ -123,7 +126,7 @@ export function checkRule(rule: LifecycleRule): void {
       throw invalid('Expiration can have only one of Days, Date and ExpiredObjectDeleteMarker.');
     if (allVersions !== undefined && days === undefined) throw contradictory('ExpiredObjectAllVersions needs Days.');
   }
-  if (tagKeys.length > 0 && (expiration?.deleteMarker || deleteMarkerDays || abortUploadDays))
+  if (tagKeys.length > 0 && (deleteMarkerDays || abortUploadDays || (expiration?.deleteMarker && !isExisting?.(rule))))
     throw contradictory('A rule for delete markers or incomplete multipart uploads cannot filter by tags.');
   const transitions = [...rule.transitions, ...rule.noncurrentTransitions];
   if (transitions.some(({ tier }) => tier === '')) throw invalid('A transition needs a StorageClass.');

@@ -135,6 +135,8 @@ function filterParts(rule: XmlElement, source: DocumentSource = 'new'): FilterPa
   const conditionsOf = (parent: XmlElement): LifecycleFilter => ({
     prefix: childText(parent, 'Prefix'),
     tags: named(parent, 'Tag')
+      // `<Tag/>` beside a prefix is an unset field, as `"Tag": {}` is in JSON.
+      .filter((tag) => tag.children.length > 0 || !childText(parent, 'Prefix'))
       .map((tag): Tag => [childText(tag, 'Key') ?? '', childText(tag, 'Value') ?? ''])
       // MinIO reads an empty Tag as no condition. In a new rule checkLifecycle refuses it.
       .filter(([key, value]) => source === 'new' || key !== '' || value !== ''),

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Admin } from '../../src/client/admin/admin.js';
 import { S3 } from '../../src/client/s3.js';
 import { readZip, writeZip } from '../../src/zip/index.js';
+import { md5, request } from '../s3/requester.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 
 let fixture: AdminFixture;
@@ -198,4 +199,33 @@ it('what is no archive is refused with the reason', async () => {
   });
   await expect(sent).rejects.toMatchObject({ status: 400, message: expect.stringContaining('is damaged') as string });
   await expect(admin.exportBuckets('hurt')).rejects.toMatchObject({ code: 'NoSuchBucket' });
+});
+
+describe('lifecycle rules that MinIO accepts', () => {
+  const rule = (id: string, filter: string, expiration: string): string =>
+    `<Rule><ID>${id}</ID><Status>Enabled</Status><Filter>${filter}</Filter><Expiration>${expiration}</Expiration></Rule>`;
+  const markers = (id: string): string =>
+    rule(id, '<Tag><Key>a</Key><Value>b</Value></Tag>', '<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker>');
+  const configuration = (...rules: string[]): string =>
+    `<LifecycleConfiguration>${rules.join('')}</LifecycleConfiguration>`;
+  const put = async (bucket: string, ...rules: string[]): Promise<number> => {
+    const { url, accessKey, secretKey } = fixture.server;
+    const body = configuration(...rules);
+    const sent = { method: 'PUT', target: `/${bucket}?lifecycle`, body, headers: { 'content-md5': md5(body) } };
+    return (await request(Number(new URL(url).port), { ...sent, accessKey, secretKey, timeMs: Date.now() })).status;
+  };
+
+  it('imports and keeps a delete marker rule with a tag filter, but refuses a new one', async () => {
+    await admin.importBuckets(archiveOf({ 'markers/lifecycle.xml': configuration(markers('old')) }), '');
+    expect((await filesOf('markers'))['markers/lifecycle.xml']).toContain('<ID>old</ID>');
+    expect(await put('markers', markers('old'), rule('added', '', '<Days>9</Days>'))).toBe(200);
+    expect(await put('markers', markers('old'), markers('new'))).toBe(400);
+  });
+
+  it('reads an empty Tag as not set only beside a prefix', async () => {
+    const lifecycle = configuration(rule('a', '<Prefix>tmp/</Prefix><Tag></Tag>', '<Days>9</Days>'));
+    await admin.importBuckets(archiveOf({ 'unset/lifecycle.xml': lifecycle }), '');
+    expect((await filesOf('unset'))['unset/lifecycle.xml']).toContain('<Filter><Prefix>tmp/</Prefix></Filter>');
+    expect(await put('unset', rule('a', '<Tag></Tag>', '<Days>9</Days>'))).toBe(400);
+  });
 });

@@ -173,11 +173,20 @@ it('applies a condition on the copy source to every spelling of the object', asy
   for (const target of ['/bkt', '/bkt/private', '/bkt/public']) await server.status(ROOT, 'PUT', target, { body: '' });
   const operators = ['StringEquals', 'ForAllValues:StringLike'];
   for (const [index, operator] of operators.entries()) {
-    const deny = { ...allow('s3:PutObject', { [operator]: { 's3:x-amz-copy-source': 'bkt/private' } }), Effect: 'Deny' };
+    const deny = {
+      ...allow('s3:PutObject', { [operator]: { 's3:x-amz-copy-source': 'bkt/private' } }),
+      Effect: 'Deny',
+    };
     const user = await server.addUser(`copier${index}`, allow('s3:*'), deny);
     const copy = (source: string): Promise<number> =>
       server.status(user, 'PUT', '/bkt/copy', { headers: { 'x-amz-copy-source': source }, body: '' });
-    for (const source of ['bkt/private', '/bkt/private', 'bkt/%70rivate', 'bkt%2Fprivate', 'bkt/private?versionId=null'])
+    for (const source of [
+      'bkt/private',
+      '/bkt/private',
+      'bkt/%70rivate',
+      'bkt%2Fprivate',
+      'bkt/private?versionId=null',
+    ])
       expect(await copy(source), source).toBe(403);
     expect(await copy('/bkt/public')).toBe(200);
   }

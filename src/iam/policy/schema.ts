@@ -26,7 +26,8 @@ const ANY_CASE = { ignoreCase: true };
 
 /** Serializers write `""` or `{}` for a field that has no value. */
 const isUnset = (input: unknown): boolean =>
-  input === '' || (typeof input === 'object' && input !== null && !Array.isArray(input) && Object.keys(input).length === 0);
+  input === '' ||
+  (typeof input === 'object' && input !== null && !Array.isArray(input) && Object.keys(input).length === 0);
 
 const statementSchema = defineSchema((v) => {
   const texts = v.nullish(v.oneOrMany(v.string()), []);
@@ -44,7 +45,9 @@ const statementSchema = defineSchema((v) => {
     {
       Sid: v.nullish(v.string()),
       Effect: v.oneOf(['Allow', 'Deny']),
-      Principal: v.nullish(v.lazy((input) => (isUnset(input) ? unset : typeof input === 'string' ? everyone : principals))),
+      Principal: v.nullish(
+        v.lazy((input) => (isUnset(input) ? unset : typeof input === 'string' ? everyone : principals)),
+      ),
       NotPrincipal: v.nullish(v.never('is not supported')),
       Action: texts,
       NotAction: texts,

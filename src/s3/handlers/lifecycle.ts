@@ -33,9 +33,13 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
 
 export const takeBucketLifecycle: TakeDocument = async ({ store, areMoved }, bucket, read) => {
   const sent = parseLifecycle(await read());
-  checkLifecycle(sent);
-  const rules = sent.rules.map((rule) => (rule.id === '' ? { ...rule, id: randomUUID() } : rule));
   const settings = await store.bucketSettings(bucket);
+  const isStored = (id: string): boolean =>
+    bucketLifecycle(settings)?.rules.some(
+      (rule) => rule.id === id && rule.filter.tags.length > 0 && rule.expiration?.deleteMarker === true,
+    ) === true;
+  checkLifecycle(sent, ({ id }) => areMoved === true || isStored(id));
+  const rules = sent.rules.map((rule) => (rule.id === '' ? { ...rule, id: randomUUID() } : rule));
   if (areMoved !== true) refuseNewTiers(sent, settings);
   const takesAll = rules.some(({ expiration, deleteMarkerDays }) => expiration?.allVersions || deleteMarkerDays);
   if (settings.objectLockEnabled && takesAll)
