@@ -16,6 +16,7 @@ it.each([
     '\ufeff{"2":1234567890123456789,"1":[18446744073709551616],"__proto__":0}\r\n',
     '{"2":1234567890123456789,"1":[18446744073709551616],"__proto__":0}',
   ],
+  [ALL, '{"a":12345678901234567.89,"b":0.1234567890123456789}', '{"a":12345678901234567.89,"b":0.1234567890123456789}'],
   ['SELECT id FROM S3Object[*].Rules[*].id', RULES, '{"id":"1"} {} {"id":"2"} {}'],
   ['SELECT id FROM S3Object[*].Rules[*].id WHERE id IS NOT MISSING', RULES, '{"id":"1"} {"id":"2"}'],
   ['SELECT _1.created FROM S3Object[*]', RULES, '{} {"created":"June 27"}'],
@@ -48,6 +49,11 @@ it.each([
   ['['.repeat(100_000), 'nested more than 1000 levels'],
 ])('names the line of an error (case %#)', async (content, message) => {
   await expect(query('SELECT a FROM S3Object', content, JSON_TO_JSON)).rejects.toThrow(message);
+});
+
+it.each(['31/01/2024', '45322'])('refuses to compare the date %s with an ISO date as text', async (day) => {
+  const rows = query("SELECT * FROM S3Object WHERE day > '2024-01-01'", JSON.stringify({ day }), JSON_TO_JSON);
+  await expect(rows).rejects.toThrow(`Line 1: "${day}" is not a timestamp`);
 });
 
 it('agrees with JSON.parse, wherever the chunks end', async () => {

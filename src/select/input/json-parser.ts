@@ -5,6 +5,7 @@
 import { invalidData, quoted, SelectError } from '../errors.js';
 import { JSON_DEPTH_MAX, RECORD_VALUES_MAX } from '../limits.js';
 import { reserve, reserveText } from '../memory.js';
+import { Decimal } from '../values/decimal.js';
 import { parseNumber } from '../values/numbers.js';
 import type { Value } from '../values/value.js';
 import type { TextWindow } from './text-window.js';
@@ -20,6 +21,8 @@ export const [QUOTE, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_STRUCT, CLOSE_STR
 const [TAB, LF, CR, SPACE, PLUS, MINUS, POINT, ZERO, BACKSLASH, LOWER_E] = [
   9, 10, 13, 0x20, 0x2b, 0x2d, 0x2e, 0x30, 0x5c, 0x65,
 ];
+/** A fraction with more significant digits than a FLOAT can hold. */
+const LONG_FRACTION = /^-?(?:0\.0*[1-9]\d{17,}|(?=[1-9][\d.]{18})\d+\.\d+)$/;
 const KEYWORDS = [
   ['true', true],
   ['false', false],
@@ -160,7 +163,8 @@ export class JsonParser {
     if (this.at === bytes.length && !isLast) throw NEEDS_INPUT;
     if (!isKept) return undefined;
     const literal = text.slice(start, this.at);
-    return parseNumber(literal) ?? invalidData(`The number ${quoted(literal)} is out of range`);
+    const exact = literal.length > 18 && LONG_FRACTION.test(literal) ? Decimal.parse(literal) : undefined;
+    return exact ?? parseNumber(literal) ?? invalidData(`The number ${quoted(literal)} is out of range`);
   }
 
   #digits(): void {

@@ -36,12 +36,16 @@ export class Compiler {
       return { evaluate: () => value, isConstant: true, isUntyped: false, literal: value };
     }
     if (expression.kind === 'path')
-      return { evaluate: this.fields.bind(expression), isConstant: false, isUntyped: this.fields.isUntyped };
+      return {
+        evaluate: this.fields.bind(expression),
+        isConstant: false,
+        isUntyped: this.fields.isUntyped,
+        isField: true,
+      };
     const operands = expression.operands.map((operand) => this.compile(operand));
     if (expression.kind === 'aggregate') {
       const [operand] = operands;
-      const isField = operand?.isUntyped === true || expression.operands[0]?.kind === 'path';
-      const aggregate = createAggregate(expression.name, isField);
+      const aggregate = createAggregate(expression.name, operand?.isField === true);
       const evaluate = operand?.evaluate ?? (() => true);
       this.accumulators.push(() => aggregate.add(evaluate()));
       return { evaluate: () => aggregate.result(), isConstant: false, isUntyped: false };
@@ -49,7 +53,7 @@ export class Compiler {
     const evaluate = compileOperation(expression, operands);
     const isConstant = operands.every((operand) => operand.isConstant);
     const isUntyped = resultsOf(expression, operands).some((operand) => operand.isUntyped);
-    return { evaluate: isConstant ? once(evaluate) : evaluate, isConstant, isUntyped };
+    return { evaluate: isConstant ? once(evaluate) : evaluate, isConstant, isUntyped, isField: isUntyped };
   }
 }
 

@@ -15,24 +15,26 @@ export interface Operand {
   readonly isConstant: boolean;
   /** It is a CSV field, whose type depends on what it is compared with. */
   readonly isUntyped: boolean;
+  /** It is a field of any format, whose text may stand for a number or a date. */
+  readonly isField?: boolean;
   /** The value, if the expression is a literal. */
   readonly literal?: Value;
 }
 
 const ISO_DATE = /^\d{4}-\d\d-\d\d/;
-/** `31/01/2026`, `31.1.26`, `2026/01/31`, `31 Jan 2026`, `Jan 31, 2026` */
+/** `31/01/2026`, `31.1.26`, `2026/01/31`, `31 Jan 2026`, `Jan 31, 2026`, `20260131`, or a spreadsheet's `46053` */
 const LOCAL_DATE =
-  /^(?:\d\d?[-/.]\d\d?[-/.]\d\d|\d{4}[/.]\d\d?[/.]\d|\d\d?[- ][a-z]{3,9}[- ]\d\d|[a-z]{3,9} \d\d?, \d{4})/i;
+  /^(?:\d\d?[-/.]\d\d?[-/.]\d\d|\d{4}[/.]\d\d?[/.]\d|\d\d?[- ][a-z]{3,9}[- ]\d\d|[a-z]{3,9} \d\d?, \d{4}|\d{5})/i;
 
 const isIsoDate = ({ literal }: Operand): boolean => typeof literal === 'string' && ISO_DATE.test(literal);
 
 /** How values of two operands are compared. */
 export function comparisonOf(left: Operand, right: Operand): Comparison {
   if (left.isUntyped && right.isUntyped) return compareUntyped;
-  if (!(left.isUntyped && isIsoDate(right)) && !(right.isUntyped && isIsoDate(left))) return compare;
+  if (!(left.isField && isIsoDate(right)) && !(right.isField && isIsoDate(left))) return compare;
   // Dates are compared as text here, which is correct only if both are in ISO format.
   return (a, b, isOrdering) => {
-    const field = left.isUntyped ? a : b;
+    const field = left.isField ? a : b;
     if (typeof field === 'string' && LOCAL_DATE.test(field)) notATimestamp(field);
     return compare(a, b, isOrdering);
   };
