@@ -62,11 +62,11 @@ async function measure(what: string, from: string, name: string): Promise<void> 
   for (let round = 0; round < ROUNDS; round++) times.push(await open(page, from, name));
   const median = (of: 'passedMs' | 'busyMs'): string =>
     (times.map((time) => time[of]).sort((a, b) => a - b)[ROUNDS >> 1] ?? 0).toFixed(0);
-  console.log(`${what}: ${median('passedMs')} ms passed, ${median('busyMs')} ms of them on a processor`);
+  console.log(`${what}: ${median('passedMs')} ms elapsed, ${median('busyMs')} ms of CPU time`);
 }
 
 console.log(
-  `first load, ${SLOWER} times as slow: ${(SLOWER * (await firstLoadMs(browser, server.url))).toFixed(0)} ms on a processor`,
+  `first load, CPU throttled ${SLOWER}x: ${(SLOWER * (await firstLoadMs(browser, server.url))).toFixed(0)} ms of CPU time`,
 );
 const page = await openConsole(browser, server.url);
 await logIn(page, { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });

@@ -79,21 +79,21 @@ class Ordeal {
   async #hungDrive({ nodes: [first, , third] }: TestCluster, round: number): Promise<void> {
     const key = `read-${round}`;
     await put(first!, key, LARGE);
-    await this.#read('GET of 1.5 MB, all well', first!, key);
+    await this.#read('1.5 MB GET, healthy cluster', first!, key);
     const drive = third!.drive(1);
     const thaw = hang(join(drive, 'test1', key, 'xl.meta'), join(drive, '..', 'pipe'));
-    await this.#read('GET of 1.5 MB while a drive hangs', first!, key);
+    await this.#read('1.5 MB GET, one drive hangs', first!, key);
     thaw();
   }
 
   async #hungNode({ nodes: [first, , third] }: TestCluster, round: number): Promise<void> {
     third!.freeze();
-    await this.#read('GET of 1.5 MB while a node hangs', first!, `read-${round}`);
+    await this.#read('1.5 MB GET, one node frozen', first!, `read-${round}`);
   }
 
   async #cutOff({ hosts, nodes: [first, second, third] }: TestCluster, round: number): Promise<void> {
     for (const other of [first!, second!]) hosts.cut(third!.machine, other.machine);
-    await this.#time('PUT when a node is cut off, silently', put(first!, `cut-${round}`, LARGE));
+    await this.#time('PUT as a node is silently partitioned', put(first!, `cut-${round}`, LARGE));
   }
 
   #killedWriter(cluster: TestCluster): Promise<void> {
@@ -101,7 +101,7 @@ class Ordeal {
   }
 
   #stoppedWriter(cluster: TestCluster): Promise<void> {
-    return this.#takeOver('PUT of a key whose writer is stopped', cluster, 'stop');
+    return this.#takeOver('PUT of a key whose writer is shutting down', cluster, 'stop');
   }
 
   /** A key that is locked by the second node nearly all the time, until that is gone; then the first one writes it. */
@@ -128,7 +128,7 @@ class Ordeal {
       keys.every((key) => third!.drives.every((drive) => existsSync(join(drive, 'test1', key, 'xl.meta'))));
     while (!isHealed() && Date.now() - startedMs < LIMIT_MS) await sleep(20);
     this.#note(
-      `${MISSED} objects that a node missed are on its drives, from its return`,
+      `Healing ${MISSED} missed objects, from the node's first response`,
       isHealed() ? Date.now() - startedMs : Infinity,
     );
   }
@@ -148,7 +148,7 @@ async function whole({ hosts, nodes }: TestCluster): Promise<void> {
 async function putAtLast(by: TestNode, key: string): Promise<void> {
   const endMs = Date.now() + LIMIT_MS;
   while ((await timed(put(by, key, LARGE))).status !== 200) {
-    if (Date.now() > endMs) throw new Error(`nothing could be written for ${LIMIT_MS / 1000} s: ${key}`);
+    if (Date.now() > endMs) throw new Error(`no PUT of ${key} succeeded within ${LIMIT_MS / 1000} s`);
     await sleep(100);
   }
 }

@@ -29,8 +29,7 @@ function printServerRow({ load, result, processor, floor }: ServerRow): void {
   const cells = result.rows.map((row, i) => {
     const figures = [`p50 ${row.p50Ms.toFixed(1)} ms`, `p99 ${row.p99Ms.toFixed(1)} ms`];
     const spent = processor[i];
-    if (spent)
-      figures.push(`processor ${spent.requestMs.toFixed(2)} ms`, `cores idle ${(spent.idle * 100).toFixed(0)} %`);
+    if (spent) figures.push(`CPU time ${spent.requestMs.toFixed(2)} ms`, `idle CPU ${(spent.idle * 100).toFixed(0)} %`);
     if (row.errors > 0) figures.push(`${row.errors} errors: ${row.firstError}`);
     return `${row.endpoint} ${rate(load.op === 'put' || load.op === 'get' ? load.sizeBytes : 0, row.bytesPerSecond, row.opsPerSecond)} (${figures.join(', ')})`;
   });
@@ -41,7 +40,7 @@ function printServerRow({ load, result, processor, floor }: ServerRow): void {
 
 function printReactionRow({ what, mts, minio }: ReactionRow): void {
   const time = (ms = Infinity): string =>
-    ms === Infinity ? 'not in a minute' : ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(1)} s`;
+    ms === Infinity ? 'over a minute' : ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(1)} s`;
   const cell = (times: readonly number[]): string =>
     times.length < 10
       ? times.map((ms) => time(ms)).join(', ')
@@ -59,13 +58,15 @@ if (wants('server')) {
 if (wants('big-folder')) {
   const { mts, minio = [] } = await benchBigFolder();
   const cell = (who: string, rate: (typeof mts)[number]): string =>
-    `${who} ${rate.keysPerSecond.toFixed(0)} keys/s (processor ${rate.processorMsOf1000.toFixed(0)} ms for 1,000)`;
+    `${who} ${rate.keysPerSecond.toFixed(0)} keys/s (CPU time ${rate.processorMsOf1000.toFixed(0)} ms per 1,000)`;
   for (const [i, rate] of mts.entries()) {
     const beside = minio[i] && [
       cell('MinIO', minio[i]),
       `ratio ${(rate.keysPerSecond / minio[i].keysPerSecond).toFixed(2)}`,
     ];
-    console.log([`list a big folder${i === 0 ? '' : ' again'}  ${cell('mts', rate)}`, ...(beside ?? [])].join('  |  '));
+    console.log(
+      [`large listing, ${i === 0 ? 'first' : 'repeated'}  ${cell('mts', rate)}`, ...(beside ?? [])].join('  |  '),
+    );
   }
 }
 if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
@@ -73,7 +74,7 @@ if (wants('select')) await benchSelect();
 if (wants('cluster')) await benchCluster(durationMs, printServerRow);
 if (wants('reactions')) {
   if (process.getuid?.() === 0) await benchReactions(printReactionRow);
-  else console.log('how soon a cluster reacts: needs root, to make network namespaces');
+  else console.log('latency during failures: requires root to create network namespaces');
 }
 if (wants('heal')) {
   await benchHeal(({ name, mts, rawCopy, minio }) => {

@@ -1,4 +1,4 @@
-/** For what cannot be: every lost drive has its slot, and every table its witness. */
+/** For unreachable states: every lost drive has a slot, and every drive table comes from a peer. */
 export function fail(): never {
-  throw new Error('assertion failed: every lost drive has its slot and every table its witness');
+  throw new Error('assertion failed: a lost drive has no slot, or a drive table has no peer');
 }

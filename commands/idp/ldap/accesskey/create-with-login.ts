@@ -40,7 +40,7 @@ export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof I
     const nobody = { name: '', url: parseEndpoint(url), accessKey: '', secretKey: '', source: '' };
     const alias = { ...nobody, api: 's3v4', path: 'auto' } as const;
     const credentials = await ldapLogin(this.session.s3Of(alias), username, password).catch(
-      failWith('Unable to sign in.'),
+      failWith('Unable to log in.'),
     );
     const { accessKeys } = new Identities(this.session.s3Of({ ...alias, ...credentials }));
     const made = await accessKeys.create(key, 'ldap').catch(failWith('Unable to add the access key.'));
