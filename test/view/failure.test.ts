@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { failureSentence } from '../../src/view/cli/failure.js';
+import { UsageError } from '../../src/base/index.js';
+import { Failure, failureSentence } from '../../src/view/cli/failure.js';
 
 it.each([
   [{ code: 'ENOSPC' }, 'The disk is full: free some space or inodes.'],
@@ -12,4 +13,16 @@ it.each([
 ])('a failed file call says what to do: %o', (facts, sentence) => {
   const error = Object.assign(new Error(`${facts.code}: as the system says it`), facts);
   expect(failureSentence(error)).toBe(sentence);
+});
+
+it.each([
+  ['mount the drive', 'Mount the drive.'],
+  ['mts server --help lists the flags', 'mts server --help lists the flags.'],
+  ['format.json is required', 'format.json is required.'],
+])('a hint is a sentence of its own: %s', (hint, sentence) => {
+  const error = new UsageError('/mnt/a does not exist', hint);
+  expect(failureSentence(error)).toBe(`/mnt/a does not exist. ${sentence}`);
+  expect(failureSentence(new Failure('Unable to scan.', error))).toBe(
+    `Unable to scan. /mnt/a does not exist. ${sentence}`,
+  );
 });

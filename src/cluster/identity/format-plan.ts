@@ -149,7 +149,8 @@ function refuseQuorum(layout: NamedLayout, answers: readonly FormatAnswer[], agr
   throw new DrivesMissingError(
     `only ${agreeing} of ${layout.drives.length} drives of "${layout.commandLine}" are usable, but at least ` +
       `${Math.ceil(layout.drives.length / 2)} are required (${problems.join('; ')})`,
-    'mount or repair the listed drives, then start the server again; nothing was written',
+    'mount or repair the listed drives (`mts format rebuild` restores a lost format.json), then start the server ' +
+      'again; nothing was written',
   );
 }
 

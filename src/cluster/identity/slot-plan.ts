@@ -165,7 +165,7 @@ function judge(
       return {
         condition: 'unformatted',
         isToFormat: true,
-        remark: `drive ${path} is empty; it replaces the previous drive and must be healed`,
+        remark: `drive ${path} has no format.json; it gets the identity of the previous drive and must be healed`,
       };
     case 'missing':
       return out(

@@ -17,7 +17,8 @@ export function peerTables(peers: readonly Sighting[]): readonly FormatJson[] {
   if (first === undefined)
     throw new UsageError(
       `cannot identify the lost drive because no peer could be read (${reasonsOf(peers)})`,
-      'use --from to specify a healthy drive of the same deployment, or a host that has one',
+      'use --from to specify a healthy drive of the same deployment, or a host that has one; if no drive has a ' +
+        'format.json, use `mts rescue format`',
     );
   const alone = formatted.find(({ format }) => format.isSingle);
   if (alone !== undefined)

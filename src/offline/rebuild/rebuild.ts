@@ -46,7 +46,10 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   const lost = await Promise.all(paths.map(lookAt));
   const own = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
   if (new Set(own).size < own.length)
-    throw new UsageError('the same directory was specified twice', 'specify each drive once');
+    throw new UsageError(
+      'the same directory was specified twice',
+      'specify each drive once. --from takes one value: repeat the flag, or use a range with three dots, as in {1...4}',
+    );
   for (const path of own) await refuseRunningServer(path);
   const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
   const seen = await seePlaces(from, { ...access, layout: options.layout });

@@ -37,6 +37,10 @@ interface Described {
   readonly fields: object;
 }
 
+/** Starts a sentence with a capital letter, unless its first word is a command, a name or a path. */
+const capitalized = (text: string): string =>
+  text.replace(/^(?!mts |mc )[a-z](?=[a-z]*[ ,])/, (first) => first.toUpperCase());
+
 function describe(error: unknown): Described {
   const [what, cause] = error instanceof Failure ? [error.message, error.cause] : ['', error];
   if (cause === undefined) return { what, why: '', fields: {} };
@@ -45,9 +49,10 @@ function describe(error: unknown): Described {
     return { what, why: message, fields };
   }
   if (cause instanceof UsageError) {
+    const hint = capitalized(cause.hint ?? '');
     return what === ''
-      ? { what: cause.message, why: cause.hint ?? '', fields: {} }
-      : { what, why: [cause.message, cause.hint].filter(Boolean).join(' '), fields: {} };
+      ? { what: cause.message, why: hint, fields: {} }
+      : { what, why: hint === '' ? cause.message : `${dotted(cause.message)} ${hint}`, fields: {} };
   }
   return {
     what,
