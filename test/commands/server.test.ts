@@ -263,7 +263,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
       'with a mistyped folder for certificates',
       ['server', '--certs-dir', 'certz', 'd'],
       {},
-      /no public.crt and private.key in certz/,
+      /public.crt and private.key were not found in certz/,
     ],
     ['with an unknown flag', ['server', '--bogus', 'd'], {}, /--bogus/],
     [
