@@ -5,7 +5,7 @@ import { eventMessage } from '../../wire/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { readable, readBytes } from '../answer/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
-import type { Handler, S3Context } from '../handler.js';
+import type { Handler, S3Context, S3Request } from '../handler.js';
 import type { SelectParameters } from '../parameters/read.js';
 import { parseSelectDocument } from '../parameters/select.js';
 import { readDocument } from '../request/document-body.js';
@@ -16,7 +16,7 @@ const PAYLOAD_BYTES_MAX = 1000 * 1024;
 
 export const selectObjectContent: Handler<SelectParameters> = async (context, request, parameters) => {
   const document = parseSelectDocument(await readDocument(request.body, parameters.claims));
-  const source = await openSource(context, request.bucket, request.key, parameters);
+  const source = await openSource(context, request, parameters);
   const results = select(document.requestFor(source.size), source, { signal: request.signal });
   return {
     status: 200,
@@ -28,12 +28,12 @@ export const selectObjectContent: Handler<SelectParameters> = async (context, re
 /** Each read opens the object again, so a query that waits for a thread holds nothing open. */
 async function openSource(
   context: S3Context,
-  bucket: string,
-  key: string,
+  { bucket, key, permission }: S3Request,
   { versionId, customer }: SelectParameters,
 ): Promise<Source> {
   const version = versionId === undefined ? {} : { versionId };
   const info = await context.store.stat(bucket, key, version).catch(asMethodNotAllowed(versionId));
+  await permission.confirmRead(bucket, info);
   return {
     size: clientSize((await readable(context, bucket, info, customer?.key)).info),
     async *read(start, length) {
