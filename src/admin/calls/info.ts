@@ -17,7 +17,7 @@ export async function serverInfo(room: AdminRoom, request: AdminRequest): Promis
   ]);
   const counted = room.healing.usage();
   const usage = totalUsage(counted);
-  const uncounted = counted.lastUpdateMs === undefined && { error: 'the objects were not counted yet' };
+  const uncounted = counted.lastUpdateMs === undefined && { error: "object usage has not been calculated yet" };
   const drives = reports.flatMap((report) => report.drives);
   return {
     json: {

@@ -109,31 +109,31 @@ function driveFamilies(drives: readonly DriveReport[], server: Labels): Family[]
     }),
   });
   return [
-    single('gauge', 'minio_node_drive_total', 'Drives of this node.', server, drives.length),
-    single('gauge', 'minio_node_drive_online_total', 'Drives of this node that are online.', server, online),
+    single('gauge', 'minio_node_drive_total', "Number of drives on this node.", server, drives.length),
+    single('gauge', 'minio_node_drive_online_total', "Number of online drives on this node.", server, online),
     single(
       'gauge',
       'minio_node_drive_offline_total',
-      'Drives of this node that are offline.',
+      "Number of offline drives on this node.",
       server,
       drives.length - online,
     ),
-    perDrive('gauge', 'total_bytes', 'Capacity of the drive.', ({ space }) => space?.totalBytes),
-    perDrive('gauge', 'used_bytes', 'Used space of the drive.', ({ space }) => space?.usedBytes),
-    perDrive('gauge', 'free_bytes', 'Free space of the drive.', ({ space }) => space?.freeBytes),
-    perDrive('gauge', 'free_inodes', 'Files that can still be made.', ({ space }) => space?.freeInodes),
-    perDrive('gauge', 'io_waiting', 'Calls under way.', ({ calls }) => calls?.waiting),
+    perDrive('gauge', 'total_bytes', "Total capacity of the drive, in bytes.", ({ space }) => space?.totalBytes),
+    perDrive('gauge', 'used_bytes', "Used space on the drive, in bytes.", ({ space }) => space?.usedBytes),
+    perDrive('gauge', 'free_bytes', "Free space on the drive, in bytes.", ({ space }) => space?.freeBytes),
+    perDrive('gauge', 'free_inodes', "Number of free inodes on the drive.", ({ space }) => space?.freeInodes),
+    perDrive('gauge', 'io_waiting', "Number of drive operations in progress.", ({ calls }) => calls?.waiting),
     perDrive(
       'counter',
       'errors_availability',
-      'Calls that failed because the drive was not there or failed.',
+      "Drive operations that failed because the drive was offline or faulty.",
       ({ calls }) => (calls === undefined ? undefined : calls.availabilityErrors + calls.ioErrors),
     ),
-    perDrive('counter', 'errors_timeout', 'Calls that were not answered in time.', ({ calls }) => calls?.timeoutErrors),
-    perDrive('counter', 'errors_ioerror', 'Calls that failed with an I/O error.', ({ calls }) => calls?.ioErrors),
+    perDrive('counter', 'errors_timeout', "Drive operations that timed out.", ({ calls }) => calls?.timeoutErrors),
+    perDrive('counter', 'errors_ioerror', "Drive operations that failed with an I/O error.", ({ calls }) => calls?.ioErrors),
     {
       name: 'minio_node_drive_latency_us',
-      help: 'Mean time of the calls of the last minute, in microseconds.',
+      help: "Average latency of drive operations over the last minute, in microseconds.",
       type: 'gauge',
       samples: drives.flatMap(({ endpoint, calls }) =>
         Object.entries(calls?.recent ?? {}).map(
@@ -154,19 +154,19 @@ function processFamilies(report: NodeReport, process: ProcessReport, server: Lab
   const counter = (name: string, help: string, value: number): Family =>
     single('counter', `minio_node_${name}`, help, server, value);
   return [
-    gauge('file_descriptor_open_total', 'Open files.', process.openFiles),
-    gauge('file_descriptor_limit_total', 'Files that may be open.', process.openFilesMax),
-    gauge('go_routine_total', 'Threads of the process.', process.threads),
+    gauge('file_descriptor_open_total', "Number of open file descriptors.", process.openFiles),
+    gauge('file_descriptor_limit_total', "Limit on open file descriptors.", process.openFilesMax),
+    gauge('go_routine_total', "Number of threads in the process.", process.threads),
     counter('io_rchar_bytes', 'Bytes read by system calls.', process.readBytes),
     counter('io_wchar_bytes', 'Bytes written by system calls.', process.writtenBytes),
     counter('io_read_bytes', 'Bytes read from block devices.', process.deviceReadBytes),
     counter('io_write_bytes', 'Bytes written to block devices.', process.deviceWrittenBytes),
-    counter('syscall_read_total', 'Read calls.', process.readCalls),
-    counter('syscall_write_total', 'Write calls.', process.writeCalls),
-    gauge('process_starttime_seconds', 'When the server started, in seconds since 1970.', report.startedMs / 1000),
-    gauge('process_uptime_seconds', 'Seconds the server is up.', (report.nowMs - report.startedMs) / 1000),
-    counter('process_cpu_total_seconds', 'Processor time.', process.cpuSeconds),
-    gauge('process_resident_memory_bytes', 'Resident memory.', process.residentBytes),
+    counter('syscall_read_total', "Number of read system calls.", process.readCalls),
+    counter('syscall_write_total', "Number of write system calls.", process.writeCalls),
+    gauge('process_starttime_seconds', "Server start time, in seconds since the Unix epoch.", report.startedMs / 1000),
+    gauge('process_uptime_seconds', "Server uptime, in seconds.", (report.nowMs - report.startedMs) / 1000),
+    counter('process_cpu_total_seconds', "Total CPU time, in seconds.", process.cpuSeconds),
+    gauge('process_resident_memory_bytes', "Resident memory size, in bytes.", process.residentBytes),
   ];
 }
 
@@ -174,19 +174,19 @@ function scannerFamilies({ scanner, background }: NodeReport, server: Labels): F
   const counter = (name: string, help: string, value: number): Family =>
     single('counter', `minio_node_scanner_${name}`, help, server, value);
   return [
-    counter('objects_scanned', 'Object versions met by the scanner in this cycle.', scanner?.scanned ?? 0),
-    counter('versions_scanned', 'Object versions met by the scanner in this cycle.', scanner?.scanned ?? 0),
-    counter('directories_scanned', 'Object versions checked on all their drives in this cycle.', scanner?.checked ?? 0),
+    counter('objects_scanned', "Object versions scanned in the current scan cycle.", scanner?.scanned ?? 0),
+    counter('versions_scanned', "Object versions scanned in the current scan cycle.", scanner?.scanned ?? 0),
+    counter('directories_scanned', "Object versions checked on all their drives in the current scan cycle.", scanner?.checked ?? 0),
     counter(
       'bucket_scans_started',
-      'Cycles of the scanner that began.',
+      "Number of scan cycles started.",
       (scanner?.cycle ?? 0) + (scanner?.isRunning === true ? 1 : 0),
     ),
-    counter('bucket_scans_finished', 'Cycles of the scanner that ended.', scanner?.cycle ?? 0),
+    counter('bucket_scans_finished', "Number of scan cycles finished.", scanner?.cycle ?? 0),
     single(
       'gauge',
       'minio_node_healing_queue_length',
-      'Objects that wait to be healed.',
+      "Number of objects queued for healing.",
       server,
       background?.queued ?? 0,
     ),

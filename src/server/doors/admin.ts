@@ -143,7 +143,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     handler,
     nodes,
     closing: closing.signal,
-    endStreams: () => closing.abort(new Error('the server closes')),
+    endStreams: () => closing.abort(new Error("the server is shutting down")),
     close: async () => sequences?.close(),
   };
 }
