@@ -24,7 +24,7 @@ const LATENCY_SAMPLES_MIN = 500;
 const QUERIES = {
   count: 'SELECT COUNT(*) FROM S3Object',
   filter: "SELECT s.id, s.customer FROM S3Object s WHERE s.total > 990 AND s.city = 'Oslo'",
-  aggregate: "SELECT COUNT(*), SUM(CAST(s.quantity AS INT)) FROM S3Object s WHERE s.note LIKE '%door%'",
+  aggregate: "SELECT COUNT(*), AVG(CAST(s.quantity AS INT)) FROM S3Object s WHERE s.note LIKE '%door%'",
   'all rows': 'SELECT * FROM S3Object',
 };
 

@@ -3,7 +3,7 @@ import { invalidData, SelectError } from './errors.js';
 import { CsvReader } from './input/csv.js';
 import { JsonReader } from './input/json.js';
 import type { RecordReader } from './input/reader.js';
-import { TextWindow } from './input/text-window.js';
+import { asByteString, TextWindow } from './input/text-window.js';
 import { rowFormatter } from './output.js';
 import type { Output, SelectRequest, Source } from './request.js';
 import { Compiler } from './sql/compile.js';
@@ -17,6 +17,8 @@ const BATCH_LENGTH = 128 * 1024;
 export interface Batch {
   /** Whole rows; empty if the batch only reports progress. */
   readonly text: string;
+  /** The same for all batches of a query. `latin1` means a byte string: UTF-8 that was copied without decoding. */
+  readonly encoding: 'utf8' | 'latin1';
   /** The input read so far, after decompression. */
   readonly processedBytes: number;
 }
@@ -55,14 +57,15 @@ async function* scan(
 ): AsyncGenerator<Batch, void> {
   while (!plan.isComplete) {
     const text = plan.nextRows();
-    yield { text, processedBytes: input.processedBytes };
+    yield { text, encoding: plan.encoding, processedBytes: input.processedBytes };
     if (text.length < BATCH_LENGTH && !plan.isComplete && !(await reader.fill())) break;
   }
-  yield { text: plan.totals(), processedBytes: input.processedBytes };
+  yield { text: plan.totals(), encoding: plan.encoding, processedBytes: input.processedBytes };
 }
 
 /** A query that is bound to the records of an object. */
 class Plan {
+  readonly encoding: Batch['encoding'];
   readonly #matches: () => boolean;
   readonly #format: () => string;
   readonly #accumulators: readonly (() => void)[];
@@ -74,7 +77,15 @@ class Plan {
     output: Output,
   ) {
     const compiler = new Compiler(reader);
-    this.#format = query.columns ? columnsFormatter(query.columns, compiler, output) : recordFormatter(reader, output);
+    const format = query.columns ? columnsFormatter(query.columns, compiler, output) : recordFormatter(reader, output);
+    const copies = !query.columns && reader.verbatim !== undefined && output.kind === 'csv' && !output.quotesAll;
+    this.encoding = copies ? 'latin1' : 'utf8';
+    this.#format = !copies
+      ? format
+      : () => {
+          const record = reader.verbatim?.(output);
+          return record === undefined ? asByteString(format()) : record + output.recordDelimiter;
+        };
     const condition = query.where && compiler.compile(query.where).evaluate;
     this.#matches = condition ? () => toCondition(condition()) === true : () => true;
     this.#accumulators = compiler.accumulators;
@@ -128,8 +139,6 @@ function recordFormatter(reader: RecordReader, output: Output): () => string {
   const format = rowFormatter(output);
   const readRow = reader.bindAll(output.kind === 'json');
   return () => {
-    const verbatim = output.kind === 'csv' && !output.quotesAll ? reader.verbatim?.(output) : undefined;
-    if (verbatim !== undefined) return verbatim + output.recordDelimiter;
     const { names, values } = readRow();
     return format(names, values);
   };

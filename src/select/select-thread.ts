@@ -3,17 +3,16 @@ import { parentPort, type MessagePort } from 'node:worker_threads';
 import { SelectError } from './errors.js';
 import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
 import type { Source } from './request.js';
-import { runQuery } from './run-query.js';
+import { runQuery, type Batch } from './run-query.js';
 
 /** Chunks that are requested before they are needed, so that reading and scanning overlap. */
 const READ_AHEAD_MAX = 4;
 /** Results are sent when they reach this many characters, or this age. */
-const RESULT_LENGTH = 128 * 1024;
+const RESULT_LENGTH = 256 * 1024;
 const RESULT_DELAY_MS = 1000;
 
 class Channel {
   readonly #pulls: ((bytes: Uint8Array | undefined) => void)[] = [];
-  readonly #encoder = new TextEncoder();
   #acknowledged: Promise<void> | undefined;
   #acknowledge: (() => void) | undefined;
 
@@ -44,8 +43,10 @@ class Channel {
     }
   }
 
-  async sendResult(text: string, processedBytes: number, isLast: boolean): Promise<void> {
-    const bytes = this.#encoder.encode(text);
+  async sendResult({ text, encoding, processedBytes }: Batch, isLast: boolean): Promise<void> {
+    // Not from the shared pool, because its memory is transferred.
+    const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, encoding));
+    bytes.write(text, encoding);
     await this.#acknowledged;
     this.#acknowledged = new Promise((resolve) => (this.#acknowledge = resolve));
     this.send({ kind: 'result', bytes, processedBytes, isLast });
@@ -55,16 +56,16 @@ class Channel {
 async function run({ request, size, port }: Job): Promise<void> {
   const channel = new Channel(port);
   const source: Source = { size, read: (start, length) => channel.read(start, length) };
-  let [text, processedBytes, sentMs] = ['', 0, performance.now()];
+  let pending: Batch = { text: '', encoding: 'utf8', processedBytes: 0 };
+  let sentMs = performance.now();
   try {
     for await (const batch of runQuery(request, source)) {
-      text += batch.text;
-      processedBytes = batch.processedBytes;
-      if (text.length < RESULT_LENGTH && performance.now() - sentMs < RESULT_DELAY_MS) continue;
-      await channel.sendResult(text, processedBytes, false);
-      [text, sentMs] = ['', performance.now()];
+      pending = { ...batch, text: pending.text + batch.text };
+      if (pending.text.length < RESULT_LENGTH && performance.now() - sentMs < RESULT_DELAY_MS) continue;
+      await channel.sendResult(pending, false);
+      [pending, sentMs] = [{ ...pending, text: '' }, performance.now()];
     }
-    await channel.sendResult(text, processedBytes, true);
+    await channel.sendResult(pending, true);
   } catch (error) {
     if (!(error instanceof SelectError)) throw error;
     channel.send({ kind: 'refusal', code: error.code, message: error.message });

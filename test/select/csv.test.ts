@@ -48,6 +48,7 @@ describe('files as people save them', () => {
     ['day\n31/01/2024\n', "SELECT * FROM S3Object WHERE day > '2024-01-01'", /Line 2: .* is not a timestamp/],
     [`${TABLE}3,"Oslo,1\n4,Bern,2\n`, ALL, /Line 4: A quoted field has no closing quote/],
     [`${TABLE}3,"Oslo,1\n4,"Bern",2\n`, ALL, /Line 4: A quoted field contains an unescaped quote/],
+    [Buffer.from('a,b\nx,ü\n', 'latin1'), ALL, /Line 2: .* is not valid UTF-8/],
     [gzipSync(TABLE), ALL, /compressed with gzip/],
     [Buffer.from('89504e470d0a1a0a', 'hex'), ALL, /PNG image/],
   ])('explains what is wrong with %j', async (content, expression, message) => {

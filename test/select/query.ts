@@ -43,6 +43,7 @@ export async function query(
 ): Promise<string> {
   const source = typeof content === 'string' || content instanceof Uint8Array ? sourceOf(content) : content;
   let rows = '';
-  for await (const { text } of runQuery(requestOf(expression, options), source)) rows += text;
+  for await (const { text, encoding } of runQuery(requestOf(expression, options), source))
+    rows += Buffer.from(text, encoding).toString();
   return rows;
 }

@@ -125,9 +125,9 @@ export class CsvScanner {
     });
   }
 
-  /** The text of a record that consists only of fields and delimiters. */
+  /** The byte string of a record that consists only of fields and delimiters. */
   plainText(): string | undefined {
-    return this.#hasQuotes || this.isPadded ? undefined : this.window.decode(this.start, this.#end);
+    return this.#hasQuotes || this.isPadded ? undefined : this.window.validated(this.start, this.#end);
   }
 
   #unescaped(text: string, kind: number | undefined): string {

@@ -18,6 +18,6 @@ export interface RecordReader extends Fields {
   readonly position: string;
   /** Returns a function that reads all fields of the current record. */
   bindAll(needsNames: boolean): () => Row;
-  /** The current record as it is stored, if that is also how it is written in the given syntax. */
+  /** The current record as a byte string, if that is also how it is written in the given syntax. */
   verbatim?(syntax: CsvSyntax): string | undefined;
 }

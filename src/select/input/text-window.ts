@@ -21,7 +21,8 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** A string with one character for each UTF-8 byte of the text, for searching in `TextWindow.text`. */
-export const asByteString = (text: string): string => Buffer.from(text).toString('latin1');
+export const asByteString = (text: string): string =>
+  /[^\0-\x7f]/.test(text) ? Buffer.from(text).toString('latin1') : text;
 
 export class TextWindow {
   bytes: Buffer = Buffer.alloc(0);
@@ -36,6 +37,7 @@ export class TextWindow {
   processedBytes = 0;
   #chunks: AsyncIterator<Uint8Array> | undefined;
   #isTranscoded = false;
+  #isUtf8: boolean | undefined;
 
   constructor(
     private readonly source: Source,
@@ -77,6 +79,7 @@ export class TextWindow {
     this.bytes = Buffer.concat(parts);
     this.text = this.bytes.toString('latin1');
     this.isAscii = isAscii(this.bytes);
+    this.#isUtf8 = undefined;
   }
 
   /** @throws SelectError UnsupportedScanRangeInput unless offsets in the window are offsets in the object */
@@ -109,6 +112,13 @@ export class TextWindow {
     const text = bytes.toString('utf8', start, end);
     if (text.includes('\ufffd') && !isUtf8(bytes.subarray(start, end))) throw encodingError(text);
     return text;
+  }
+
+  /** As `decode`, but the result stays a byte string. */
+  validated(start: number, end: number): string {
+    this.#isUtf8 ??= this.isAscii || isUtf8(this.bytes);
+    if (!this.#isUtf8) this.decode(start, end);
+    return this.text.slice(start, end);
   }
 
   async close(): Promise<void> {
