@@ -73,8 +73,6 @@ const OBJECT_ERROR_CODES = [
   'document-unserved',
   'tag-invalid',
   'tags-too-many',
-  'expression-invalid',
-  'value-invalid',
   'not-initialized',
   'timed-out',
   'aborted',

@@ -311,8 +311,6 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'outsider-refused': 'InvalidParameterValue',
   'outsider-denied': 'AccessDenied',
   'certificate-refused': 'InvalidClientCertificate',
-  'expression-invalid': 'ParseUnexpectedToken',
-  'value-invalid': 'EvaluatorInvalidArguments',
   'not-initialized': 'XMinioServerNotInitialized',
   'timed-out': 'ServiceUnavailable',
   aborted: 'RequestTimeout',
@@ -404,8 +402,6 @@ function messageOf(error: StorageError): string | undefined {
     case 'kms-away':
     case 'kms-unsupported':
     case 'content-unknown':
-    case 'expression-invalid':
-    case 'value-invalid':
       return error.message;
     default:
       return undefined;
