@@ -7,7 +7,7 @@ import { bucketLogging, type BucketLogging } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import type { S3Context } from '../handler.js';
-import { copySourceOf } from '../parameters/copy.js';
+import { copySourceOf } from '../parameters/copy-source.js';
 import type { RequestTarget } from '../request/query.js';
 import { route } from '../router.js';
 import { writeLogObject } from './log-object.js';

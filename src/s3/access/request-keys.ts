@@ -5,7 +5,7 @@
 import type { Retention, Tag } from '../../bucket/index.js';
 import type { KeyName } from '../../iam/index.js';
 import type { OperationName } from '../operations.js';
-import { copySourceOf } from '../parameters/copy.js';
+import { copySourceOf } from '../parameters/copy-source.js';
 import { parseTags } from '../parameters/tag-text.js';
 import { namedVersion } from '../parameters/values.js';
 import { header, type RawRequest } from '../request/request.js';

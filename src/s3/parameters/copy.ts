@@ -1,18 +1,14 @@
 /** What requests say that copy an object, or a part of one. */
-import { isStorageError } from '../../base/index.js';
 import { S3Error } from '../errors.js';
-import { decodeComponent } from '../request/query.js';
 import { header, type RawRequest } from '../request/request.js';
 import { readConditions, writeConditions, type ReadConditions, type WriteConditions } from './conditions.js';
+import { parseCopySource, type SourceVersion } from './copy-source.js';
 import { askedEncryption, customerKey, type AskedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
 import { refuseUnsupported, requestMetadata, type RequestMetadata } from './metadata.js';
-import { checkBucketName, checkKey, namedVersion, partParameter, trimKey, uploadIdParameter } from './values.js';
+import { partParameter, uploadIdParameter } from './values.js';
 
-interface CopySource {
-  readonly bucket: string;
-  readonly key: string;
-  readonly versionId: string | undefined;
+interface CopySource extends SourceVersion {
   readonly customer: CustomerKey | undefined;
 }
 
@@ -86,29 +82,3 @@ function sourceParameters(request: RawRequest): SourceParameters {
   };
 }
 
-/** What a copy read; undefined where the header names nothing that could be read. */
-export function copySourceOf(request: Pick<RawRequest, 'message'>): Omit<CopySource, 'customer'> | undefined {
-  try {
-    return parseCopySource(header(request, 'x-amz-copy-source') ?? '');
-  } catch (error) {
-    if (error instanceof S3Error || isStorageError(error)) return undefined;
-    throw error;
-  }
-}
-
-/** `[/]bucket/key[?versionId=id]`, percent-encoded. @throws S3Error InvalidArgument */
-function parseCopySource(text: string): Omit<CopySource, 'customer'> {
-  const mark = text.lastIndexOf('?versionId=');
-  const path = decodeComponent(mark < 0 ? text : text.slice(0, mark), false);
-  const versionId =
-    mark < 0 ? undefined : namedVersion(decodeComponent(text.slice(mark + '?versionId='.length), false));
-  const start = path.startsWith('/') ? 1 : 0;
-  const slash = path.indexOf('/', start);
-  if (slash <= start || slash === path.length - 1) {
-    throw new S3Error('InvalidArgument', 'Copy Source must mention the source bucket and key: sourcebucket/sourcekey.');
-  }
-  const source = { bucket: path.slice(start, slash), key: trimKey(path.slice(slash + 1)), versionId };
-  checkBucketName(source.bucket);
-  checkKey(source.key);
-  return source;
-}

@@ -2,7 +2,8 @@
 import type { ReplicaUpdate } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { copySourceOf, replaces } from './copy.js';
+import { copySourceOf } from './copy-source.js';
+import { replaces } from './copy.js';
 import { namesRetention } from './lock.js';
 import { requestMetadata, TAGGING_KEY } from './metadata.js';
 import { originClaim, type OriginClaim } from './origin.js';
