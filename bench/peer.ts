@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { silentLog, SystemClock, systemRandom } from '../src/base/index.js';
 import {
   connectPeer,
-  DataAnswer,
+  DataResponse,
   internodeKey,
   listen,
   PeerServer,
@@ -22,7 +22,7 @@ async function answer(): Promise<void> {
   server.handle('take', () => null);
   server.handle('give', () => {
     const memory = sharedMemory.take(SHARD_BYTES);
-    return new DataAnswer(null, memory, () => sharedMemory.give(memory));
+    return new DataResponse(null, memory, () => sharedMemory.give(memory));
   });
   const { port } = await listen({
     address: { host: '127.0.0.1', port: 0 },

@@ -132,9 +132,9 @@ export default class Server extends Command {
 
   protected override async catch(error: Error & { oclif?: { exit?: number } }): Promise<void> {
     if (error.oclif?.exit !== undefined && error.message.startsWith('EEXIT')) throw error;
-    const { EXIT, failureSentence, parserComplaint } = await import('../src/view/index.js');
+    const { EXIT, failureSentence, parserMessage } = await import('../src/view/index.js');
     const failure =
-      error.oclif === undefined ? error : new UsageError(parserComplaint(error), 'See `mts server --help`.');
+      error.oclif === undefined ? error : new UsageError(parserMessage(error), 'See `mts server --help`.');
     if (this.argv.includes('--json')) {
       const { message, hint } = {
         hint: '',

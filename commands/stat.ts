@@ -4,7 +4,7 @@ import {
   chooseVersion,
   kindOf,
   list,
-  loadBucketFacts,
+  loadBucketDetails,
   loadStat,
   parseRewind,
   type Listed,
@@ -108,8 +108,8 @@ export default class Stat extends MtsCommand<typeof Stat> {
 
   async #statBucket({ s3, bucket }: RemotePlace): Promise<void> {
     await s3.headBucket(bucket, this.signal);
-    const { bucketFacts } = await loadBucketFacts();
-    const facts = await bucketFacts(s3, bucket);
+    const { bucketDetails } = await loadBucketDetails();
+    const facts = await bucketDetails(s3, bucket);
     this.say(bucketObject(bucket, facts), this.flags.json ? undefined : bucketBlock(bucket, facts));
   }
 

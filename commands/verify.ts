@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
 import { loadAdmin, type HealResultItem } from '../src/client/index.js';
 import { loadCluster } from '../src/operations/index.js';
-import { loadRescue, type VerifySummary, type Wrong } from '../src/offline/index.js';
+import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/offline/index.js';
 import { EXIT, Failure, formatSize, loadHealView, plural, renderTable, RescueCommand } from '../src/view/index.js';
 
 export default class Verify extends RescueCommand<typeof Verify> {
@@ -68,7 +68,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     }
   }
 
-  #line({ bucket, key, versionId, drives, isUnclear, verdict }: Wrong): string {
+  #line({ bucket, key, versionId, drives, isUnclear, verdict }: ShardMismatch): string {
     const name = `${bucket}/${key}${versionId === 'null' ? '' : ` version ${versionId}`}`;
     const states = drives.map(({ path, state }) => `${path} ${state}`);
     const unclear = isUnclear ? ['shards are inconsistent, and the corrupted shard cannot be identified'] : [];
@@ -142,7 +142,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     for (; step.done !== true; step = await run.items.next()) {
       for (const item of step.value) {
         items++;
-        if (view.wasWhole(item)) continue;
+        if (view.wasHealthy(item)) continue;
         wrong++;
         for (const { endpoint = '' } of badDrives(item)) wrongOf.set(endpoint, (wrongOf.get(endpoint) ?? 0) + 1);
         this.say(

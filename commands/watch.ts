@@ -44,8 +44,8 @@ export default class Watch extends MtsCommand<typeof Watch> {
     const { events: words, prefix, suffix } = this.flags;
     if (place.key !== '' && prefix !== '')
       throw new UsageError('A prefix is specified both in the target and with --prefix.');
-    const { EventStream, heardEvents } = await loadEvents();
-    const wish = { bucket: place.bucket, prefix: prefix || place.key, suffix, events: heardEvents(words) };
+    const { EventStream, listenEvents } = await loadEvents();
+    const wish = { bucket: place.bucket, prefix: prefix || place.key, suffix, events: listenEvents(words) };
     let hasBegun = false;
     for (;;) {
       try {
@@ -63,9 +63,9 @@ export default class Watch extends MtsCommand<typeof Watch> {
   }
 
   async #watchFolder(path: string): Promise<void> {
-    const { heardEvents, FolderWatch } = await loadEvents();
+    const { listenEvents, FolderWatch } = await loadEvents();
     const { events, prefix, suffix } = this.flags;
-    const wanted = heardEvents(events);
+    const wanted = listenEvents(events);
     const root = resolve(path);
     const watching = await FolderWatch.open(root, (reason) =>
       this.itemFailed('Unable to watch all directories', reason),

@@ -9,7 +9,7 @@ export default function setup(): void {
   if (newestIn('dist') > Math.max(newestIn('src'), newestIn('commands'))) return;
   // Nearly always only TypeScript has changed, which takes a third of the time.
   const isKernelNew = ['erasure', 'hash'].some(
-    (room) => newestIn(`src/${room}/assembly`) > newestIn(`dist/src/${room}`, '.wasm'),
+    (name) => newestIn(`src/${name}/assembly`) > newestIn(`dist/src/${name}`, '.wasm'),
   );
   const isConsoleNew = newestIn('src/web/app') > newestIn('dist/src/web/app');
   const steps = ['build:ts', ...(isConsoleNew ? ['build:console'] : []), 'build:commands', 'build:manifest'];

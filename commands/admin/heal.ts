@@ -132,7 +132,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       for (const item of step.value) {
         live.tally.add(item);
         if (flags.json) this.say(view.healItemObject(item), undefined);
-        else if (flags.verbose || !view.wasWhole(item)) this.#line(live, view.healItemLine(item, this.paint));
+        else if (flags.verbose || !view.wasHealthy(item)) this.#line(live, view.healItemLine(item, this.paint));
         await this.outputReady();
       }
       live.draw();

@@ -3,13 +3,13 @@ import { UsageError } from '../../src/base/index.js';
 import { checkAliasName, parseEndpoint, type Alias } from '../../src/client/index.js';
 import { loadProbe } from '../../src/operations/index.js';
 import {
-  ACCESS_KEY_QUESTION,
+  ACCESS_KEY_PROMPT,
   aliasObject,
   ask,
   EXIT_HELP,
   Failure,
   MtsCommand,
-  SECRET_KEY_QUESTION,
+  SECRET_KEY_PROMPT,
 } from '../../src/view/index.js';
 
 export default class AliasSet extends MtsCommand<typeof AliasSet> {
@@ -54,7 +54,7 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
     checkAliasName(alias);
     const endpoint = parseEndpoint(url);
     const [accessKey = '', secretKey = ''] =
-      keys.length === 2 ? keys : await ask([ACCESS_KEY_QUESTION, SECRET_KEY_QUESTION]);
+      keys.length === 2 ? keys : await ask([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
     const { api, path } = this.flags;
     const wanted: Alias = {
       name: alias,

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
 import {
   candidateText,
-  carryOutRebuild,
+  applyRebuild,
   prepareRebuild,
   type DriveSlot,
   type RebuildPlan,
@@ -96,7 +96,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
     }
     if (!this.flags.yes && !(await this.mayWriteIdentities(unwritten.length)))
       return this.say({}, 'Nothing was written.');
-    const backups = await carryOutRebuild(plan, Date.now());
+    const backups = await applyRebuild(plan, Date.now());
     this.say(rebuildObject(plan, backups, true), nextSteps(plan, backups));
   }
 

@@ -31,7 +31,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
   ];
 
   async run(): Promise<void> {
-    const { carryOutFormats, prepareFormats } = await loadRescue();
+    const { applyFormats, prepareFormats } = await loadRescue();
     const plan = await prepareFormats(await this.given(1), this.flags['deployment-id']);
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
     if (!this.flags.json) this.print(await this.#planText(plan));
@@ -43,7 +43,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
     }
     if (!this.flags.yes && !(await this.mayWriteIdentities(unwritten.length)))
       return this.say({}, 'Nothing was written.');
-    const backups = await carryOutFormats(plan, Date.now());
+    const backups = await applyFormats(plan, Date.now());
     this.say(planObject(plan, backups, true), nextSteps(plan, backups));
   }
 

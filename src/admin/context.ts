@@ -4,13 +4,13 @@ import type { Clock, Random, Tracer } from '../base/index.js';
 import type { Deployment, DriveStatus, Locker } from '../cluster/index.js';
 import type { StoredSettings } from '../config/index.js';
 import type { Kms } from '../content/index.js';
-import type { EventDesk } from '../events/index.js';
+import type { EventDispatcher } from '../events/index.js';
 import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { HealSequences } from './heal-sequences.js';
-import type { KeptLog } from './kept-log.js';
+import type { RecentLog } from './recent-log.js';
 import type { Nodes } from './node-report.js';
 
 /** What the server can do to itself. */
@@ -37,14 +37,14 @@ interface StoredDocument {
   forgetAll(): Promise<void>;
 }
 
-export interface AdminRoom {
+export interface AdminContext {
   readonly nodes: Nodes;
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly store: Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
   readonly kms: Kms | undefined;
   /** Whom rules of buckets may name. */
-  readonly events: Pick<EventDesk, 'targets'>;
+  readonly events: Pick<EventDispatcher, 'targets'>;
   readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
   readonly authority: Authority;
@@ -63,7 +63,7 @@ export interface AdminRoom {
   readonly sequences: HealSequences | undefined;
   readonly statuses: () => readonly DriveStatus[];
   readonly service: ServiceControl;
-  readonly log: KeptLog;
+  readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly clock: Clock;
   readonly random: Random;
@@ -71,7 +71,7 @@ export interface AdminRoom {
   readonly region: string;
 }
 
-export interface DemandOptions {
+export interface OnDemandHealOptions {
   readonly unlessDenied?: boolean;
   /** Values for condition keys that the call has parsed from its body. */
   readonly details?: RequestDetails;
@@ -90,7 +90,7 @@ export interface AdminRequest {
    * Throws AccessDenied unless one of these actions is allowed. `unlessDenied`: what somebody does to himself he may do where no policy
    * forbids it.
    */
-  demand(actions: readonly string[], options?: DemandOptions): void;
+  demand(actions: readonly string[], options?: OnDemandHealOptions): void;
   /**
    * Throws AccessDenied unless the requester may perform an action on the credentials of a user. For their own user this needs
    * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
@@ -105,7 +105,7 @@ export interface AdminRequest {
 }
 
 /** One JSON value, or text or bytes as they are, or nothing, or a stream that ends when the client hangs up. */
-export type AdminAnswer =
+export type AdminResponse =
   | { readonly json: unknown; readonly afterwards?: () => void }
   | { readonly bytes: Uint8Array; readonly contentType: string }
   | { readonly empty: 200 | 204; readonly headers?: Readonly<Record<string, string>> }
@@ -114,4 +114,4 @@ export type AdminAnswer =
       readonly contentType: string;
     };
 
-export type AdminCall = (room: AdminRoom, request: AdminRequest) => Promise<AdminAnswer> | AdminAnswer;
+export type AdminCall = (room: AdminContext, request: AdminRequest) => Promise<AdminResponse> | AdminResponse;

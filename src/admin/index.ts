@@ -3,16 +3,16 @@
  * its data from the store and the other nodes, and reads a drive directly only to return the files that a request
  * names.
  */
-export { createAdminHandler, isAdminPath, type AdminHandler } from './door.js';
+export { createAdminHandler, isAdminPath, type AdminHandler } from './handler.js';
 export { HealSequences } from './heal-sequences.js';
 export { logEntry } from './calls/streams.js';
-export { KeptLog } from './kept-log.js';
-export { driveReport, localReport, type LocalNodeFacts } from './local-report.js';
+export { RecentLog } from './recent-log.js';
+export { driveReport, localReport, type LocalNodeInfo } from './local-report.js';
 export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
 export { processReport } from './process-report.js';
 export {
-  silentNode,
+  offlineNode,
   soleNode,
   type DriveReport,
   type NodeReport,
@@ -21,4 +21,4 @@ export {
   type WorkerReport,
 } from './node-report.js';
 export type { ServiceControl } from './context.js';
-export type { AdminRoom } from './context.js';
+export type { AdminContext } from './context.js';

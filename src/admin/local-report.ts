@@ -3,13 +3,13 @@ import { sanitize, withLimit, type Clock } from '../base/index.js';
 import { NO_COUNTS, type Kms, type KmsCounts } from '../content/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { DriveInfo } from '../drive/index.js';
-import type { EventTargets, RecordTargets } from '../events/index.js';
+import type { EventTargets, LogTargets } from '../events/index.js';
 import { sumTraffic, type Traffic } from '../s3/index.js';
-import type { DriveTrouble, Healing } from '../store/index.js';
-import type { DriveReport, DriveSpace, DriveWord, NodeReport, WorkerReport } from './node-report.js';
+import type { DriveProblem, Healing } from '../store/index.js';
+import type { DriveReport, DriveSpace, WireDriveState, NodeReport, WorkerReport } from './node-report.js';
 import { processReport, sumProcesses } from './process-report.js';
 
-export interface LocalNodeFacts {
+export interface LocalNodeInfo {
   /** `host:port`. */
   readonly endpoint: string;
   readonly version: string;
@@ -21,7 +21,7 @@ export interface LocalNodeFacts {
   readonly traffic: Traffic;
   readonly kms: Kms | undefined;
   readonly eventTargets: Pick<EventTargets, 'states'>;
-  readonly recordTargets: Pick<RecordTargets, 'states'>;
+  readonly recordTargets: Pick<LogTargets, 'states'>;
   /** Of the request workers, where this process has any. */
   readonly workers: () => Promise<readonly WorkerReport[]>;
   readonly healing: Healing;
@@ -32,7 +32,7 @@ export interface LocalNodeFacts {
 const DRIVE_ANSWER_MS = 1000;
 
 /** Never rejects. */
-export async function localReport(facts: LocalNodeFacts): Promise<NodeReport> {
+export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
   const { endpoint, version, startedMs, clock, healing } = facts;
   const own = facts.statuses().filter(({ drive }) => drive?.isLocal !== false);
   const [drives, process, workers, journal] = await Promise.all([
@@ -75,7 +75,7 @@ const sumKms = (all: readonly KmsCounts[]): KmsCounts =>
     failed: sum.failed + one.failed,
   }));
 
-function withTrouble(drive: DriveReport, trouble: DriveTrouble | undefined): DriveReport {
+function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): DriveReport {
   return trouble === undefined || drive.state !== 'ok'
     ? drive
     : { ...drive, trouble: trouble.kind, remark: trouble.reason };
@@ -132,7 +132,7 @@ function spaceOf(info: DriveInfo): DriveSpace {
   };
 }
 
-function wordFor({ isOnline, condition, drive }: DriveStatus): DriveWord {
+function wordFor({ isOnline, condition, drive }: DriveStatus): WireDriveState {
   if (isOnline) return 'ok';
   switch (condition) {
     case 'unformatted':
@@ -162,7 +162,7 @@ function folderOf(endpoint: string): string {
 
 const SECRET = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER|_DSN_STRING/;
 
-function shownEnvironment(environment: LocalNodeFacts['environment']): Record<string, string> {
+function shownEnvironment(environment: LocalNodeInfo['environment']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
       value === undefined || !name.startsWith('MINIO_')

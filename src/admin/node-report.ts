@@ -10,7 +10,7 @@ import type { TrafficReport } from '../s3/index.js';
 import type {
   BackgroundHealStatus,
   DriveHealStatus,
-  DriveTrouble,
+  DriveProblem,
   HealTarget,
   JournalStatus,
   ScannerStatus,
@@ -27,7 +27,7 @@ export interface DriveSpace {
 }
 
 /** MinIO's words for what a drive is. */
-export type DriveWord = 'ok' | 'offline' | 'unformatted' | 'corrupt' | 'faulty' | 'unknown';
+export type WireDriveState = 'ok' | 'offline' | 'unformatted' | 'corrupt' | 'faulty' | 'unknown';
 
 export interface DriveReport {
   /** Path, or URL in a cluster. */
@@ -38,7 +38,7 @@ export interface DriveReport {
   readonly poolIndex: number;
   readonly setIndex: number;
   readonly slot: number;
-  readonly state: DriveWord;
+  readonly state: WireDriveState;
   /** Our own, finer word: `foreign` and `doubled` drives are `unknown` to MinIO. */
   readonly condition: DriveCondition;
   /** What is wrong and what to do; empty for a healthy drive. */
@@ -48,7 +48,7 @@ export interface DriveReport {
   readonly isHealing: boolean;
   readonly isMisplaced: boolean;
   /** Why it does not get what it lacks; `remark` says what to do. */
-  readonly trouble?: DriveTrouble['kind'];
+  readonly trouble?: DriveProblem['kind'];
   /** So long it was asked without an answer; only where it gave none. */
   readonly unansweredMs?: number;
   /** undefined where the drive did not answer. */
@@ -133,10 +133,10 @@ export interface NodeReport {
 export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';
 
 /** What can be followed on a node: values come as they happen. */
-export type Followed = 'trace' | 'log';
+export type StreamKind = 'trace' | 'log';
 
 /** What can be asked of the node that runs a heal; `overlap`: which of its heals overlaps the target. */
-export interface HealQuestion {
+export interface HealQuery {
   readonly kind: 'poll' | 'stop' | 'overlap';
   readonly target: HealTarget;
   /** Empty but for `poll`. */
@@ -153,13 +153,13 @@ export interface Nodes {
   /** Tells the other nodes what this one is about to do; `error` where one could not be told. */
   announce(action: ServiceAction): Promise<readonly { readonly host: string; readonly error?: string }[]>;
   /** Follows the other nodes until the signal aborts; one that goes away is followed again when it is back. */
-  follow(what: Followed, wish: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
+  follow(what: StreamKind, wish: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
   /** The first good answer of another node; undefined where none runs that heal. */
-  askHeal(question: HealQuestion): Promise<unknown>;
+  askHeal(question: HealQuery): Promise<unknown>;
 }
 
 /** The report of a node that did not answer, with its drives as this node sees them. */
-export function silentNode(
+export function offlineNode(
   endpoint: string,
   reason: string,
   drives: readonly DriveReport[],

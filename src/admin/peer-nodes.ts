@@ -6,15 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { StorageError, type Tracer } from '../base/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { Peer, PeerService } from '../net/index.js';
-import { listenLog, listenTrace, type LogWish, type TraceWish } from './calls/streams.js';
+import { listenLog, listenTrace, type LogOptions, type TraceOptions } from './calls/streams.js';
 import type { ServiceControl } from './context.js';
 import type { HealSequences } from './heal-sequences.js';
-import type { KeptLog } from './kept-log.js';
+import type { RecentLog } from './recent-log.js';
 import { driveReport } from './local-report.js';
 import {
-  silentNode,
-  type Followed,
-  type HealQuestion,
+  offlineNode,
+  type StreamKind,
+  type HealQuery,
   type NodeReport,
   type Nodes,
   type ServiceAction,
@@ -36,7 +36,7 @@ interface ServedFacts {
   readonly control: ServiceControl;
   readonly sequences: HealSequences | undefined;
   readonly tracer: Tracer;
-  readonly log: KeptLog;
+  readonly log: RecentLog;
 }
 
 /** Lets the other nodes ask this one. */
@@ -52,7 +52,7 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
     return true;
   });
   service.handle('admin.heal', async ({ payload }) => {
-    const { kind, target, token } = payload as HealQuestion;
+    const { kind, target, token } = payload as HealQuery;
     try {
       if (sequences === undefined) return undefined;
       if (kind === 'overlap') return sequences.overlapping(target);
@@ -64,7 +64,7 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
       return undefined;
     }
   });
-  const follow = (what: Followed, listen: (wish: unknown, push: (value: unknown) => void) => () => void): void => {
+  const follow = (what: StreamKind, listen: (wish: unknown, push: (value: unknown) => void) => () => void): void => {
     service.handleStream(`admin.${what}`, async (stream, { payload, signal }) => {
       const waiting: unknown[] = [];
       let wake: (() => void) | undefined;
@@ -85,8 +85,8 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
       }
     });
   };
-  follow('trace', (wish, push) => listenTrace(tracer, wish as TraceWish, push));
-  follow('log', (wish, push) => listenLog(log, wish as LogWish, push));
+  follow('trace', (wish, push) => listenTrace(tracer, wish as TraceOptions, push));
+  follow('log', (wish, push) => listenLog(log, wish as LogOptions, push));
 }
 
 interface PeerNodesFacts {
@@ -111,7 +111,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       const drives = await Promise.all(own.map(driveReport));
       const why = peer.state.why === '' ? reasonOf(error) : peer.state.why;
-      return silentNode(
+      return offlineNode(
         peer.node,
         why,
         drives.map((drive) => ({
@@ -152,7 +152,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
 
 async function followPeer(
   peer: Peer,
-  what: Followed,
+  what: StreamKind,
   wish: unknown,
   push: (node: string, value: unknown) => void,
   signal: AbortSignal,

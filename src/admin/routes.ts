@@ -29,7 +29,7 @@ import { adoptFormerRoot } from './calls/former-root.js';
 import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQuarantined } from './calls/heal.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
 import { dataUsageInfo, serverInfo, storageInfo } from './calls/info.js';
-import { exportIam, importIam, importIamSilently } from './calls/iam-archive.js';
+import { exportIam, importIam, importIamV1 } from './calls/iam-archive.js';
 import { addProvider, editProvider, removeProvider, showProviders } from './calls/identity-providers.js';
 import { inspectData } from './calls/inspect.js';
 import {
@@ -43,11 +43,11 @@ import {
   replacePolicies,
 } from './calls/policies.js';
 import {
-  attachToOutsider,
-  createOutsidersKey,
-  detachFromOutsider,
-  listOutsidersKeys,
-  outsideEntities,
+  attachToExternalUser,
+  createExternalUserKey,
+  detachFromExternalUser,
+  listExternalUserKeys,
+  externalEntities,
 } from './calls/ldap.js';
 import { listProvidersKeys } from './calls/openid.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
@@ -185,35 +185,35 @@ export const ADMIN_CALLS: readonly Row[] = [
     path: 'idp/ldap/policy/attach',
     name: 'AttachPolicyLDAP',
     needs: ATTACHING,
-    call: attachToOutsider,
+    call: attachToExternalUser,
   },
   {
     method: 'POST',
     path: 'idp/ldap/policy/detach',
     name: 'DetachPolicyLDAP',
     needs: ATTACHING,
-    call: detachFromOutsider,
+    call: detachFromExternalUser,
   },
   {
     method: 'GET',
     path: 'idp/ldap/policy-entities',
     name: 'ListLDAPPolicyMappingEntities',
     needs: ['ListGroups', 'ListUsers', 'ListUserPolicies'],
-    call: outsideEntities,
+    call: externalEntities,
   },
   {
     method: 'PUT',
     path: 'idp/ldap/add-service-account',
     name: 'AddServiceAccountLDAP',
     needs: [],
-    call: createOutsidersKey,
+    call: createExternalUserKey,
   },
   {
     method: 'GET',
     path: 'idp/ldap/list-access-keys-bulk',
     name: 'ListAccessKeysLDAPBulk',
     needs: [],
-    call: listOutsidersKeys,
+    call: listExternalUserKeys,
   },
   {
     method: 'GET',
@@ -239,7 +239,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'revoke-tokens/', name: 'RevokeTokens', needs: [], call: revokeTokens },
   { method: 'GET', path: 'export-iam', name: 'ExportIAM', needs: ['ExportIAM'], call: exportIam },
   { method: 'PUT', path: 'import-iam-v2', name: 'ImportIAMV2', needs: ['ImportIAM'], call: importIam },
-  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: importIamSilently },
+  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: importIamV1 },
   {
     method: 'GET',
     path: 'export-bucket-metadata',

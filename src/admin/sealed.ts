@@ -1,6 +1,6 @@
 /** Bodies with secrets in them: JSON or text, sealed with the secret key of whoever asks. */
 import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
-import type { AdminAnswer, AdminRequest } from './context.js';
+import type { AdminResponse, AdminRequest } from './context.js';
 import { parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
 import { AdminError } from './errors.js';
 
@@ -35,10 +35,10 @@ export const readPlainBytes = (request: AdminRequest): Promise<Buffer> => reques
 /** As `readSealed`, for calls whose bodies hold no secrets. */
 export const readPlain = async (request: AdminRequest): Promise<Members> => parseMembers(await readPlainBytes(request));
 
-export const sealedJson = (request: AdminRequest, value: unknown): Promise<AdminAnswer> =>
+export const sealedJson = (request: AdminRequest, value: unknown): Promise<AdminResponse> =>
   sealedText(request, JSON.stringify(value));
 
-export async function sealedText(request: AdminRequest, text: string): Promise<AdminAnswer> {
+export async function sealedText(request: AdminRequest, text: string): Promise<AdminResponse> {
   const { secretKey } = request;
   if (secretKey === undefined) return { bytes: Buffer.from(text), contentType: 'application/json' };
   return { bytes: await sealPayload(secretKey, Buffer.from(text)), contentType: 'application/octet-stream' };
@@ -81,7 +81,7 @@ export function textsIn(members: Members, name: string): readonly string[] {
 }
 
 /** A parameter that a call cannot do without. Throws XMinioAdminInvalidArgument. */
-export function wanted({ query }: AdminRequest, name: string): string {
+export function requiredParameter({ query }: AdminRequest, name: string): string {
   const value = query.get(name) ?? '';
   if (value === '') throw new AdminError('XMinioAdminInvalidArgument', `The parameter "${name}" is missing.`);
   return value;

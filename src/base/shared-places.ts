@@ -13,7 +13,7 @@ export interface SharedPlace {
 }
 
 /** What a thread is told to keep. */
-export interface KeptMemory {
+export interface RetainedMemory {
   readonly kind: 'memory';
   readonly memory: number;
   readonly buffer: SharedArrayBuffer;
@@ -29,7 +29,7 @@ export class PlaceSender {
   readonly #kept: SharedArrayBuffer[] = [];
   #next = 0;
 
-  constructor(private readonly thread: { postMessage(message: KeptMemory): void }) {}
+  constructor(private readonly thread: { postMessage(message: RetainedMemory): void }) {}
 
   /** What stands for a chunk in the next message to the thread. */
   placeOf(chunk: Uint8Array): Uint8Array | SharedPlace {
@@ -49,7 +49,7 @@ export class PlaceSender {
 export class PlaceReceiver {
   readonly #kept: SharedArrayBuffer[] = [];
 
-  keep({ memory, buffer }: KeptMemory): void {
+  keep({ memory, buffer }: RetainedMemory): void {
     this.#kept[memory] = buffer;
   }
 

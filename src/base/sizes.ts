@@ -3,10 +3,10 @@ const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
 /** `19 MiB`, `2.9 KiB`, `12 B`. */
 export function formatSize(bytes: number): string {
-  return sizeWords(bytes).join(' ');
+  return sizeAndUnit(bytes).join(' ');
 }
 
-export function sizeWords(bytes: number): [count: string, unit: string] {
+export function sizeAndUnit(bytes: number): [count: string, unit: string] {
   const power = powerOf(bytes);
   const value = bytes / 1024 ** power;
   const isShort = power > 0 && value < 9.95;

@@ -27,7 +27,7 @@ export interface CorsRule {
 }
 
 /** What a page of another origin wants to do. */
-export interface CrossOriginWish {
+export interface CorsRequest {
   readonly origin: string;
   readonly method: string;
   readonly headers: readonly string[];
@@ -111,7 +111,7 @@ export function corsDocument(rules: readonly CorsRule[]): string {
 }
 
 /** The first rule that allows all of it. */
-export function corsRuleFor(rules: readonly CorsRule[], wish: CrossOriginWish): CorsRule | undefined {
+export function corsRuleFor(rules: readonly CorsRule[], wish: CorsRequest): CorsRule | undefined {
   return rules.find(
     ({ origins, methods, headers }) =>
       methods.includes(wish.method) &&

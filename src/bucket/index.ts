@@ -68,10 +68,18 @@ export {
 } from './retention.js';
 export { settingsOf, withDocuments, type BucketSettings } from './settings.js';
 export { checkTags, parseTagging, taggingDocument, type Tag } from './tags.js';
-export { UNSERVED_RULES, unservedRules } from './unserved.js';
-export { changedLock, isLocked, lockOf, lockText, withLock, type Asking, type VersionLock } from './version-lock.js';
+export { UNSUPPORTED_RULES, unsupportedRules } from './unsupported.js';
 export {
-  isLeftOut,
+  changedLock,
+  isLocked,
+  lockOf,
+  lockText,
+  withLock,
+  type ExpiryContext,
+  type VersionLock,
+} from './version-lock.js';
+export {
+  isExcludedFromVersioning,
   keyVersioning,
   NEW_VERSIONING_DOCUMENTS,
   parseVersioning,

@@ -9,7 +9,7 @@ import {
   type ReplicatedProperty,
 } from './replication-state.js';
 import type { Retention } from './retention.js';
-import { lockOf, replicatedLock, withLock, type Asking, type VersionLock } from './version-lock.js';
+import { lockOf, replicatedLock, withLock, type ExpiryContext, type VersionLock } from './version-lock.js';
 
 export interface ReplicaUpdate {
   /** Content headers and user metadata, without tags and lock. */
@@ -34,7 +34,7 @@ const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
 export function updatedReplica(
   current: Metadata & Pick<ObjectVersion, 'modTimeNs'>,
   update: ReplicaUpdate,
-  asking: Asking,
+  asking: ExpiryContext,
   nowNs: bigint,
 ): Metadata {
   let metaSys = markedAsReplica(current.metaSys, nowNs);

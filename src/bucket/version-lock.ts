@@ -40,21 +40,21 @@ export function withLock(metaUser: Metadata, { retention, legalHold }: VersionLo
   return locked;
 }
 
-export interface Asking {
+export interface ExpiryContext {
   readonly nowMs: number;
   /** True where who asks may bypass governance, and wants to. */
   readonly mayBypass?: boolean | undefined;
 }
 
 /** Whether a version must stay as it is. */
-export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypass = false }: Asking): boolean {
+export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypass = false }: ExpiryContext): boolean {
   return (
     legalHold === 'ON' || (retention !== undefined && holds(retention, nowMs) && !isBypassed(retention, mayBypass))
   );
 }
 
 /** The lock with what is said anew of it. Throws retention-past, and object-locked where that would shorten a retention that holds. */
-export function changedLock(current: VersionLock, change: VersionLock, asking: Asking): VersionLock {
+export function changedLock(current: VersionLock, change: VersionLock, asking: ExpiryContext): VersionLock {
   if (change.retention !== undefined && !holds(change.retention, asking.nowMs))
     throw new StorageError('retention-past', 'The retain until date must be in the future.');
   return replicatedLock(current, change, asking);
@@ -64,7 +64,7 @@ export function changedLock(current: VersionLock, change: VersionLock, asking: A
 export function replicatedLock(
   current: VersionLock,
   change: VersionLock,
-  { nowMs, mayBypass = false }: Asking,
+  { nowMs, mayBypass = false }: ExpiryContext,
 ): VersionLock {
   const before = current.retention;
   if ('retention' in change && before !== undefined && holds(before, nowMs) && !isBypassed(before, mayBypass)) {

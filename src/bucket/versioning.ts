@@ -92,11 +92,14 @@ export function versioningStatus(document: Uint8Array | undefined): Versioning {
 
 /** What becomes of a key's versions. */
 export function keyVersioning(settings: VersioningSettings, key: string): Versioning {
-  return isLeftOut(settings, key) ? 'suspended' : settings.versioning;
+  return isExcludedFromVersioning(settings, key) ? 'suspended' : settings.versioning;
 }
 
 /** True for a key that has no versions where others have: folders never have, as with MinIO, but where they can be locked. */
-export function isLeftOut({ versioning, documents, objectLockEnabled }: VersioningSettings, key: string): boolean {
+export function isExcludedFromVersioning(
+  { versioning, documents, objectLockEnabled }: VersioningSettings,
+  key: string,
+): boolean {
   if (versioning === 'unversioned' || objectLockEnabled) return false;
   return key.endsWith('/') || excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
 }

@@ -18,7 +18,7 @@ const SYSTEM_BUNDLES = [
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** All of them for TLS, as PEM; undefined where Node's own are enough, which it loads much faster. */
-export function trustedAuthorities(
+export function trustedCaCertificates(
   settingsFolders: readonly string[],
   authorities: readonly string[] = [],
 ): string[] | undefined {

@@ -81,7 +81,7 @@ const header = (answer: ErrorAnswer, name: string): string => {
 };
 
 /** Turns a failed answer into an S3Error; the body wins, the status speaks where there is none. Admin calls fail in JSON. */
-export function errorFromAnswer(answer: ErrorAnswer): S3Error {
+export function errorFromResponse(answer: ErrorAnswer): S3Error {
   const admin = answer.body.startsWith('{') ? adminFields(answer) : undefined;
   if (admin !== undefined) return new S3Error(answer.status, admin);
   const document = answer.body === '' ? undefined : parseResponse(answer.body);
@@ -125,7 +125,7 @@ export function lateError(
   { bucket = '', key = '' }: { readonly bucket?: string | undefined; readonly key?: string | undefined },
 ): S3Error {
   const code = textOf(parseResponse(body), 'Code');
-  return errorFromAnswer({ status: LATE_STATUS[code] ?? 400, statusText: '', headers, body, bucket, key });
+  return errorFromResponse({ status: LATE_STATUS[code] ?? 400, statusText: '', headers, body, bucket, key });
 }
 
 function adminFields(answer: ErrorAnswer): S3ErrorFields | undefined {
@@ -202,7 +202,7 @@ const NETWORK_WORDS: Readonly<Record<string, string>> = {
 };
 
 /** For http:// where the server speaks TLS. */
-export const tlsWanted = ({ host }: URL): ConnectionError =>
+export const requiresTls = ({ host }: URL): ConnectionError =>
   new ConnectionError(
     `The server at ${host} requires TLS: use https:// in the alias URL (mts alias set ALIAS https://${host})`,
     'ETLS',

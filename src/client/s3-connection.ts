@@ -12,11 +12,11 @@ import { chunkedSizeBytes, ChunkSigner } from './chunk-signer.js';
 import {
   ConnectionError,
   connectionError,
-  errorFromAnswer,
+  errorFromResponse,
   isS3Error,
   lateError,
   S3Error,
-  tlsWanted,
+  requiresTls,
 } from './errors.js';
 import { proxyFor } from './proxy.js';
 import {
@@ -33,7 +33,7 @@ import {
   type SigningContext,
 } from './sign.js';
 import { presignQueryV2, signHeadersV2 } from './sign-v2.js';
-import { Transport, type ConnectionOptions, type HttpAnswer, type HttpTarget } from './transport.js';
+import { Transport, type ConnectionOptions, type HttpResponse, type HttpTarget } from './transport.js';
 import { readText } from './body.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
@@ -73,7 +73,7 @@ export interface S3Request {
   readonly isSlow?: boolean | undefined;
 }
 
-export interface S3Answer {
+export interface S3ClientResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** To be read to its end or destroyed. */
@@ -126,7 +126,7 @@ export class S3Connection {
   }
 
   /** Sends a request, again where that may help. Throws S3Error for a status from 300 on, and ConnectionError. */
-  request(request: S3Request): Promise<S3Answer> {
+  request(request: S3Request): Promise<S3ClientResponse> {
     return this.#repeat(request, () => this.#sendOnce(request));
   }
 
@@ -192,7 +192,7 @@ export class S3Connection {
           reroutes += 1;
           attempt -= 1;
         } else if (attempt >= attempts || !isWorthAnotherTry(error) || request.signal?.aborted === true) {
-          throw (await this.#wantsTls(error)) ? tlsWanted(this.#endpoint) : error;
+          throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
         } else {
           const waitMs = BACKOFF_FIRST_MS * 2 ** (attempt - 1);
           await sleep(
@@ -234,7 +234,7 @@ export class S3Connection {
     return { credentials: this.alias, region: this.regionFor(bucket), date };
   }
 
-  async #sendOnce(request: S3Request): Promise<S3Answer> {
+  async #sendOnce(request: S3Request): Promise<S3ClientResponse> {
     const encryption = this.#encryption?.headers(this.alias.name, this.#endpoint.protocol === 'https:', request);
     const { target, signable, bucketInHost } = this.#address({
       ...request,
@@ -380,10 +380,10 @@ function openBody(body: { open(): Readable }, signer: ChunkSigner | undefined): 
   return source.pipe(signer);
 }
 
-async function refusal(answer: HttpAnswer, request: S3Request): Promise<S3Error> {
+async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Error> {
   const body = request.method === 'HEAD' ? '' : await readText(answer.body);
   const { status, statusText, headers } = answer;
-  return errorFromAnswer({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
+  return errorFromResponse({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
 }
 
 function isWorthAnotherTry(error: unknown): boolean {

@@ -7,7 +7,7 @@ import { isXmlText } from '../xml/index.js';
 import { isS3Error, S3Error } from './errors.js';
 import { compositeEtag } from './etag.js';
 import { readableHeaders } from './header-text.js';
-import type { S3Answer, S3Body, S3Request } from './s3-connection.js';
+import type { S3ClientResponse, S3Body, S3Request } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
 import { S3Listings } from './s3-listings.js';
 import { encodeStrict } from './sign.js';
@@ -372,7 +372,7 @@ function objectRequest(method: 'GET' | 'HEAD', bucket: string, key: string, opti
 const rangeHeader = (first: number, last: number | undefined): string =>
   first < 0 ? `bytes=${first}` : `bytes=${first}-${last ?? ''}`;
 
-function headFrom(key: string, answer: S3Answer): ObjectHead {
+function headFrom(key: string, answer: S3ClientResponse): ObjectHead {
   const headers = readableHeaders(answer.headers);
   const total = /\/(\d+)$/.exec(headers['content-range'] ?? '')?.[1] ?? headers['content-length'] ?? '0';
   return {
@@ -388,7 +388,7 @@ function headFrom(key: string, answer: S3Answer): ObjectHead {
   };
 }
 
-function written({ headers }: Pick<S3Answer, 'headers'>): Written {
+function written({ headers }: Pick<S3ClientResponse, 'headers'>): Written {
   return { etag: unquote(headers.etag ?? ''), versionId: single(headers['x-amz-version-id']), headers };
 }
 

@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { once } from 'node:events';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Readable } from 'node:stream';
-import { trustedAuthorities } from './authorities.js';
+import { trustedCaCertificates } from './authorities.js';
 import { connectionError } from './errors.js';
 import { toHeader } from './header-text.js';
 import { proxyFor, tunnelThrough } from './proxy.js';
@@ -57,7 +57,7 @@ export interface HttpRequest {
   readonly isSlow?: boolean | undefined;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly statusText: string;
   readonly headers: http.IncomingHttpHeaders;
@@ -83,7 +83,7 @@ export class Transport {
    * Sends one request and gives its answer as soon as the headers are here; the caller reads or destroys the body.
    * A body stream is destroyed when the request fails. Throws ConnectionError, or the signal's reason when aborted.
    */
-  async send(request: HttpRequest): Promise<HttpAnswer> {
+  async send(request: HttpRequest): Promise<HttpResponse> {
     const startedMs = performance.now();
     const headers = { ...request.headers, ...this.#options.customHeaders };
     this.#options.trace?.(describeRequest(request, headers));
@@ -114,13 +114,13 @@ export class Transport {
     this.#tlsAgent?.destroy();
   }
 
-  #exchange(request: HttpRequest, headers: Record<string, string>): Promise<HttpAnswer> {
+  #exchange(request: HttpRequest, headers: Record<string, string>): Promise<HttpResponse> {
     const { target, method, body, signal } = request;
     const url = target.origin;
     const isTls = url.protocol === 'https:';
     const proxy = proxyFor(url);
     const throughProxy = proxy !== undefined && !isTls;
-    return new Promise<HttpAnswer>((resolve, reject) => {
+    return new Promise<HttpResponse>((resolve, reject) => {
       const fail = (error: unknown): void => {
         if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
         reject(
@@ -226,7 +226,7 @@ export interface TlsOptions {
 }
 
 function tlsSettings({ insecure = false, settingsFolders = [], authorities = [] }: ConnectionOptions): TlsOptions {
-  const ca = insecure ? undefined : trustedAuthorities(settingsFolders, authorities);
+  const ca = insecure ? undefined : trustedCaCertificates(settingsFolders, authorities);
   return { rejectUnauthorized: !insecure, ...(ca === undefined ? {} : { secureContext: createSecureContext({ ca }) }) };
 }
 
@@ -248,7 +248,7 @@ function describeRequest(request: HttpRequest, headers: Record<string, string>):
   return [`${request.method} ${path} HTTP/1.1`, `host: ${request.target.origin.host}`, ...lines, ''].join('\n');
 }
 
-function describeAnswer(answer: HttpAnswer, elapsedMs: number): string {
+function describeAnswer(answer: HttpResponse, elapsedMs: number): string {
   const lines = Object.entries(answer.headers).map(([name, value]) => `${name}: ${String(value)}`);
   return [
     `HTTP/1.1 ${answer.status} ${answer.statusText}`,

@@ -9,12 +9,12 @@ export interface StorageClasses {
 }
 
 /** `EC:n`, or undefined or empty for the default. */
-export interface WantedClasses {
+export interface StorageClassOptions {
   readonly standard?: string | undefined;
   readonly reduced?: string | undefined;
 }
 
-interface StorageClassRequest extends WantedClasses {
+interface StorageClassRequest extends StorageClassOptions {
   /** Set size of each pool, first pool first. */
   readonly setSizes: readonly number[];
 }

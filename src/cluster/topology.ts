@@ -49,7 +49,7 @@ export function setFor(pool: Pool, key: string): ErasureSet {
 }
 
 /** The set with the drives that are in its slots now, for work that comes back to them: a slot may be given to another drive meanwhile. */
-export function withDrivesOfNow(set: ErasureSet): ErasureSet {
+export function withCurrentDrives(set: ErasureSet): ErasureSet {
   const { poolIndex, setIndex, size, defaultParity, reducedParity } = set;
   return {
     poolIndex,

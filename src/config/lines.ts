@@ -7,7 +7,7 @@ import { nameOf, placeNamed, quoted, shown, type Place } from './place.js';
 import { MAIN_TARGET, storedValue, withoutValues, withValues, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
-import { rightValue, wantedBy } from './value-types.js';
+import { normalizedValue, expectedValues } from './value-types.js';
 
 export interface Edit {
   readonly stored: StoredSettings;
@@ -102,11 +102,11 @@ function endOfQuotes(text: string, start: number): number {
 }
 
 function checked(place: Place, setting: Setting, text: string): string {
-  const value = rightValue(setting.type, text);
+  const value = normalizedValue(setting.type, text);
   if (value !== undefined) return value;
   throw new UsageError(
     `${nameOf(place)} ${setting.key} is ${shown(setting, text)}`,
-    `it must be ${wantedBy(setting.type)}`,
+    `it must be ${expectedValues(setting.type)}`,
   );
 }
 

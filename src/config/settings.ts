@@ -3,7 +3,7 @@ import { nameOf, shown } from './place.js';
 import { MAIN_TARGET, storedValue, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed, SUBSYSTEMS, subsystemNamed, type SettingName } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
-import { milliseconds, rightValue, wantedBy } from './value-types.js';
+import { milliseconds, normalizedValue, expectedValues } from './value-types.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -19,7 +19,7 @@ export class Settings {
 
   /** undefined where nobody has set it, or it is wrong. */
   given(name: SettingName, target = MAIN_TARGET): string | undefined {
-    return rightValue(placeOf(name).setting.type, this.said(name, target)) || undefined;
+    return normalizedValue(placeOf(name).setting.type, this.said(name, target)) || undefined;
   }
 
   /** undefined also where it is the default: servers store those too. */
@@ -42,10 +42,10 @@ export class Settings {
       return this.targets(name).flatMap((target) =>
         subsystem.settings.flatMap((setting) => {
           const said = this.#said(subsystem, setting, target);
-          if (setting.isIdle === true || rightValue(setting.type, said) !== undefined) return [];
+          if (setting.isIdle === true || normalizedValue(setting.type, said) !== undefined) return [];
           const where =
             this.variable(subsystem, setting, target)?.name ?? `${nameOf({ subsystem, target })} ${setting.key}`;
-          return [`${where} is ${shown(setting, said)}; it must be ${wantedBy(setting.type)}`];
+          return [`${where} is ${shown(setting, said)}; it must be ${expectedValues(setting.type)}`];
         }),
       );
     });

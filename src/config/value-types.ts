@@ -45,7 +45,7 @@ const TYPES = {
 export type ValueType = keyof typeof TYPES | `${string}|${string}` | `${number}..${number}`;
 
 /** The value as it is to be stored; undefined where it is wrong. An empty one stands for the default. */
-export function rightValue(type: ValueType, text: string): string | undefined {
+export function normalizedValue(type: ValueType, text: string): string | undefined {
   if (text === '') return text;
   const known = typeOf(type);
   if (known !== undefined) return known.isRight(text) ? text : undefined;
@@ -63,7 +63,7 @@ function storedSwitch(text: string): string | undefined {
 }
 
 /** For people: `on or off`. */
-export function wantedBy(type: ValueType): string {
+export function expectedValues(type: ValueType): string {
   const known = typeOf(type);
   if (known !== undefined) return known.wanted;
   const range = rangeOf(type);

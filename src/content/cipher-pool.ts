@@ -4,11 +4,11 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { PlaceSender, startThread, StorageError, type KeptMemory, type SharedPlace } from '../base/index.js';
+import { PlaceSender, startThread, StorageError, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Opened, PackagePlace } from './dare.js';
 
 /** What a cipher thread is told; it answers all but memory, in order. */
-export type CipherRequest = OpenRequest | SealRequest | KeptMemory;
+export type CipherRequest = OpenRequest | SealRequest | RetainedMemory;
 
 interface OpenRequest extends PackagePlace {
   readonly kind: 'open';
@@ -22,7 +22,7 @@ interface SealRequest extends PackagePlace {
   readonly target: Uint8Array | SharedPlace;
 }
 
-export interface CipherAnswer {
+export interface CipherResponse {
   /** Bytes that were opened or sealed. */
   readonly length: number;
   /** The message of what is wrong with the package behind them. */
@@ -65,7 +65,7 @@ function pickThread(): CipherThread {
 }
 
 interface Waiter {
-  readonly resolve: (answer: CipherAnswer) => void;
+  readonly resolve: (answer: CipherResponse) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -79,7 +79,7 @@ class CipherThread {
     this.#worker = startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' });
     this.places = new PlaceSender(this.#worker);
     this.#worker.unref();
-    this.#worker.on('message', (answer: CipherAnswer) => {
+    this.#worker.on('message', (answer: CipherResponse) => {
       this.#waiters.shift()?.resolve(answer);
       if (this.#waiters.length === 0) this.#worker.unref();
     });
@@ -91,7 +91,7 @@ class CipherThread {
     return this.#waiters.length;
   }
 
-  ask(request: CipherRequest): Promise<CipherAnswer> {
+  ask(request: CipherRequest): Promise<CipherResponse> {
     return new Promise((resolve, reject) => {
       if (this.#waiters.push({ resolve, reject }) === 1) this.#worker.ref();
       this.#worker.postMessage(request);

@@ -1,7 +1,7 @@
 /** The worker behind `cipher-pool.ts`. */
 import { parentPort } from 'node:worker_threads';
 import { assert, PlaceReceiver } from '../base/index.js';
-import type { CipherRequest, CipherAnswer } from './cipher-pool.js';
+import type { CipherRequest, CipherResponse } from './cipher-pool.js';
 import { openInPlace } from './dare.js';
 import { sealInto } from './write/packages.js';
 
@@ -28,6 +28,6 @@ port.on('message', (request: CipherRequest) => {
   }
 });
 
-function answer(message: CipherAnswer): void {
+function answer(message: CipherResponse): void {
   port.postMessage(message);
 }

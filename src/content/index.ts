@@ -3,7 +3,7 @@
  * and `write/` does the reverse; callers supply the bytes and the keys. Only `kms/` does I/O, to a KES server.
  */
 export { isCompressible, type CompressionRules } from './compression-rules.js';
-export { clientSize, isCompressed, isTransformed, transformations } from './facts.js';
+export { clientSize, isCompressed, isTransformed, transformations } from './content-info.js';
 export { NO_COUNTS, plainKeyName, requireKms, type Kms, type KmsContext, type KmsCounts } from './kms/kms.js';
 export { parseKmsKeys } from './kms/own-keys.js';
 export { kmsSettings, openKms, type KmsSettings } from './kms/settings.js';
@@ -14,5 +14,5 @@ export { clientEtag, etagOpener } from './read/etag.js';
 export { decodeFrames } from './read/s2/frames.js';
 export { ByteFeed } from './byte-feed.js';
 export { loadSnappy } from './snappy.js';
-export { NewContent, type Keeping } from './write/new-content.js';
+export { NewContent, type ContentEncoding } from './write/new-content.js';
 export type { Encryption } from './write/object-key.js';

@@ -4,21 +4,21 @@
  */
 
 /** What one drive's line sends, with the buffers that go along. */
-export interface Letter<Batch> {
+export interface OutgoingBatch<Batch> {
   readonly batch: Batch;
   readonly transfers: readonly ArrayBuffer[];
 }
 
 /** Batches by the number of the drive's line. */
-export type Post<Batch> = readonly (readonly [line: number, batch: Batch])[];
+export type BatchEnvelope<Batch> = readonly (readonly [line: number, batch: Batch])[];
 
 export class Mailbox<Batch> {
-  #lines = new Map<number, () => Letter<Batch>>();
+  #lines = new Map<number, () => OutgoingBatch<Batch>>();
 
-  constructor(private readonly port: { postMessage(post: Post<Batch>, transfers: ArrayBuffer[]): void }) {}
+  constructor(private readonly port: { postMessage(post: BatchEnvelope<Batch>, transfers: ArrayBuffer[]): void }) {}
 
   /** Has `write` called for the line's letter when the turn ends, or at the next `send`. */
-  plan(line: number, write: () => Letter<Batch>): void {
+  plan(line: number, write: () => OutgoingBatch<Batch>): void {
     if (this.#lines.size === 0) setImmediate(() => this.send());
     this.#lines.set(line, write);
   }

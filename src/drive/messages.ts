@@ -125,12 +125,12 @@ export interface Failure {
   readonly code: DriveErrorCode | undefined;
   readonly message: string;
 }
-export type Answer =
+export type DriveResponse =
   | readonly [id: number, kind: 'value', value: unknown]
   | readonly [id: number, kind: 'bytes', value: BytesRef]
   | readonly [id: number, kind: 'failure', value: Failure];
-export interface AnswerBatch {
-  readonly answers: readonly Answer[];
+export interface ResponseBatch {
+  readonly answers: readonly DriveResponse[];
   readonly buffers: readonly ArrayBuffer[];
   readonly state: DriveState;
 }
@@ -146,7 +146,7 @@ export interface ThreadData {
 const PACKED_SIZE_MAX = 128 * 1024;
 
 /** Collects the byte strings of one batch. */
-export class Parcel {
+export class BatchBuffer {
   #packed = new Uint8Array(16 * 1024);
   #used = 0;
   #large: ArrayBuffer[] = [];

@@ -1,9 +1,9 @@
 /** Lists, replays and removes the dead letters of the targets of one node. */
 import type { Delivery } from './delivery.js';
 import type { DeadLetter } from './dead-letter-store.js';
-import type { Told } from './event-queue.js';
+import type { QueueRecord } from './event-queue.js';
 
-export type DeadLetterSource = Pick<Delivery<Told>, 'name' | 'deadLetters' | 'replay'>;
+export type DeadLetterSource = Pick<Delivery<QueueRecord>, 'name' | 'deadLetters' | 'replay'>;
 
 export interface ListedDeadLetter extends DeadLetter {
   readonly id: string;

@@ -4,7 +4,7 @@
  */
 import { pause, withLimit, type Clock, type Log } from '../base/index.js';
 import type { DeadLetterStore } from './dead-letter-store.js';
-import type { EventQueue, QueuedEvent, Told } from './event-queue.js';
+import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 import { Lanes, type Lane } from './lanes.js';
 import { limited, reasonOf, RejectedError, type Receiver } from './receiver.js';
 
@@ -49,7 +49,7 @@ interface Connection<E> {
 
 type LogTopic = 'offline' | 'queue-full' | 'rejected' | 'store-full' | 'store-failed';
 
-export class Delivery<E extends Told> {
+export class Delivery<E extends QueueRecord> {
   readonly #closing = new AbortController();
   readonly #lanes: Lanes<E>;
   readonly #running = new Set<Promise<void>>();

@@ -21,14 +21,14 @@ const TRANSIENT: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
 const TRANSIENT_RETRY_MS = 250;
 
 /** An entry of a queue. */
-export interface Told {
+export interface QueueRecord {
   /** Entries with the same path are delivered in order. */
   readonly path: string;
   /** JSON, as it is kept. */
   readonly record: string;
 }
 
-export interface QueuedEvent<E extends Told> {
+export interface QueuedEvent<E extends QueueRecord> {
   readonly name: string;
   /** undefined: in the folder only. */
   event: E | undefined;
@@ -36,7 +36,7 @@ export interface QueuedEvent<E extends Told> {
   readonly written: Promise<boolean>;
 }
 
-export class EventQueue<E extends Told> {
+export class EventQueue<E extends QueueRecord> {
   #waiting: (QueuedEvent<E> | undefined)[] = [];
   /** The number of leading entries that were taken and cleared, which avoids shifting the array for each event. */
   #taken = 0;
@@ -56,7 +56,7 @@ export class EventQueue<E extends Told> {
   ) {}
 
   /** With what an earlier process left. @param onUnkept hears why an event is in memory only */
-  static async open<E extends Told>(
+  static async open<E extends QueueRecord>(
     folder: string | undefined,
     limit: number,
     readRecord: (text: string) => E,

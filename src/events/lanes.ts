@@ -2,12 +2,12 @@
  * Chooses the next event to send. The events of one object form a lane and are sent in order. A lane whose first event
  * failed is parked until the next retry round, so that it holds up no other object.
  */
-import type { EventQueue, QueuedEvent, Told } from './event-queue.js';
+import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 
 /** Further events of a lane are kept on disk only. */
 const CACHED_MAX = 16;
 
-export interface Lane<E extends Told> {
+export interface Lane<E extends QueueRecord> {
   readonly path: string;
   /** Never empty. The other fields describe the first event. */
   readonly events: [QueuedEvent<E>, ...QueuedEvent<E>[]];
@@ -16,7 +16,7 @@ export interface Lane<E extends Told> {
   failedAt: number | undefined;
 }
 
-export class Lanes<E extends Told> {
+export class Lanes<E extends QueueRecord> {
   readonly #byPath = new Map<string, Lane<E>>();
   /** Lanes whose first event has not been attempted. */
   readonly #ready: Lane<E>[] = [];

@@ -6,7 +6,7 @@ import { settingNamed, subsystemNamed, type SettingName, type Settings } from '.
 import { DeadLetterStore } from './dead-letter-store.js';
 import type { DeadLetterSource } from './dead-letters.js';
 import { Delivery, type DeliveryState } from './delivery.js';
-import { EventQueue, type Told } from './event-queue.js';
+import { EventQueue, type QueueRecord } from './event-queue.js';
 import { reasonOf, type Receiver } from './receiver.js';
 import { openTopic } from './targets/kafka.js';
 import { openWebhook } from './targets/webhook.js';
@@ -15,7 +15,7 @@ import { openWebhook } from './targets/webhook.js';
 type Subject = 'request' | 'log';
 
 type Subsystem = 'audit_webhook' | 'audit_kafka' | 'logger_webhook';
-type Open = (settings: OwnSettings, options: Options) => Promise<Receiver<Told>>;
+type Open = (settings: OwnSettings, options: Options) => Promise<Receiver<QueueRecord>>;
 
 const toWebAddress: Open = async (settings, { authorities, deploymentId }) => {
   const headers = { 'x-minio-deployment-id': deploymentId, 'x-minio-webhook-payload-count': '1' };
@@ -46,12 +46,12 @@ interface OpenTarget {
   readonly takes: Subject;
   /** What it was set to. */
   readonly stamp: string;
-  readonly delivery: Promise<Delivery<Told>>;
+  readonly delivery: Promise<Delivery<QueueRecord>>;
   /** Set when what waited for it is read. */
-  opened?: Delivery<Told>;
+  opened?: Delivery<QueueRecord>;
 }
 
-export class RecordTargets {
+export class LogTargets {
   readonly #targets = new Map<string, OpenTarget>();
   /** Resolves when those that were given up are closed: a queue has one reader. */
   #closed: Promise<unknown> = Promise.resolve();
@@ -115,11 +115,11 @@ export class RecordTargets {
     ]);
   }
 
-  async #open(name: string, open: Open, own: OwnSettings): Promise<Delivery<Told>> {
+  async #open(name: string, open: Open, own: OwnSettings): Promise<Delivery<QueueRecord>> {
     const { log } = this.options;
     const limit = Number(own.text('queue_size'));
     const folder = own.text('queue_dir');
-    const queue = await EventQueue.open<Told>(
+    const queue = await EventQueue.open<QueueRecord>(
       folder === '' ? undefined : join(folder, `minio-${name.replace(':', '-')}`),
       limit,
       (record) => ({ path: String(this.#count++), record }),

@@ -1,6 +1,6 @@
 /** What is told of an event: the record that Amazon documents, with MinIO's additions. */
 import type { EventName } from '../bucket/index.js';
-import type { Told } from './event-queue.js';
+import type { QueueRecord } from './event-queue.js';
 
 export interface EventRecord {
   readonly eventVersion: '2.0';
@@ -40,7 +40,7 @@ export interface ObjectContent {
   readonly metadata: ReadonlyMap<string, string>;
 }
 
-export interface Happening {
+export interface BucketEvent {
   readonly name: EventName;
   readonly bucket: string;
   /** Empty where it is about the bucket. */
@@ -50,7 +50,7 @@ export interface Happening {
 }
 
 /** Who did it, with which request. */
-export interface Cause {
+export interface EventSource {
   /** Access key of a user; of a service account, its user's. */
   readonly principal: string;
   readonly address: string;
@@ -68,8 +68,8 @@ export interface ServerPlace {
 }
 
 export function eventRecord(
-  happening: Happening,
-  cause: Cause,
+  happening: BucketEvent,
+  cause: EventSource,
   place: ServerPlace,
   nowMs: number,
   content?: ObjectContent,
@@ -118,7 +118,7 @@ export function eventRecord(
 }
 
 /** An event on its way to a target. */
-export interface SentEvent extends Told {
+export interface SentEvent extends QueueRecord {
   readonly name: EventName;
   /** `bucket/key`. */
   readonly path: string;

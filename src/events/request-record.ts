@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { STATUS_CODES } from 'node:http';
 import { sanitize } from '../base/index.js';
 
-export interface AnsweredRequest {
+export interface CompletedRequest {
   /** MinIO's name of the call: `PutObject`. */
   readonly name: string;
   readonly bucket?: string;
@@ -28,7 +28,7 @@ export interface AnsweredRequest {
   readonly error?: string | undefined;
 }
 
-export function requestRecord(request: AnsweredRequest): object {
+export function auditRecord(request: CompletedRequest): object {
   const { name, bucket = '', key = '', objects = [], headers, parentUser, error } = request;
   const accessKey = credentialIn(request);
   const [path = '', query = ''] = request.url.split(/\?(.*)/s);
@@ -78,7 +78,7 @@ function decoded(path: string): string {
 }
 
 /** Whose access key signed, or claims to have; empty where nobody signed. */
-function credentialIn({ headers, url }: Pick<AnsweredRequest, 'headers' | 'url'>): string {
+function credentialIn({ headers, url }: Pick<CompletedRequest, 'headers' | 'url'>): string {
   const signed = /Credential=([^/,]+)|^AWS ([^:]+):/.exec(headers.authorization ?? '');
   const presigned = /[?&](?:X-Amz-Credential=(.+?)(?:%2F|\/)|AWSAccessKeyId=([^&]+))/i.exec(url);
   return signed?.[1] ?? signed?.[2] ?? presigned?.[1] ?? presigned?.[2] ?? '';
@@ -94,7 +94,7 @@ const recorded = (text: string, name = ''): string => sanitize(text, { name, isJ
 /** Which MinIO writes otherwise than all other headers, and programs look for. */
 const AS_WRITTEN = ['ETag', 'x-amz-version-id', 'x-amz-delete-marker'];
 
-function shown(headers: AnsweredRequest['answerHeaders']): Record<string, string> {
+function shown(headers: CompletedRequest['answerHeaders']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(headers).flatMap(([name, value]) => {
       if (value === undefined) return [];

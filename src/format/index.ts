@@ -51,7 +51,7 @@ export {
   uploadStartNs,
 } from './object-path.js';
 export { decodePartMeta, encodePartMeta, type PartMeta } from './part-meta.js';
-export { decodePoolBin, encodePoolBin, isLeaving, type PoolState } from './pool-bin.js';
+export { decodePoolBin, encodePoolBin, isDecommissioning, type PoolState } from './pool-bin.js';
 export { decodeUploadsJson, type OldUpload } from './uploads-json.js';
 export { decodeUsageJson, encodeUsageJson, sizeRange, versionRange, type BucketUsage } from './usage-json.js';
 export { isUuid, uuidBytes, uuidText, versionIdBytes, versionIdText } from './uuid.js';

@@ -29,7 +29,7 @@ export interface PoolState {
  * True where no new data may go to a pool: it is being emptied, or was. One that failed is taken up again when MinIO starts, and the buckets
  * that were done are not looked at again.
  */
-export function isLeaving(pool: PoolState): boolean {
+export function isDecommissioning(pool: PoolState): boolean {
   return pool.decommission !== undefined && !pool.decommission.isCanceled;
 }
 

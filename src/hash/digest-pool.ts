@@ -3,19 +3,19 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { assert, PlaceSender, startThread, type KeptMemory, type SharedPlace } from '../base/index.js';
+import { assert, PlaceSender, startThread, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** What a digest thread is told. A stream is one body; its messages come in order. */
 export type DigestRequest =
-  | KeptMemory
+  | RetainedMemory
   | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[] }
   | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedPlace }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
 
 /** A thread's answer to one `update` (without values) or `finish` (with them), in the order of the requests of the stream. */
-export interface DigestAnswer {
+export interface DigestResponse {
   readonly stream: number;
   readonly values?: DigestValues;
 }
@@ -72,7 +72,7 @@ class DigestThread {
     this.#worker = startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' });
     this.#places = new PlaceSender(this.#worker);
     this.#worker.unref();
-    this.#worker.on('message', (answer: DigestAnswer) => this.#take(answer));
+    this.#worker.on('message', (answer: DigestResponse) => this.#take(answer));
     this.#worker.on('error', (cause) => this.#fail(new Error('a digest thread failed', { cause })));
     this.#worker.on('exit', () => this.#fail(new Error('a digest thread exited')));
   }
@@ -134,7 +134,7 @@ class DigestThread {
     });
   }
 
-  #take(answer: DigestAnswer): void {
+  #take(answer: DigestResponse): void {
     const stream = this.#streams.get(answer.stream);
     const waiter = stream?.waiters.shift();
     assert(stream && waiter, 'a digest thread responds only to pending requests');

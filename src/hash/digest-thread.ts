@@ -7,7 +7,7 @@ import { parentPort } from 'node:worker_threads';
 import { assert, PlaceReceiver } from '../base/index.js';
 import type { DigestName } from './digest-types.js';
 import { InlineDigest } from './digest.js';
-import type { DigestAnswer, DigestRequest } from './digest-pool.js';
+import type { DigestResponse, DigestRequest } from './digest-pool.js';
 import { Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
@@ -27,7 +27,7 @@ const lanes = kernel && new Md5Lanes(kernel);
 const places = new PlaceReceiver();
 let isWorking = false;
 
-function answer(message: DigestAnswer): void {
+function answer(message: DigestResponse): void {
   port.postMessage(message);
 }
 

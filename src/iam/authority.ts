@@ -4,15 +4,15 @@ import { namesIn, pathOf, type Account } from './accounts/documents.js';
 import {
   newTemporary,
   temporaryDocument,
-  type Bearer,
+  type CredentialOwner,
   type TemporaryCredentials,
-  type TemporaryWish,
+  type TemporaryCredentialOptions,
 } from './accounts/temporary.js';
 import { openToken, type Claims } from './accounts/session-token.js';
 import type { Identities } from './identities.js';
-import type { Facts } from './policy/facts.js';
-import { decide, isNoPolicy, parsePolicy, type Decision, type Policy, type Wish } from './policy/policy.js';
-import { refuseOutsider, type Vouched } from './sources/source.js';
+import type { ConditionValues } from './policy/condition-values.js';
+import { decide, isNoPolicy, parsePolicy, type Decision, type Policy, type AccessRequest } from './policy/policy.js';
+import { refuseExternalUser, type ExternalIdentity } from './sources/source.js';
 import type { Sources } from './sources/sources.js';
 
 export interface RootUser {
@@ -118,16 +118,16 @@ export class Authority {
   }
 
   /** The decision of the requester's policies. A user without any policy is denied. */
-  decide(requester: Requester, wish: Wish): Decision {
+  decide(requester: Requester, wish: AccessRequest): Decision {
     return this.#decide(requester, wish, 'denied');
   }
 
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
-  mayManageOwnKeys(requester: Requester, wish: Wish): boolean {
+  mayManageOwnKeys(requester: Requester, wish: AccessRequest): boolean {
     return this.#decide(requester, wish, 'open') !== 'denied';
   }
 
-  #decide(requester: Requester, wish: Wish, withoutPolicy: Decision): Decision {
+  #decide(requester: Requester, wish: AccessRequest, withoutPolicy: Decision): Decision {
     const { isOwner, isRoot, user, session, groups, claims } = requester;
     if (isOwner) return 'allowed';
     // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
@@ -149,24 +149,25 @@ export class Authority {
   }
 
   /** Credentials with the rights of a user who signed for them with his own. Throws token-invalid, duration-invalid, policy-invalid. */
-  issueTemporary(user: string, wish: TemporaryWish): Promise<TemporaryCredentials> {
+  issueTemporary(user: string, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
     return this.#issue({ user }, wish);
   }
 
   /** Credentials for somebody whom a source vouches for. Throws outsider-refused, outsider-denied, duration-invalid, policy-invalid. */
-  async issueVouched(who: Vouched, wish: TemporaryWish): Promise<TemporaryCredentials> {
+  async issueVouched(who: ExternalIdentity, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const { user, groups, action } = who;
     await this.identities.learn([pathOf.attachedToOutsider(user)]);
     const directory = this.identities.directory();
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
     const policies = names === undefined ? this.#policiesOf(user, groups, who.claims) : directory.policies(names);
     if (policies.length === 0)
-      refuseOutsider(
+      refuseExternalUser(
         `This identity has no policy that exists on this server: ${who.policies?.join(', ') || 'none is attached'}`,
       );
-    const facts: Facts = (name) => (name === 'DurationSeconds' && wish.seconds !== '' ? [wish.seconds] : undefined);
+    const facts: ConditionValues = (name) =>
+      name === 'DurationSeconds' && wish.seconds !== '' ? [wish.seconds] : undefined;
     if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }) === 'denied')
       throw new StorageError('outsider-denied', 'A policy denies this identity temporary credentials');
     if (names === undefined) return this.#issue(who, wish);
@@ -185,7 +186,7 @@ export class Authority {
     return this.sources().providerOf('')?.policyClaim ?? 'policy';
   }
 
-  async #issue(bearer: Bearer, wish: TemporaryWish): Promise<TemporaryCredentials> {
+  async #issue(bearer: CredentialOwner, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const nowMs = this.clock.now();
     const credentials = newTemporary(bearer, wish, this.root.secretKey, nowMs);
     await this.identities.keep(pathOf.temporary(credentials.accessKey), temporaryDocument(credentials, bearer, nowMs));

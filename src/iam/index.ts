@@ -13,7 +13,7 @@ export * from './changes/access-keys.js';
 export * from './changes/archive.js';
 export { ARCHIVE_KINDS, readArchiveFile, type ArchiveKind, type IdentityArchive } from './changes/archive-schema.js';
 export * from './changes/groups.js';
-export { followOutsiders } from './changes/outsiders.js';
+export { syncLdapUsers } from './changes/external-users.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
 export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';
@@ -29,16 +29,16 @@ export {
   parseServicePolicy,
   type Decision,
   type Policy,
-  type Wish,
+  type AccessRequest,
 } from './policy/policy.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';
-export type { Values, Vouched } from './sources/source.js';
+export type { Values, ExternalIdentity } from './sources/source.js';
 export { normalName, readableName } from './sources/distinguished-name.js';
 export type { LdapSource } from './sources/ldap.js';
-export type { OpenIdSource, Visit } from './sources/openid.js';
+export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
 export { originOfKey, type KeyName } from './policy/condition-keys.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
 export { sourceIpWarning, type PolicyListener } from './policy/source-ip-warning.js';
 export { requireVersion, validatePolicy } from './policy/schema.js';
-export type { Facts } from './policy/facts.js';
+export type { ConditionValues } from './policy/condition-values.js';

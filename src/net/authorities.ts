@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** PEM; what is none, or cannot be read, is left out. */
-export const loadAuthorities = (folder: string): Promise<readonly string[]> => certificatesAt(join(folder, 'CAs'));
+export const loadCaCertificates = (folder: string): Promise<readonly string[]> => certificatesAt(join(folder, 'CAs'));
 
 /** Those in a file, or in the files of a folder. PEM; what is none, or cannot be read, is left out. */
 export async function certificatesAt(path: string): Promise<readonly string[]> {

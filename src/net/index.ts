@@ -3,7 +3,7 @@
  * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
  */
 export { hostPort, parseListenAddress, reachableHosts, systemHosts, urlOf, type ListenAddress } from './address.js';
-export { certificatesAt, loadAuthorities } from './authorities.js';
+export { certificatesAt, loadCaCertificates } from './authorities.js';
 export {
   certificateFault,
   isSameCertificate,

@@ -48,8 +48,8 @@ export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js
 export const loadStat = () => import('./objects/stat.js');
 export type { ObjectStat } from './objects/stat.js';
 /** Loads the AWS SDK. */
-export const loadBucketFacts = () => import('./buckets/bucket-facts.js');
-export type { BucketFacts } from './buckets/bucket-facts.js';
+export const loadBucketDetails = () => import('./buckets/bucket-details.js');
+export type { BucketDetails } from './buckets/bucket-details.js';
 export { saveArchive } from './cluster/archive-file.js';
 export {
   accessOf,

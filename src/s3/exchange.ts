@@ -2,14 +2,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock, Tracer } from '../base/index.js';
 import type { CorsRule } from '../bucket/index.js';
-import { requestRecord } from '../events/index.js';
+import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
 import { S3Error } from './errors.js';
 import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
 import type { RequestTarget } from './request/query.js';
-import type { Sent } from './answer/send.js';
+import type { Sent } from './response/send.js';
 import { minioName, type Rejection, type Traffic } from './traffic.js';
 
 export class Exchange {
@@ -96,7 +96,7 @@ export class Exchange {
     const durationMs = clock.monotonicMs() - this.startedMs;
     const startedMs = clock.now() - durationMs;
     const name = operation === undefined ? 'Rejected' : minioName(operation);
-    const record = requestRecord({
+    const record = auditRecord({
       name,
       bucket,
       key,

@@ -2,7 +2,7 @@
 import type { Clock } from '../base/index.js';
 import type { EventName } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
-import type { EventDesk } from '../events/index.js';
+import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
 import type { ObjectInfo, ObjectStore } from '../store/index.js';
 import type { Permission } from './access/access.js';
@@ -18,7 +18,7 @@ export interface S3Context {
   /** Which new objects are compressed; undefined: none. */
   readonly compression: () => CompressionRules | undefined;
   /** undefined: nobody hears of events. */
-  readonly events: EventDesk | undefined;
+  readonly events: EventDispatcher | undefined;
   /** Called for each bucket policy that is stored. */
   readonly onPolicy?: PolicyListener | undefined;
   readonly clock: Clock;
@@ -33,7 +33,7 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   /** What who asks may do beside what the operation as a whole needs. */
   readonly permission: Permission;
   /** Tells of an event who wants to hear it. Comes after what it tells of, and before the answer. */
-  tell(name: EventName, about: Concerned): Promise<void> | undefined;
+  tell(name: EventName, about: EventSubject): Promise<void> | undefined;
   /** Aborted when the client hangs up before the answer is complete. */
   readonly signal: AbortSignal;
 }
@@ -71,4 +71,4 @@ export type Handler<P = void> = (
 ) => Promise<S3Response> | S3Response;
 
 /** The subject of an event: an object, the key of a deleted one, or the bucket if the key is empty. */
-export type Concerned = ObjectInfo | { readonly key: string; readonly versionId?: string | undefined };
+export type EventSubject = ObjectInfo | { readonly key: string; readonly versionId?: string | undefined };

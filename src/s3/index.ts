@@ -6,10 +6,10 @@
 export { AuthorizationContext } from './access/context.js';
 export type { RequestDetails } from './access/request-keys.js';
 export { createAuthenticator, type SignedRequest } from './signature/authenticator.js';
-export { corsHeaders, isPreflight } from './answer/cors.js';
-export { createS3Handler } from './door.js';
-export type { SettingsContext, TakeDocument } from './handlers/bucket-document.js';
-export { TAKE_DOCUMENT } from './handlers/documents.js';
+export { corsHeaders, isPreflight } from './response/cors.js';
+export { createS3Handler } from './request-handler.js';
+export type { SettingsContext, ApplyDocument } from './handlers/bucket-document.js';
+export { APPLY_DOCUMENT } from './handlers/documents.js';
 export { listensForEvents } from './handlers/notification.js';
 export { wholePolicy } from './handlers/policy.js';
 export { OwnRequests, type Credentials } from './signature/own-requests.js';

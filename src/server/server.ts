@@ -2,11 +2,11 @@
  * The composition root: each service is opened with those that it needs, in this order, and they are closed in reverse. Several servers
  * can live in one process; nothing here is global.
  */
-import { KeptLog } from '../admin/index.js';
+import { RecentLog } from '../admin/index.js';
 import { SystemClock, Tracer, systemRandom, type Log } from '../base/index.js';
 import { LocalLocker, type Deployment, type DriveStatus, type OpenedDeployment } from '../cluster/index.js';
 import { kmsSettings, type Kms } from '../content/index.js';
-import type { EventDesk } from '../events/index.js';
+import type { EventDispatcher } from '../events/index.js';
 import { DiskThreads, LocalDrive } from '../drive/index.js';
 import {
   listen,
@@ -19,11 +19,11 @@ import {
 import { Traffic } from '../s3/index.js';
 import { findFsDrive, type Store } from '../store/index.js';
 import { Closing } from './closing.js';
-import { openAdmin } from './doors/admin.js';
-import { openEventDesk, tellExpired } from './doors/events.js';
-import { openConsole, type ConsoleSettings } from './doors/console.js';
-import { FrontDoor } from './doors/front-door.js';
-import { openS3, type S3Settings } from './doors/s3.js';
+import { openAdmin } from './endpoints/admin.js';
+import { openEventDispatcher, publishExpiration } from './endpoints/events.js';
+import { openConsole, type ConsoleSettings } from './endpoints/console.js';
+import { RequestRouter } from './endpoints/request-router.js';
+import { openS3, type S3Settings } from './endpoints/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
 import { NodeDrives } from './node/drives.js';
 import { NodeEventTargets, queueFolder } from './node/event-targets.js';
@@ -41,7 +41,7 @@ import { openStore, type StoreOptions } from './node/store.js';
 import { openTiers } from './node/tiers.js';
 import {
   checkCompression,
-  clientAuthorities,
+  clientCaCertificates,
   configured,
   consoleAddress,
   domains,
@@ -59,8 +59,8 @@ import {
   type OldConfig,
 } from './settings/index.js';
 import { startHousekeeping } from './upkeep/housekeeping.js';
-import { sendRecords } from './upkeep/records.js';
-import { sayWhatIsUnserved } from './upkeep/unserved.js';
+import { sendLogs } from './upkeep/records.js';
+import { logUnsupportedRules } from './upkeep/unsupported.js';
 import { VERSION } from './version.js';
 import { RequestWorkers, type RequestWorkersOptions } from './workers/request-workers.js';
 
@@ -98,14 +98,14 @@ export interface OpenServer {
   readonly notice: string | undefined;
   setCertificate(certificate: Certificate): void;
   /** Says in the log what the drives ask for and this server does not do, for a few buckets or for all. Never rejects. */
-  sayWhatIsUnserved(options: { readonly isWhole: boolean }): Promise<void>;
+  logUnsupportedRules(options: { readonly isWhole: boolean }): Promise<void>;
   /** Finishes requests in flight, for at most `limitMs`, then closes the drives. A repeated call with less time hurries it. */
   close(limitMs: number): Promise<void>;
 }
 
 /** Opens a server. Throws a UsageError, with nothing written and nothing left open, where it cannot start. */
 export async function openServer(config: ServerConfig): Promise<OpenServer> {
-  const front = new FrontDoor();
+  const front = new RequestRouter();
   const services = new Closing();
   let closed: Promise<void> | undefined;
   const close = (limitMs: number): Promise<void> => {
@@ -139,7 +139,7 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
 }
 
 interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | 'tracer'> {
-  readonly front: FrontDoor;
+  readonly front: RequestRouter;
   readonly peers: Peers | undefined;
 }
 
@@ -175,7 +175,7 @@ async function startListening(
 
 async function openServices(
   config: ServerConfig,
-  front: FrontDoor,
+  front: RequestRouter,
   services: Closing,
 ): Promise<Omit<OpenServer, 'close'>> {
   const { accessKey, secretKey, certificate, environment = {}, standardClass, reducedClass, allowRootDrive } = config;
@@ -183,11 +183,11 @@ async function openServices(
   const scheme = certificate === undefined ? 'http' : 'https';
   const clock = new SystemClock();
   const tracer = new Tracer();
-  const log = new KeptLog(config.log, clock);
+  const log = new RecentLog(config.log, clock);
   const s3 = s3Settings(config);
   const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true, services });
   const tools = { clock, random: systemRandom, log, tracer, traffic: new Traffic(), kms, authorities: s3.authorities };
-  const listening = { address, certificate, clientAuthorities: clientAuthorities(environment, s3.authorities) };
+  const listening = { address, certificate, clientAuthorities: clientCaCertificates(environment, s3.authorities) };
 
   const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount: config.setDriveCount });
   const threads = await DiskThreads.of(ownFolders(layout));
@@ -218,7 +218,7 @@ async function openServices(
   followClasses(served, opened, log);
   const locker = peers?.lockGroup(deployment) ?? new LocalLocker();
   /** Open before anything expires. */
-  const told: { desk?: EventDesk } = {};
+  const later: { events?: EventDispatcher } = {};
   const dayMs = lifecycleDayMs(environment, log);
   const { store, announceBucket } = await openSharedStore({
     ...tools,
@@ -229,7 +229,7 @@ async function openServices(
     peers,
     workers,
     services,
-    onExpired: async (expired) => told.desk && tellExpired(told.desk, expired),
+    onExpired: async (expired) => later.events && publishExpiration(later.events, expired),
     scannerCycleMs: () => scannerCycleMs(served.latest),
     lifecycleDayMs: dayMs,
   });
@@ -252,7 +252,7 @@ async function openServices(
   const folder = queueFolder(isReadOnly ? undefined : ownFolders(layout)[0]);
   const targets = await eventTargets.open(served.atStart, { ...tools, folder });
   services.defer(() => targets.close());
-  const records = sendRecords({ ...s3, ...tools, served, folder, deploymentId: deployment.id, node: self });
+  const records = sendLogs({ ...s3, ...tools, served, folder, deploymentId: deployment.id, node: self });
   services.defer(() => records.close());
 
   let ask: (what: 'restart' | 'stop') => void = () => undefined;
@@ -279,10 +279,11 @@ async function openServices(
     onStop: () => ask('stop'),
   });
   services.defer(() => admin.close());
-  const events = openEventDesk({ ...tools, targets, store, endpoint, region, deploymentId: deployment.id, admin });
-  told.desk = events;
-  const doors = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
-  const web = await letIn(front, doors, services);
+  const place = { endpoint, region, deploymentId: deployment.id };
+  const events = openEventDispatcher({ ...tools, ...place, targets, store, admin });
+  later.events = events;
+  const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
+  const web = await letIn(front, endpoints, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
@@ -296,8 +297,8 @@ async function openServices(
     drives: opened.statuses,
     notice: fsDrive && fsNotice(fsDrive),
     ...web,
-    sayWhatIsUnserved: async (options) => {
-      if (!fsDrive) await sayWhatIsUnserved(store, documents, log, { ...options, targets, onPolicy, deployment });
+    logUnsupportedRules: async (options) => {
+      if (!fsDrive) await logUnsupportedRules(store, documents, log, { ...options, targets, onPolicy, deployment });
     },
   };
 }
@@ -347,7 +348,7 @@ interface Doors extends Omit<
   readonly served: ServedSettings;
   readonly s3: S3Settings;
   readonly store: Store;
-  readonly events: EventDesk;
+  readonly events: EventDispatcher;
   readonly kms: Kms | undefined;
   readonly deployment: Deployment;
   readonly traffic: Traffic;
@@ -355,24 +356,24 @@ interface Doors extends Omit<
   readonly listener: Listener;
 }
 
-/** Requests go to their doors from here on. */
+/** Requests go to their endpoints from here on. */
 async function letIn(
-  front: FrontDoor,
-  doors: Doors,
+  front: RequestRouter,
+  endpoints: Doors,
   services: Closing,
 ): Promise<Pick<OpenServer, 'consolePort' | 'setCertificate'>> {
-  const { config, deployment, admin, listener } = doors;
+  const { config, deployment, admin, listener } = endpoints;
   const { certificate, environment = {} } = config;
-  const region = regionIn(doors.served.atStart);
-  const s3 = openS3(doors.s3, { ...doors, defer: (close) => services.defer(close) });
-  const web = doors.s3.hasConsole
+  const region = regionIn(endpoints.served.atStart);
+  const s3 = openS3(endpoints.s3, { ...endpoints, defer: (close) => services.defer(close) });
+  const web = endpoints.s3.hasConsole
     ? await openConsole(
         {
-          ...doors,
+          ...endpoints,
           ...publicUrls(environment),
           address: consoleAddress(environment),
           certificate,
-          trustedProxies: doors.s3.trustedProxies,
+          trustedProxies: endpoints.s3.trustedProxies,
           region,
           s3,
           s3Port: listener.port,
@@ -382,7 +383,7 @@ async function letIn(
     : undefined;
   front.open({
     deployment,
-    hasDefaultClasses: () => hasDefaultClasses(doors.served.latest),
+    hasDefaultClasses: () => hasDefaultClasses(endpoints.served.latest),
     s3,
     admin,
     web: web?.answer,

@@ -3,7 +3,7 @@ import { StorageError, type Clock, type Log, type Random } from '../base/index.j
 import {
   choosePool,
   setFor,
-  withDrivesOfNow,
+  withCurrentDrives,
   type Deployment,
   type ErasureSet,
   type LockHandle,
@@ -30,7 +30,7 @@ export interface HealNotices {
 }
 
 /** MinIO is emptying a pool, and will move what is written there meanwhile; or it has, and what is written there is lost with the drives. */
-export type Leaving = 'emptying' | 'emptied';
+export type DecommissionState = 'emptying' | 'emptied';
 
 export interface StoreContext {
   readonly deployment: Deployment;
@@ -46,7 +46,7 @@ export interface StoreContext {
   readonly notices: HealNotices;
   readonly lockTime: LockTime;
   /** Indexes of the pools that take nothing new: their drives will be taken away. */
-  readonly leavingPools: () => Promise<ReadonlyMap<number, Leaving>>;
+  readonly leavingPools: () => Promise<ReadonlyMap<number, DecommissionState>>;
   /** How long a day lasts in the rules of buckets, where it is none. */
   readonly lifecycleDayMs?: number | undefined;
   /** undefined where what is on a tier cannot be read. */
@@ -167,7 +167,7 @@ export async function setForWrite(
   ref: ObjectRef,
   size: number | undefined,
 ): Promise<ErasureSet> {
-  return withDrivesOfNow(await chooseSet(context, ref, size));
+  return withCurrentDrives(await chooseSet(context, ref, size));
 }
 
 /** The set that takes a delete marker: it may go with the versions that it hides. */
@@ -175,7 +175,7 @@ export async function setForMarker(context: StoreContext, ref: ObjectRef): Promi
   const { bucket, key, path } = ref;
   const found =
     context.deployment.pools.length === 1 ? undefined : await locate(context, { bucket, key, path }, { inline: false });
-  return found === undefined ? setForWrite(context, ref, 0) : withDrivesOfNow(found.set);
+  return found === undefined ? setForWrite(context, ref, 0) : withCurrentDrives(found.set);
 }
 
 async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | undefined): Promise<ErasureSet> {
@@ -211,7 +211,7 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
 
 /** The set of each pool that may hold a key, with its drives of now. */
 export function setsOf(context: StoreContext, ref: ObjectRef): ErasureSet[] {
-  return context.deployment.pools.map((pool) => withDrivesOfNow(setFor(pool, ref.path)));
+  return context.deployment.pools.map((pool) => withCurrentDrives(setFor(pool, ref.path)));
 }
 
 /** Lets a precondition look at the latest version, undefined where there is none or it is deleted. The caller holds the object's lock. */

@@ -13,7 +13,7 @@ export async function outcomeOf<T>(promise: Promise<T>): Promise<Outcome<T>> {
   }
 }
 
-export interface Patience {
+export interface TimeoutPolicy {
   /** The least time that a drive has after the others reached the quorum. */
   readonly graceMinMs: number;
   readonly graceMaxMs: number;
@@ -33,7 +33,7 @@ export const LONG_GRACE = { graceMinMs: 2000, graceMaxMs: 5000 } as const;
 export async function gather<T>(
   votes: readonly Promise<Outcome<T>>[],
   quorum: number,
-  patience: Patience,
+  patience: TimeoutPolicy,
 ): Promise<(Outcome<T> | undefined)[]> {
   const outcomes: (Outcome<T> | undefined)[] = votes.map(() => undefined);
   const startedMs = performance.now();
@@ -75,7 +75,7 @@ export async function gather<T>(
 export async function decideInTime<T, Decision>(
   questions: readonly Promise<Outcome<T>>[],
   quorum: number,
-  grace: Omit<Patience, 'isWaitedFor'>,
+  grace: Omit<TimeoutPolicy, 'isWaitedFor'>,
   decide: (answers: readonly (Outcome<T> | undefined)[]) => Decision,
 ): Promise<Decision> {
   const inTime = await gather(questions, quorum, { ...grace, isWaitedFor: () => true });

@@ -1,8 +1,8 @@
 /** How the pools of a deployment were given when they were last served: MinIO's `.minio.sys/pool.bin`, of which each pool has a copy. */
 import { isStorageError } from '../base/index.js';
 import { LocalLocker, type Pool, type PoolList } from '../cluster/index.js';
-import { decodePoolBin, encodePoolBin, isLeaving, msToNs, type PoolState } from '../format/index.js';
-import type { Leaving, StoreContext } from './context.js';
+import { decodePoolBin, encodePoolBin, isDecommissioning, msToNs, type PoolState } from '../format/index.js';
+import type { DecommissionState, StoreContext } from './context.js';
 import { LockTime } from './lock-time.js';
 import { DriveLanes } from './write/drive-lanes.js';
 import { Latency } from './read/latency.js';
@@ -23,7 +23,7 @@ export async function readPoolList(
     dataLatency: new Latency(),
     notices: { damaged: () => undefined },
     lockTime: new LockTime(tools.clock),
-    leavingPools: () => Promise.resolve(new Map<number, Leaving>()),
+    leavingPools: () => Promise.resolve(new Map<number, DecommissionState>()),
   };
   return readCopy(withPool(context, pool));
 }
@@ -59,26 +59,26 @@ export async function rememberPools(context: StoreContext): Promise<void> {
 }
 
 /** For StoreContext. Read once: nobody but MinIO empties pools, and not while we serve them. */
-export function leavingPools(context: () => StoreContext): StoreContext['leavingPools'] {
-  let known: Promise<ReadonlyMap<number, Leaving>> | undefined;
+export function decommissioningPools(context: () => StoreContext): StoreContext['leavingPools'] {
+  let known: Promise<ReadonlyMap<number, DecommissionState>> | undefined;
   return () => {
     known ??= findLeaving(context()).then((found) => {
       // No copy could be read: the drives may be away for now.
       if (found === undefined) known = undefined;
-      return found ?? new Map<number, Leaving>();
+      return found ?? new Map<number, DecommissionState>();
     });
     known.catch(() => (known = undefined));
     return known;
   };
 }
 
-async function findLeaving(context: StoreContext): Promise<ReadonlyMap<number, Leaving> | undefined> {
+async function findLeaving(context: StoreContext): Promise<ReadonlyMap<number, DecommissionState> | undefined> {
   const { pools } = context.deployment;
   const copies = await Promise.all(pools.map((pool) => readCopy(withPool(context, pool))));
   const lists = copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1));
   const [newest] = lists;
   if (newest === undefined) return undefined;
-  const states = new Map(newest.pools.filter(isLeaving).map((pool) => [pool.commandLine, pool.decommission]));
+  const states = new Map(newest.pools.filter(isDecommissioning).map((pool) => [pool.commandLine, pool.decommission]));
   return new Map(
     pools.flatMap(({ commandLine, index }) => {
       const state = states.get(commandLine);

@@ -32,7 +32,7 @@ import { identityOf, sameBytes } from './same-version.js';
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown };
 
 /** What one drive says about a key: its versions, newest first; that it has none; or nothing that counts. */
-export type DriveSays = readonly XlVersionEntry[] | 'absent' | 'unknown';
+export type DriveVersions = readonly XlVersionEntry[] | 'absent' | 'unknown';
 
 export interface Named {
   readonly bucket: string;
@@ -96,7 +96,7 @@ export function requireWriteQuorum(
 }
 
 /** What a drive's failed look-up of a key says. An unformatted or foreign drive says nothing. */
-export function sayOfError(error: unknown): 'absent' | 'unknown' {
+export function versionsOfError(error: unknown): 'absent' | 'unknown' {
   return isStorageError(error, 'file-not-found', 'volume-not-found') ? 'absent' : 'unknown';
 }
 
@@ -119,7 +119,7 @@ export type Decision =
  * Decides which version a set holds under an id (undefined: the latest). A version that drives could still turn out to
  * have acknowledged makes the answer `unknown`; one that too few can hold is a leftover and is passed over. Free versions do not count.
  */
-export function decideVersion(says: readonly DriveSays[], versionId: string | undefined): Decision {
+export function decideVersion(says: readonly DriveVersions[], versionId: string | undefined): Decision {
   const size = says.length;
   const unknown = says.filter((say) => say === 'unknown').length;
   let largest = 0;
@@ -159,7 +159,7 @@ export function decideVersion(says: readonly DriveSays[], versionId: string | un
  * A free version, which all drives are to have where any has it: deleting data from a tier twice does no harm, forgetting it leaves it there
  * for ever. undefined where some drive still has the version that the data belongs to.
  */
-export function decideFreeVersion(says: readonly DriveSays[], versionId: string): AgreedVersion | undefined {
+export function decideFreeVersion(says: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
   const entries = says.flatMap((say, slot) =>
     typeof say === 'string' ? [] : say.map((entry): Holder => ({ slot, entry })),
   );
@@ -170,7 +170,11 @@ export function decideFreeVersion(says: readonly DriveSays[], versionId: string)
 }
 
 /** True where some drive holds a version that is newer than what was decided. */
-export function isPassedOver(says: readonly DriveSays[], versionId: string | undefined, decision: Decision): boolean {
+export function hasNewerVersion(
+  says: readonly DriveVersions[],
+  versionId: string | undefined,
+  decision: Decision,
+): boolean {
   const [newest] = groupVersions(says, versionId);
   if (newest === undefined || decision.kind === 'unknown') return false;
   return decision.kind === 'absent' || compareNewestFirst(newest.entry, decision.agreed.entry) < 0;
@@ -194,7 +198,7 @@ function isWanted(entry: XlVersionEntry, versionId: string | undefined): boolean
  * Versions by identity, newest first. Those before the newest are grouped only for who goes
  * on to them: nearly always the newest decides, and there may be thousands.
  */
-function* groupVersions(says: readonly DriveSays[], versionId: string | undefined): Generator<Group> {
+function* groupVersions(says: readonly DriveVersions[], versionId: string | undefined): Generator<Group> {
   let newestNs: bigint | undefined;
   for (const say of says) {
     if (typeof say === 'string') continue;
@@ -208,7 +212,7 @@ function* groupVersions(says: readonly DriveSays[], versionId: string | undefine
   yield* groupWhere(says, (entry) => entry.header.modTimeNs !== newestNs && isWanted(entry, versionId));
 }
 
-function groupWhere(says: readonly DriveSays[], isMeant: (entry: XlVersionEntry) => boolean): Group[] {
+function groupWhere(says: readonly DriveVersions[], isMeant: (entry: XlVersionEntry) => boolean): Group[] {
   const groups = new Map<string, Group>();
   says.forEach((say, slot) => {
     if (typeof say === 'string') return;
@@ -305,7 +309,7 @@ export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders:
  * Every version that any drive holds, newest first, with all who could serve it together, however few they are: what there is
  * to save where no quorum is left. Of one id there may be several, written one over another.
  */
-export function heldVersions(says: readonly DriveSays[]): AgreedVersion[] {
+export function heldVersions(says: readonly DriveVersions[]): AgreedVersion[] {
   return [...groupVersions(says, undefined)].flatMap(({ holders }) => {
     const [first] = holders;
     const isSame =

@@ -14,12 +14,12 @@ import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing } from './heal/healing.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
-import { partsAfter } from './multipart/carry-on.js';
+import { partsAfter } from './multipart/resume.js';
 import { expireUploads, listUploads } from './multipart/list-uploads.js';
 import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
 import { keepingLock, requireLocks } from './locks.js';
-import { leavingPools, rememberPools } from './pool-list.js';
+import { decommissioningPools, rememberPools } from './pool-list.js';
 import { openObject, statObject } from './read/get.js';
 import { Latency } from './read/latency.js';
 import { expiryIn } from './scan/bucket-expiry.js';
@@ -205,7 +205,7 @@ function contextOf(options: StoreOptions, notices: HealNotices): StoreContext {
     dataLatency: new Latency(),
     notices: options.notices ?? notices,
     lockTime: new LockTime(options.clock),
-    leavingPools: leavingPools(() => context),
+    leavingPools: decommissioningPools(() => context),
     lifecycleDayMs: options.lifecycleDayMs,
   };
   return context;

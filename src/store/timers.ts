@@ -27,7 +27,7 @@ export async function sleep(schedule: Schedule, delayMs: number, signal: AbortSi
 }
 
 /** Work that is done again and again until it is stopped: a round, a pause, a round. A round that fails is said, and the next one comes all the same. */
-export class Rounds {
+export class PeriodicTask {
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
 

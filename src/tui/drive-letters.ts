@@ -37,7 +37,7 @@ export const HEALTH_TONES: Readonly<Record<SetHealth, Tone>> = {
   'no-reads': 'bad',
 };
 
-export const HEALTH_WORDS: Readonly<Record<SetHealth, string>> = {
+export const HEALTH_LABELS: Readonly<Record<SetHealth, string>> = {
   healthy: 'healthy',
   degraded: 'degraded',
   'no-writes': 'below write quorum',

@@ -1,6 +1,6 @@
 /** The whole screen as lines, from the state: what the components put onto the terminal. */
 import { drivesSentence, formatRoughDuration, usageSentence, verdict } from '../view/index.js';
-import { HEALTH_TONES, HEALTH_WORDS } from './drive-letters.js';
+import { HEALTH_TONES, HEALTH_LABELS } from './drive-letters.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type Place } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';
@@ -99,7 +99,7 @@ function headerLines(state: State): Line[] {
         span(' '),
         span(drivesSentence(cluster), tone),
         span(`${cluster.parity > 0 ? `, EC:${cluster.parity}` : ''}, `),
-        span(HEALTH_WORDS[cluster.health], tone),
+        span(HEALTH_LABELS[cluster.health], tone),
       ],
       failure === '' ? time : [lost, ...time],
       columns,

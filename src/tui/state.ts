@@ -33,7 +33,7 @@ export interface HealJob {
   readonly end: { readonly atMs: number; readonly failure: string } | undefined;
 }
 
-export type Question = { readonly kind: 'heal'; readonly target: HealTarget } | { readonly kind: 'quit' };
+export type Prompt = { readonly kind: 'heal'; readonly target: HealTarget } | { readonly kind: 'quit' };
 
 export interface State {
   readonly alias: string;
@@ -50,7 +50,7 @@ export interface State {
   readonly filters: Readonly<Record<ListName, string>>;
   /** The list whose filter is being typed. */
   readonly typing: ListName | undefined;
-  readonly question: Question | undefined;
+  readonly question: Prompt | undefined;
   /** Oldest first. */
   readonly heals: readonly HealJob[];
   /** Newest first. */

@@ -3,5 +3,5 @@
  * downloads. Everything else goes through the S3 and admin handlers as the logged-in user; it never uses the store.
  */
 export type { PublicUrls } from './addresses.js';
-export { ConsoleDoor, type ConsoleOptions } from './door.js';
+export { ConsoleHandler, type ConsoleOptions } from './handler.js';
 export { isForConsole } from './paths.js';

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 
 import { accountInfo } from '../../src/admin/calls/account-info.js';
-import type { AdminRequest, AdminRoom } from '../../src/admin/context.js';
+import type { AdminRequest, AdminContext } from '../../src/admin/context.js';
 import { StorageError } from '../../src/base/index.js';
 import { Directory } from '../../src/iam/index.js';
 
 /** Two buckets, the second of which cannot be read. */
-const roomWhere = (fault: StorageError): AdminRoom =>
+const roomWhere = (fault: StorageError): AdminContext =>
   ({
     changes: { directory: () => Promise.resolve(new Directory()) },
     nodes: { reports: () => Promise.resolve([]) },
@@ -18,7 +18,7 @@ const roomWhere = (fault: StorageError): AdminRoom =>
       bucketSettings: (name: string) =>
         name === 'gone' ? Promise.reject(fault) : Promise.resolve({ versioning: 'off', documents: new Map() }),
     },
-  }) as unknown as AdminRoom;
+  }) as unknown as AdminContext;
 const request = { who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
 
 it('leaves out a bucket that somebody removes meanwhile, and no other that cannot be read', async () => {

@@ -1,6 +1,6 @@
 import { rename } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { silentNode } from '../../src/admin/node-report.js';
+import { offlineNode } from '../../src/admin/node-report.js';
 import { openChunks, unsealPayload } from '../../src/wire/index.js';
 import { readZip } from '../../src/zip/index.js';
 import { createHmac } from 'node:crypto';
@@ -260,7 +260,7 @@ const DASHBOARD_NODE = [
 ];
 
 it('a node that does not answer is told as offline, with its drives', () => {
-  expect(silentNode('10.0.0.2:9000', 'connection refused', [], 5)).toMatchObject({
+  expect(offlineNode('10.0.0.2:9000', 'connection refused', [], 5)).toMatchObject({
     endpoint: '10.0.0.2:9000',
     state: 'offline',
     reason: 'connection refused',

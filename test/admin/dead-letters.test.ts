@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { listDeadLetters, removeDeadLetters } from '../../src/admin/calls/dead-letters.js';
 import { clusterDeadLetters } from '../../src/admin/cluster-dead-letters.js';
-import type { AdminCall, AdminRequest, AdminRoom } from '../../src/admin/context.js';
+import type { AdminCall, AdminRequest, AdminContext } from '../../src/admin/context.js';
 import { silentLog } from '../../src/base/index.js';
 import type { DeadLetterPage } from '../../src/client/index.js';
 import { DeadLetterStore } from '../../src/events/dead-letter-store.js';
@@ -26,7 +26,7 @@ async function node(name: string, times: readonly number[], peers: readonly Peer
   const call = (method: string, payload: unknown): unknown => handlers.get(method)?.({ payload } as never);
   const ask = async (handler: AdminCall, query: Record<string, string>): Promise<unknown> => {
     const request = { query: new Map(Object.entries(query)) } as unknown as AdminRequest;
-    return ((await handler({ deadLetters } as AdminRoom, request)) as { json: unknown }).json;
+    return ((await handler({ deadLetters } as AdminContext, request)) as { json: unknown }).json;
   };
   return { store, ask, peer: { node: name, call } as unknown as Peer };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { driveReport, localReport, type LocalNodeFacts } from '../../src/admin/local-report.js';
+import { driveReport, localReport, type LocalNodeInfo } from '../../src/admin/local-report.js';
 import { SystemClock } from '../../src/base/index.js';
 import type { DriveStatus } from '../../src/cluster/index.js';
 import { Traffic } from '../../src/s3/index.js';
@@ -41,7 +41,7 @@ describe('the report of a node', () => {
         background: () => undefined,
         scanner: () => undefined,
       },
-    } as unknown as LocalNodeFacts);
+    } as unknown as LocalNodeInfo);
 
   it('does not pass for whole where nobody knows yet what its drives missed', async () => {
     expect((await reportWith(() => Promise.resolve([]))).reason).toBe('');

@@ -1,13 +1,13 @@
 /** Nodes that ask each other, over peers of one process. */
 import { describe, expect, it } from 'vitest';
-import { KeptLog } from '../../src/admin/kept-log.js';
-import { silentNode, type NodeReport } from '../../src/admin/node-report.js';
+import { RecentLog } from '../../src/admin/recent-log.js';
+import { offlineNode, type NodeReport } from '../../src/admin/node-report.js';
 import { peerNodes, serveAdmin } from '../../src/admin/peer-nodes.js';
 import { silentLog, StorageError, SystemClock, Tracer, type TraceEvent } from '../../src/base/index.js';
 import type { CallHandler, Peer, PeerService, StreamHandler } from '../../src/net/index.js';
 
 const caller = { node: 'm1:9000', processId: 'p', closed: new AbortController().signal };
-const reportOf = (endpoint: string): NodeReport => ({ ...silentNode(endpoint, '', [], 0), state: 'online' });
+const reportOf = (endpoint: string): NodeReport => ({ ...offlineNode(endpoint, '', [], 0), state: 'online' });
 
 /** What one node registered, and a peer that calls it at once. */
 function node(endpoint: string) {
@@ -19,7 +19,7 @@ function node(endpoint: string) {
   };
   const done: string[] = [];
   const tracer = new Tracer();
-  const log = new KeptLog(silentLog, new SystemClock());
+  const log = new RecentLog(silentLog, new SystemClock());
   const control = {
     restart: () => done.push('restart'),
     stop: () => done.push('stop'),

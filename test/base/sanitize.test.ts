@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { KeptLog } from '../../src/admin/index.js';
+import { RecentLog } from '../../src/admin/index.js';
 import { sanitize, SystemClock } from '../../src/base/index.js';
-import { requestRecord } from '../../src/events/index.js';
+import { auditRecord } from '../../src/events/index.js';
 import { humanLog, jsonLog } from '../../src/server/process/logs.js';
 
 it.each([
@@ -29,7 +29,7 @@ it('escapes line breaks, terminal codes and direction overrides', () => {
 
 it('gives every log destination one line without secrets', () => {
   const lines: string[] = [];
-  const kept = new KeptLog(
+  const kept = new RecentLog(
     humanLog((line) => lines.push(line), false),
     new SystemClock(),
   );
@@ -45,7 +45,7 @@ it('gives every log destination one line without secrets', () => {
 });
 
 it('keeps credentials out of audit records, and object names exact', () => {
-  const record = requestRecord({
+  const record = auditRecord({
     name: 'GetObject',
     key: 'a\nb',
     id: '1',

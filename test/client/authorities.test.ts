@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { trustedAuthorities } from '../../src/client/authorities.js';
+import { trustedCaCertificates } from '../../src/client/authorities.js';
 import { one } from '../net/test-certificates.js';
 
 let dir: string;
@@ -20,7 +20,7 @@ afterEach(() => {
 afterAll(() => rmSync(dir, { recursive: true }));
 
 const isTrusted = (folders: readonly string[]): boolean =>
-  trustedAuthorities(folders)?.some((trusted) => trusted.trim() === pem.trim()) ?? false;
+  trustedCaCertificates(folders)?.some((trusted) => trusted.trim() === pem.trim()) ?? false;
 
 test('an authority of the configuration is trusted, in PEM or DER', () => {
   const file = join(dir, 'certs/CAs/ca.crt');

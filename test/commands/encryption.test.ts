@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { defaultEncryption } from '../../src/bucket/index.js';
 import { parseKmsKeys } from '../../src/content/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
-import { ACCESS_KEY, openDoor, SECRET_KEY, type DoorFixture } from '../s3/door-fixture.js';
+import { ACCESS_KEY, openDoor, SECRET_KEY, type DoorFixture } from '../s3/api-fixture.js';
 import { runMts, type Ended } from './mts.js';
 
 let door: DoorFixture;

@@ -6,7 +6,7 @@ import {
   openStored,
   placeNamed,
   resetLines,
-  rightValue,
+  normalizedValue,
   setLines,
   Settings,
   shownTarget,
@@ -22,7 +22,7 @@ const shown = (stored: StoredSettings, place: string, environment = {}): string 
 describe('the table of settings', () => {
   it.each(SUBSYSTEMS as readonly Subsystem[])('has right defaults for $name', ({ settings }) => {
     expect(new Set(settings.map(({ key }) => key)).size).toBe(settings.length);
-    for (const { type, default: value, key } of settings) expect(rightValue(type, value), key).toBe(value);
+    for (const { type, default: value, key } of settings) expect(normalizedValue(type, value), key).toBe(value);
   });
 });
 

@@ -9,7 +9,7 @@ import {
   NewContent,
   parseKmsKeys,
   type Encryption,
-  type Keeping,
+  type ContentEncoding,
 } from '../../src/content/index.js';
 import { CHECKSUM_RECORD_KEY } from '../../src/format/index.js';
 import { streamOf } from './sealing.js';
@@ -143,7 +143,7 @@ it('without the KMS key that is wanted nothing is begun', async () => {
 
 const sealed = { encryption: { kind: 'SSE-S3' } } as const;
 
-it.each<Keeping>([sealed, { isCompressed: true }, { ...sealed, isCompressed: true }])(
+it.each<ContentEncoding>([sealed, { isCompressed: true }, { ...sealed, isCompressed: true }])(
   'a body that is given up closes what it is read from, also before its first byte: %o',
   async (keeping) => {
     let closed = 0;
@@ -166,7 +166,7 @@ it.each<Keeping>([sealed, { isCompressed: true }, { ...sealed, isCompressed: tru
   },
 );
 
-it.each<Keeping>([{ isCompressed: true }, { ...sealed, isCompressed: true }])(
+it.each<ContentEncoding>([{ isCompressed: true }, { ...sealed, isCompressed: true }])(
   'reads an object that MinIO restored from a tier, whose part has the stored size as its actual size: %o',
   async (keeping) => {
     const bytes = Buffer.alloc(300_000, 'compressible ');

@@ -10,7 +10,7 @@ import {
   changedLock,
   defaultRetention,
   isLocked,
-  isLeftOut,
+  isExcludedFromVersioning,
   keyVersioning,
   lockOf,
   checkObjectLock,
@@ -245,7 +245,7 @@ export class MemoryStore implements store.ObjectStore {
       if (named !== undefined) this.#refuseLocked(target?.info, options.mayBypass);
       const versioning = keyVersioning(this.#settings(bucket), key);
       const { marker: origin } = options;
-      const isLeft = isLeftOut(this.#settings(bucket), key);
+      const isLeft = isExcludedFromVersioning(this.#settings(bucket), key);
       const isAlone = isLeft && versions.every(({ info }) => info.versionId === NULL_VERSION_ID);
       const isHiding = options.versionId === undefined && versioning !== 'unversioned' && !isAlone;
       if (isHiding && origin === undefined && target?.info.kind !== 'object')

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { Mailbox, type Post } from '../../src/drive/mailbox.js';
+import { Mailbox, type BatchEnvelope } from '../../src/drive/mailbox.js';
 
 function mailbox() {
-  const posts: Post<string>[] = [];
+  const posts: BatchEnvelope<string>[] = [];
   const sent: ArrayBuffer[][] = [];
   const port = {
-    postMessage: (post: Post<string>, transfers: ArrayBuffer[]) => {
+    postMessage: (post: BatchEnvelope<string>, transfers: ArrayBuffer[]) => {
       posts.push(post);
       sent.push(transfers);
     },

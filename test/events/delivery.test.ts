@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { silentLog, SystemClock } from '../../src/base/index.js';
 import { DeadLetterStore } from '../../src/events/dead-letter-store.js';
 import { Delivery } from '../../src/events/delivery.js';
-import { EventQueue, type Told } from '../../src/events/event-queue.js';
+import { EventQueue, type QueueRecord } from '../../src/events/event-queue.js';
 import { RejectedError } from '../../src/events/receiver.js';
 
 const MINUTE = 60_000;
@@ -20,12 +20,12 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** A record is `KEY:NUMBER`. */
-const eventOf = (record: string): Told => ({ path: record.split(':')[0] ?? '', record });
+const eventOf = (record: string): QueueRecord => ({ path: record.split(':')[0] ?? '', record });
 const records = (count: number, prefix: string): string[] => Array.from({ length: count }, (_, n) => `${prefix}${n}:1`);
 
 async function start(failureOf: (record: string) => Error | undefined, limit = 1000) {
   const seen = { delivered: [] as string[], attempts: 0 };
-  const send = async ({ record }: Told): Promise<void> => {
+  const send = async ({ record }: QueueRecord): Promise<void> => {
     seen.attempts++;
     await new Promise((resolve) => setTimeout(resolve, 5));
     const failure = failureOf(record);

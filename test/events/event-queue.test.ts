@@ -3,14 +3,14 @@ import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { EventQueue, type Told } from '../../src/events/event-queue.js';
+import { EventQueue, type QueueRecord } from '../../src/events/event-queue.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 
-const event = (record: string): Told => ({ path: 'bucket/key', record });
-const open = (folder: string): Promise<EventQueue<Told>> =>
+const event = (record: string): QueueRecord => ({ path: 'bucket/key', record });
+const open = (folder: string): Promise<EventQueue<QueueRecord>> =>
   EventQueue.open(folder, 100, event, (error) => expect.fail(String(error)));
 
-async function allOf(queue: EventQueue<Told>): Promise<(string | undefined)[]> {
+async function allOf(queue: EventQueue<QueueRecord>): Promise<(string | undefined)[]> {
   const records = [];
   for (let next = queue.take(); next !== undefined; next = queue.take()) records.push((await queue.read(next))?.record);
   return records;

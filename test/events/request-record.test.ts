@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { requestRecord } from '../../src/events/index.js';
+import { auditRecord } from '../../src/events/index.js';
 
 it('a request is told with the names that programs know from MinIO', () => {
-  const record = requestRecord({
+  const record = auditRecord({
     name: 'PutObject',
     bucket: 'photos',
     key: 'a b+ü.jpg',
@@ -29,5 +29,5 @@ it('a request is told with the names that programs know from MinIO', () => {
 it('a path that is no text is told as it was sent', () => {
   const answered = { name: '', id: '1', headers: {}, address: '', status: 400, answerHeaders: {}, startedMs: 0 };
   const sizes = { receivedBytes: 0, sentBytes: 0, durationMs: 1, firstByteMs: undefined };
-  expect(requestRecord({ ...answered, ...sizes, url: '/photos/%ff' })).toMatchObject({ requestPath: '/photos/%ff' });
+  expect(auditRecord({ ...answered, ...sizes, url: '/photos/%ff' })).toMatchObject({ requestPath: '/photos/%ff' });
 });

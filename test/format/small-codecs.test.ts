@@ -19,7 +19,7 @@ import {
   encodePoolBin,
   encodeUploadId,
   findName,
-  isLeaving,
+  isDecommissioning,
   isUuid,
   msToNs,
   newHealingTracker,
@@ -189,7 +189,7 @@ describe('pool.bin', () => {
         name,
       ).toEqual(pools.map((_, i) => i));
       expect(pools).toHaveLength(name.startsWith('2025-pools') ? 2 : 1);
-      expect(pools.some(isLeaving)).toBe(false);
+      expect(pools.some(isDecommissioning)).toBe(false);
       expect(hex(encodePoolBin(pools)), name).toBe(hex(bytes));
     }
   });
@@ -216,7 +216,7 @@ describe('pool.bin', () => {
       const [pool] = decodePoolBin(bytes);
       expect(hex(encodePoolBin([pool!]))).toBe(hex(bytes));
       expect(pool!.decommission!.startedNs).toBe(5n);
-      return isLeaving(pool!);
+      return isDecommissioning(pool!);
     });
     expect(leaving).toEqual([true, true, false, true]);
   });

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { decodeFormatJson } from '../../src/format/index.js';
 import { sealChunks } from '../../src/wire/index.js';
 import { writeZip } from '../../src/zip/index.js';
-import { carryOutRebuild, inspectFormats } from '../../src/offline/index.js';
+import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
 import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
 import { withServer, type Reply } from '../client/fake-server.js';
 import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';
@@ -77,7 +77,7 @@ describe('format rebuild from the admin API of a running server', () => {
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
   ])('%s gives an emptied drive the identity that it had, byte for byte', async (_, changes) => {
-    await carryOutRebuild(await prepare(wish(changes())), NOW_MS);
+    await applyRebuild(await prepare(wish(changes())), NOW_MS);
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
@@ -85,7 +85,7 @@ describe('format rebuild from the admin API of a running server', () => {
   for (const name of FIXTURES.filter((one) => !['2025-xl4', '2025-pools'].includes(one)))
     it(`${name}: tells who the lost drive was`, tagsOf(name), async () => {
       await using other = await loseMachine(name);
-      await carryOutRebuild(await prepare(wish({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
+      await applyRebuild(await prepare(wish({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
       expect(decodeFormatJson(readFileSync(formatFile(other.lost))).driveId).toBe(
         decodeFormatJson(Buffer.from(other.formats.at(-1)!)).driveId,
       );

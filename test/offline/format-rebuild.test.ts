@@ -14,9 +14,9 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeFormatJson, decodeHealingTracker, encodeFormatJson, type FormatJson } from '../../src/format/index.js';
-import { carryOutRebuild, inspectFormats } from '../../src/offline/index.js';
+import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
 import { planRebuild } from '../../src/offline/rebuild/plan.js';
-import type { Sighting } from '../../src/offline/format/sighting.js';
+import type { FormatObservation } from '../../src/offline/format/sighting.js';
 import { emptyDrive, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, treeOf } from './rebuild-harness.js';
 
@@ -43,7 +43,7 @@ describe('format rebuild from folders, of real drives', () => {
           const before = readFileSync(formatFile(drive));
           rmSync(formatFile(drive));
           const plan = await prepare({ drives: [drive], from: drives });
-          await carryOutRebuild(plan, NOW_MS);
+          await applyRebuild(plan, NOW_MS);
           expect(readFileSync(formatFile(drive)).toString()).toBe(before.toString());
           const { generation, deploymentId } = decodeFormatJson(before);
           const tracker = join(drive, '.minio.sys/buckets/.healing.bin');
@@ -68,7 +68,7 @@ describe('format rebuild from folders, of real drives', () => {
       // Fixtures of two pools have four drives in each.
       const layout =
         name === '2025-pools' ? [drives[0]!.replace(/1$/, '{1...4}'), drives[0]!.replace(/1$/, '{5...8}')] : drives;
-      await carryOutRebuild(await prepare({ drives: lost, from: drives, layout }), NOW_MS);
+      await applyRebuild(await prepare({ drives: lost, from: drives, layout }), NOW_MS);
       expect(lost.map((drive) => readFileSync(formatFile(drive)).toString())).toEqual(before);
     });
 
@@ -79,7 +79,7 @@ describe('format rebuild from folders, of real drives', () => {
     emptyDrive(lost);
     const plan = await prepare({ drives: [lost], from: drives.slice(4), layout });
     expect(plan.drives[0]).toMatchObject({ pool: 1, set: 0, slot: 3 });
-    await carryOutRebuild(plan, NOW_MS);
+    await applyRebuild(plan, NOW_MS);
     expect(decodeHealingTracker(readFileSync(join(lost, '.minio.sys/buckets/.healing.bin')))).toMatchObject({
       poolIndex: 1,
       setIndex: 0,
@@ -93,7 +93,7 @@ describe('format rebuild from folders, of real drives', () => {
       const { drives } = unpack('2017-spoilt-by-2025');
       const spoilt = drives.map((drive) => readFileSync(formatFile(drive)));
       const [ids] = decodeFormatJson(spoilt[0]!).sets;
-      for (const drive of drives) await carryOutRebuild(await prepare({ drives: [drive], from: drives }), NOW_MS);
+      for (const drive of drives) await applyRebuild(await prepare({ drives: [drive], from: drives }), NOW_MS);
       const formats = drives.map((drive) => decodeFormatJson(readFileSync(formatFile(drive))));
       expect(formats.map(({ driveId }) => driveId)).toEqual(ids);
       expect(formats.every(({ generation }) => generation === 'xl 1')).toBe(true);
@@ -109,13 +109,13 @@ describe('format rebuild from folders, of real drives', () => {
     const [drive] = drives;
     const before = readFileSync(formatFile(drive!)).toString();
     writeFileSync(formatFile(drive!), before.slice(0, 40));
-    const backups = await carryOutRebuild(await prepare({ drives: [drive!], from: drives }), NOW_MS);
+    const backups = await applyRebuild(await prepare({ drives: [drive!], from: drives }), NOW_MS);
     expect(readFileSync(formatFile(drive!)).toString()).toBe(before);
     expect(readFileSync(backups[0]!.backup!).toString()).toBe(before.slice(0, 40));
     const tree = treeOf(drive!);
     const again = await prepare({ drives: [drive!], from: drives });
     expect(again.drives[0]!.isDone).toBe(true);
-    expect(await carryOutRebuild(again, NOW_MS)).toEqual([]);
+    expect(await applyRebuild(again, NOW_MS)).toEqual([]);
     expect(treeOf(drive!)).toBe(tree);
   });
 });
@@ -261,7 +261,7 @@ describe('format rebuild refuses, and writes nothing', () => {
     mkdirSync(join(drives[0]!, '.minio.sys'));
     writeFileSync(formatFile(drives[0]!), saved);
     const before = treeOf(drives[0]!);
-    await expect(carryOutRebuild(plan, NOW_MS)).rejects.toThrow(/has changed since/);
+    await expect(applyRebuild(plan, NOW_MS)).rejects.toThrow(/has changed since/);
     expect(treeOf(drives[0]!)).toBe(before);
   });
 });
@@ -270,11 +270,14 @@ describe('who a lost drive was', () => {
   const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
   const deployment = fc.record({ setCount: fc.integer({ min: 1, max: 4 }), setSize: fc.integer({ min: 2, max: 8 }) });
 
-  function sightings(setCount: number, setSize: number): { readonly seen: Sighting[]; readonly names: string[] } {
+  function sightings(
+    setCount: number,
+    setSize: number,
+  ): { readonly seen: FormatObservation[]; readonly names: string[] } {
     const ids = Array.from({ length: setCount * setSize }, (_, index) => uuid(index + 1));
     const sets = Array.from({ length: setCount }, (_, set) => ids.slice(set * setSize, (set + 1) * setSize));
     const names = ids.map((_, index) => `http://h${(index % 3) + 1}:9000/e${index}`);
-    const seen = ids.map((driveId, index): Sighting => {
+    const seen = ids.map((driveId, index): FormatObservation => {
       const bytes = encodeFormatJson({
         isSingle: false,
         deploymentId: uuid(9999),
@@ -286,7 +289,7 @@ describe('who a lost drive was', () => {
     });
     return { seen, names };
   }
-  const emptied = (path: string): Sighting => ({
+  const emptied = (path: string): FormatObservation => ({
     path,
     failure: { condition: 'unformatted', remark: '' },
     isHealing: false,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { SshOptions } from '../../src/operations/index.js';
-import { carryOutRebuild } from '../../src/offline/index.js';
+import { applyRebuild } from '../../src/offline/index.js';
 import { freePort } from '../e2e/server-process.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, tagsOf, treeOf } from './rebuild-harness.js';
@@ -52,7 +52,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
       const emptied = drives.at(-1)!;
       const before = readFileSync(formatFile(emptied)).toString();
       emptyDrive(emptied);
-      await carryOutRebuild(
+      await applyRebuild(
         await prepare({
           drives: [emptied],
           from: drives.slice(0, -1).map((drive) => `${server.url}${drive}`),
@@ -64,7 +64,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     });
 
   it('finds the drives of a host by the layout', async () => {
-    await carryOutRebuild(
+    await applyRebuild(
       await prepare({ drives: [lost], from: [server.url], layout: fixture.drives, ssh: access() }),
       NOW_MS,
     );

@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openRescue, verifyDrives, type VerifySummary, type Wrong } from '../../src/offline/rescue/index.js';
+import { openRescue, verifyDrives, type VerifySummary, type ShardMismatch } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { saveAll, sha256Of, witness } from './rescue-harness.js';
 
@@ -18,9 +18,9 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 async function verify(
   drives: readonly string[],
-): Promise<{ readonly summary: VerifySummary; readonly wrong: readonly Wrong[] }> {
+): Promise<{ readonly summary: VerifySummary; readonly wrong: readonly ShardMismatch[] }> {
   const rescue = await openRescue(drives);
-  const wrong: Wrong[] = [];
+  const wrong: ShardMismatch[] = [];
   try {
     const summary = await verifyDrives(rescue, {
       bucket: undefined,

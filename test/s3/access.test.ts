@@ -15,7 +15,7 @@ import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { Directory } from '../../src/iam/index.js';
-import { openDoor, override, type DoorFixture } from './door-fixture.js';
+import { openDoor, override, type DoorFixture } from './api-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 
 const statement = (Effect: string, Action: string | string[], Resource: string | string[]): object => ({

@@ -6,7 +6,7 @@ import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
-import { openDoor, type DoorFixture } from './door-fixture.js';
+import { openDoor, type DoorFixture } from './api-fixture.js';
 
 let door: DoorFixture;
 beforeAll(async () => {

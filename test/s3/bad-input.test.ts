@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from './door-fixture.js';
+import { openDoor, type DoorFixture } from './api-fixture.js';
 import { exchange, rawRequest, request, sign } from './requester.js';
 
 let door: DoorFixture;

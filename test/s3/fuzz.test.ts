@@ -8,7 +8,7 @@ import { SigningKeys } from '../../src/s3/signature/sigv4/signing-key.js';
 import { ChunkParser } from '../../src/s3/signature/sigv4/chunk-parser.js';
 import { parseXml } from '../../src/xml/reader.js';
 import { generator, mutate } from '../mutations.js';
-import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './door-fixture.js';
+import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './api-fixture.js';
 import { encodeChunks, presign, sign } from './requester.js';
 
 // Most rounds end in an error; its stack is of no use and would cost half of the time.

@@ -4,7 +4,7 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import { connect } from 'node:net';
-import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './door-fixture.js';
+import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './api-fixture.js';
 
 export const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex');
 export const md5 = (data: string | Uint8Array): string => createHash('md5').update(data).digest('base64');

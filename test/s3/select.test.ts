@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { openDoor, type DoorFixture } from './door-fixture.js';
+import { openDoor, type DoorFixture } from './api-fixture.js';
 
 const TABLE = ['id,name', ...Array.from({ length: 20_000 }, (_, index) => `${index},name ${index}`)].join('\n');
 const WIDE = 'é😀'.repeat(150_000);

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Directory, type Values } from '../../src/iam/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
-import { openDoor, type DoorFixture } from './door-fixture.js';
+import { openDoor, type DoorFixture } from './api-fixture.js';
 
 const PEOPLE = {
   ada: { policy: 'own-folder,deleted', preferred_username: 'ada-l' },

@@ -51,7 +51,7 @@ export class AccessServer {
       environment,
       log: { info: () => {}, warn: keep, error: keep },
     });
-    await this.#server.sayWhatIsUnserved({ isWhole: true });
+    await this.#server.logUnsupportedRules({ isWhole: true });
   }
 
   get port(): number {

@@ -29,7 +29,7 @@ it('settings that the root user sealed open with his new keys, once these were t
     });
   /** What the log says of sealed settings. */
   const complaints = async (server: OpenServer): Promise<string[]> => {
-    await server.sayWhatIsUnserved({ isWhole: false });
+    await server.logUnsupportedRules({ isWhole: false });
     return logged.splice(0).filter((message) => message.includes('encrypted with another key'));
   };
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 
 import { Settings } from '../../src/config/index.js';
-import { bannerFields, bannerLines, type BannerFacts } from '../../src/server/process/banner.js';
+import { bannerFields, bannerLines, type BannerInfo } from '../../src/server/process/banner.js';
 import { humanLog, jsonLog } from '../../src/server/process/logs.js';
-import { sparingLog } from '../../src/server/process/sparing-log.js';
+import { rateLimitedLog } from '../../src/server/process/rate-limited-log.js';
 import {
   checkCompression,
   compressionIn,
@@ -146,7 +146,7 @@ describe('the banner', () => {
     condition: 'ok',
     remark: '',
   } as const;
-  const facts: BannerFacts = {
+  const facts: BannerInfo = {
     version: '1.2.3',
     address: { host: '127.0.0.1', port: 9000 },
     scheme: 'http',
@@ -211,7 +211,7 @@ describe('the log', () => {
   it('tells of the same trouble with a drive ten times, and then how often it came in a minute', () => {
     vi.useFakeTimers();
     const lines: string[] = [];
-    const log = sparingLog(humanLog((line) => lines.push(line.slice(line.indexOf(' ') + 1)), false));
+    const log = rateLimitedLog(humanLog((line) => lines.push(line.slice(line.indexOf(' ') + 1)), false));
     for (let i = 0; i < 500; i++) log.warn('missed a change', { drive: '/1', key: `${i}` });
     log.warn('missed a change', { drive: '/2', key: 'a' });
     expect(lines).toHaveLength(11);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { unservedSettings } from '../../src/server/upkeep/stored-settings.js';
+import { unsupportedSettings } from '../../src/server/upkeep/stored-settings.js';
 
-const of = (settings: object): string[] => unservedSettings(Buffer.from(JSON.stringify(settings)));
+const of = (settings: object): string[] => unsupportedSettings(Buffer.from(JSON.stringify(settings)));
 const pairs = (values: Record<string, string>): object[] =>
   Object.entries(values).map(([key, value]) => ({ key, value }));
 

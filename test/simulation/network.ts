@@ -12,7 +12,7 @@ import type {
   PeerStream,
   StreamHandler,
 } from '../../src/net/index.js';
-import { DataAnswer, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
+import { DataResponse, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
 import { isExpected } from '../../src/net/peer/errors.js';
 import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../src/net/peer/wire/values.js';
 import type { Life, World } from './world.js';
@@ -403,7 +403,7 @@ export class SimulatedPeer implements Peer {
     };
     Promise.resolve(result).then(
       (value) => {
-        const isData = value instanceof DataAnswer;
+        const isData = value instanceof DataResponse;
         const bytes = encodeValue(isData ? value.value : value);
         const copy = isData ? value.data.slice() : undefined;
         if (isData) value.release();

@@ -1,6 +1,6 @@
 /** The thread of a simulated drive: production's calls, each batch of which takes its time to get there and back. */
-import { Answering } from '../../src/drive/thread/answering.js';
-import type { AnswerBatch, RequestBatch, ThreadData } from '../../src/drive/messages.js';
+import { Responder } from '../../src/drive/thread/answering.js';
+import type { ResponseBatch, RequestBatch, ThreadData } from '../../src/drive/messages.js';
 import type { DriveThread } from '../../src/drive/local/thread-link.js';
 import type { Disk } from './disk.js';
 import type { World } from './world.js';
@@ -13,9 +13,9 @@ export function startThread(world: World, disk: () => Disk, data: ThreadData): D
   const toThread = new Line<RequestBatch>(world, `${data.root} is asked`, () =>
     disk().isHung ? undefined : world.chance.between(0.02, 0.5) + disk().slowMs,
   );
-  const toDrive = new Line<AnswerBatch>(world, `${data.root} answers`, () => world.chance.between(0.01, 0.1));
+  const toDrive = new Line<ResponseBatch>(world, `${data.root} answers`, () => world.chance.between(0.01, 0.1));
   world.schedule(0, `${data.root} starts`, () => {
-    const answering = new Answering((write) => setImmediate(() => toDrive.send(write().batch)), data);
+    const answering = new Responder((write) => setImmediate(() => toDrive.send(write().batch)), data);
     toThread.listen((batch) => answering.take(batch));
   });
   return {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { StorageError } from '../../src/base/index.js';
 import { writeQuorum } from '../../src/cluster/index.js';
 import { encodeVersion, withShardIndex, type ObjectVersion, type XlVersionEntry } from '../../src/format/index.js';
-import { decideVersion, requireWriteQuorum, type DriveSays, type Outcome } from '../../src/store/quorum.js';
+import { decideVersion, requireWriteQuorum, type DriveVersions, type Outcome } from '../../src/store/quorum.js';
 
 const uuid = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`;
 
@@ -45,7 +45,7 @@ const failed = (code: StorageError['code']): Outcome<void> => ({ ok: false, erro
 describe('the version that drives agree on', () => {
   const a = objectEntry(4, 2);
   const newer = objectEntry(4, 2, { timeNs: 2000n });
-  const cases: readonly [string, DriveSays[], string | undefined, string][] = [
+  const cases: readonly [string, DriveVersions[], string | undefined, string][] = [
     ['all have it', [[a], [a], [a], [a]], undefined, 'found 1000 on 0,1,2,3'],
     ['half have it, which is k', [[a], [a], 'absent', 'absent'], undefined, 'found 1000 on 0,1'],
     ['half have it, half are away', ['unknown', [a], 'unknown', [a]], undefined, 'found 1000 on 1,3'],
@@ -100,14 +100,15 @@ describe('the version that drives agree on', () => {
 
   it('needs as many drives as the object has data shards, whatever the default of the set', () => {
     const wide = objectEntry(16, 1);
-    const says = (count: number): DriveSays[] => Array.from({ length: 16 }, (_, i) => (i < count ? [wide] : 'unknown'));
+    const says = (count: number): DriveVersions[] =>
+      Array.from({ length: 16 }, (_, i) => (i < count ? [wide] : 'unknown'));
     expect(decideVersion(says(15), undefined).kind).toBe('found');
     expect(decideVersion(says(14), undefined).kind).toBe('unknown');
   });
 
   it('reads an empty object from half of the drives', () => {
     const empty = objectEntry(16, 4, { bytes: 0 });
-    const says = Array.from({ length: 16 }, (_, i): DriveSays => (i < 8 ? [empty] : 'unknown'));
+    const says = Array.from({ length: 16 }, (_, i): DriveVersions => (i < 8 ? [empty] : 'unknown'));
     expect(decideVersion(says, undefined).kind).toBe('found');
   });
 
@@ -135,7 +136,7 @@ describe('the version that drives agree on', () => {
           );
           const more = slots.slice(quorum).filter(() => (chances.next().value as number) % 2 === 0);
           for (const { i } of more) holders.add(i);
-          const says = slots.map((_, i): DriveSays =>
+          const says = slots.map((_, i): DriveVersions =>
             away.has(i)
               ? 'unknown'
               : holders.has(i)
@@ -161,7 +162,7 @@ describe('the version that drives agree on', () => {
           (x, y) => x.chance - y.chance,
         );
         const holders = new Set(slots.slice(0, quorum).map(({ i }) => i));
-        const says = slots.map((_, i): DriveSays =>
+        const says = slots.map((_, i): DriveVersions =>
           (chances.next().value as number) % 3 === 0 ? 'unknown' : holders.has(i) ? [acknowledged] : [old],
         );
         const decision = decideVersion(says, undefined);

@@ -1,12 +1,12 @@
 import {
-  ACCESS_KEY_QUESTION,
+  ACCESS_KEY_PROMPT,
   AdminCommand,
   argument,
   ask,
   EXIT_HELP,
   failWith,
   givenSecret,
-  SECRET_KEY_QUESTION,
+  SECRET_KEY_PROMPT,
   secretFlags,
 } from '../../../src/view/index.js';
 
@@ -35,8 +35,8 @@ export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> 
     const { users } = await this.identities(target);
     const secret = await givenSecret({ ...this.flags, 'secret-key': typed });
     const questions = [
-      ...(user === undefined ? [ACCESS_KEY_QUESTION] : []),
-      ...(secret === undefined ? [SECRET_KEY_QUESTION] : []),
+      ...(user === undefined ? [ACCESS_KEY_PROMPT] : []),
+      ...(secret === undefined ? [SECRET_KEY_PROMPT] : []),
     ];
     const asked = await ask(questions);
     const accessKey = user ?? asked.shift() ?? '';

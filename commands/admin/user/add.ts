@@ -1,12 +1,12 @@
 import {
-  ACCESS_KEY_QUESTION,
+  ACCESS_KEY_PROMPT,
   AdminCommand,
   argument,
   ask,
   EXIT_HELP,
   failWith,
   givenSecret,
-  SECRET_KEY_QUESTION,
+  SECRET_KEY_PROMPT,
   secretFlags,
 } from '../../../src/view/index.js';
 
@@ -45,7 +45,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
 
   async #keys(given: readonly string[]): Promise<readonly string[]> {
     const secret = await givenSecret({ ...this.flags, 'secret-key': given[1] });
-    const questions = [ACCESS_KEY_QUESTION, SECRET_KEY_QUESTION].slice(given.length, secret === undefined ? 2 : 1);
+    const questions = [ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT].slice(given.length, secret === undefined ? 2 : 1);
     return [...given.slice(0, 1), ...(await ask(questions)), ...(secret === undefined ? [] : [secret])];
   }
 }

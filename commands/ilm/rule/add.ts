@@ -7,7 +7,7 @@ import {
   MtsCommand,
   refuseEmptyFlags,
   ruleFlags,
-  ruleWishes,
+  ruleOptions,
 } from '../../../src/view/index.js';
 
 export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
@@ -34,7 +34,7 @@ export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
     refuseEmptyFlags(this.flags, ['prefix', 'tags']);
     const { s3, bucket, key } = asBucket(this.place(target, 'target'));
     const { getLifecycle, putLifecycle, newRule } = await loadLifecycle();
-    const rule = newRule(ruleWishes(this.flags, key));
+    const rule = newRule(ruleOptions(this.flags, key));
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));
     await putLifecycle(s3, bucket, { rules: [...rules, rule] }).catch(failWith('Unable to add this lifecycle rule.'));
     this.say(

@@ -8,7 +8,7 @@ import {
   failWith,
   MtsCommand,
   ruleFlags,
-  ruleWishes,
+  ruleOptions,
 } from '../../../src/view/index.js';
 
 export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
@@ -34,7 +34,7 @@ export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
     const { s3, bucket, key } = asBucket(this.place(target, 'target'));
     const { id, enable, disable } = this.flags;
     if (enable && disable) throw new UsageError('--enable and --disable are mutually exclusive.');
-    const wishes = { ...ruleWishes(this.flags, key), isEnabled: enable || disable ? enable : undefined };
+    const wishes = { ...ruleOptions(this.flags, key), isEnabled: enable || disable ? enable : undefined };
     const { getLifecycle, putLifecycle, changedRule } = await loadLifecycle();
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));
     if (!rules.some((rule) => rule.id === id))

@@ -52,8 +52,8 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
   }
 
   async #showDue(place: RemotePlace, { rules }: Lifecycle): Promise<void> {
-    const { whatIsDue } = await loadLifecycle();
-    const due = await whatIsDue(place, rules, this.signal).catch(
+    const { dueExpirations } = await loadLifecycle();
+    const due = await dueExpirations(place, rules, this.signal).catch(
       failWith('Unable to determine which versions expire next.'),
     );
     if (this.flags.json) for (const one of due.first) this.document(dueObject(one));

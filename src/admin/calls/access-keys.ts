@@ -10,16 +10,24 @@ import {
   sessionPolicyOf,
   tokenClaims,
   updateAccessKey,
-  type AccessKeyFacts,
+  type AccessKeyInfo,
   type Account,
   type Directory,
   type NewAccessKey,
 } from '../../iam/index.js';
 import type { RequestDetails } from '../../s3/index.js';
 import { defineSchema } from '../../schema/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { isEnabledBy, readSealed, sealedJson, textIn, validMembers, wanted, type Members } from '../sealed.js';
+import {
+  isEnabledBy,
+  readSealed,
+  sealedJson,
+  textIn,
+  validMembers,
+  requiredParameter,
+  type Members,
+} from '../sealed.js';
 import { wireTime } from '../wire.js';
 
 /** Where clients expect a time and there is none: for ever. */
@@ -43,18 +51,18 @@ const NEW_KEY = bodySchema([
 ]);
 const KEY_CHANGE = bodySchema(['newPolicy', 'newSecretKey', 'newStatus', 'newName', 'newDescription', 'newExpiration']);
 
-export const createAccessKey = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> =>
-  makeAccessKey(room, request, async (name) => {
+export const createAccessKey = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  issueAccessKey(room, request, async (name) => {
     const isThere = name === room.changes.root || (await room.changes.directory()).users.has(name);
     return isThere ? { user: name, groups: [], claims: {} } : undefined;
   });
 
 /** @param find another user than who asks; undefined where there is none */
-export async function makeAccessKey(
-  { changes, clock }: AdminRoom,
+export async function issueAccessKey(
+  { changes, clock }: AdminContext,
   request: AdminRequest,
   find: (name: string) => Promise<Pick<NewAccessKey, 'user' | 'groups' | 'claims'> | undefined>,
-): Promise<AdminAnswer> {
+): Promise<AdminResponse> {
   const wish = validMembers(NEW_KEY, await readSealed(request));
   const { who } = request;
   const target = textIn(wish, 'targetUser') ?? who.accessKey;
@@ -85,8 +93,8 @@ export async function makeAccessKey(
   return sealedJson(request, { credentials: { accessKey, secretKey, expiration: expirationOf(made) ?? NEVER } });
 }
 
-export async function editAccessKey({ changes, clock }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const accessKey = wanted(request, 'accessKey');
+export async function editAccessKey({ changes, clock }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const accessKey = requiredParameter(request, 'accessKey');
   const wish = validMembers(KEY_CHANGE, await readSealed(request));
   const facts = factsIn(wish, {
     policy: 'newPolicy',
@@ -103,8 +111,8 @@ export async function editAccessKey({ changes, clock }: AdminRoom, request: Admi
   return { empty: 204 };
 }
 
-export async function deleteAccessKey({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const accessKey = wanted(request, 'accessKey');
+export async function deleteAccessKey({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const accessKey = requiredParameter(request, 'accessKey');
   const authorize = (directory: Directory): void => {
     const { parent } = accessKeyOf({ directory }, accessKey);
     if (parent === request.who.user) request.demandForKeysOf(parent, 'RemoveServiceAccount');
@@ -120,23 +128,23 @@ export async function deleteAccessKey({ changes }: AdminRoom, request: AdminRequ
   return { empty: 204 };
 }
 
-export async function serviceAccountInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function serviceAccountInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
-  const account = accessKeyOf({ directory }, wanted(request, 'accessKey'));
+  const account = accessKeyOf({ directory }, requiredParameter(request, 'accessKey'));
   demandToSee(request, account);
   return sealedJson(request, infoOf(directory, account));
 }
 
-export async function temporaryInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function temporaryInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
-  const accessKey = wanted(request, 'accessKey');
+  const accessKey = requiredParameter(request, 'accessKey');
   const account = directory.temporary.get(accessKey);
   if (account === undefined) throw new AdminError('XMinioAdminNoSuchAccessKey');
   return sealedJson(request, infoOf(directory, account));
 }
 
 /** Of either kind. */
-export async function accessKeyInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function accessKeyInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
   const accessKey = request.query.get('accessKey') || request.who.accessKey;
   const account = directory.accessKeys.get(accessKey) ?? directory.temporary.get(accessKey);
@@ -155,7 +163,7 @@ export async function accessKeyInfo({ changes }: AdminRoom, request: AdminReques
   });
 }
 
-export async function listServiceAccounts({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function listServiceAccounts({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const asked = request.query.get('user') ?? '';
   const isOwn = asked === '' || asked === request.who.accessKey || asked === request.who.user;
   request.demandForKeysOf(isOwn ? request.who.user : asked, 'ListServiceAccounts');
@@ -171,7 +179,7 @@ export async function listServiceAccounts({ changes }: AdminRoom, request: Admin
   return sealedJson(request, { accounts: accounts.length === 0 ? null : accounts });
 }
 
-export const listAccessKeys = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const listAccessKeys = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const { changes } = room;
   const { users } = await changes.directory();
   return listKeysOf(room, request, {
@@ -191,12 +199,12 @@ interface KeyHolders {
 }
 
 export async function listKeysOf(
-  { changes }: AdminRoom,
+  { changes }: AdminContext,
   request: AdminRequest,
   { parameter, all, find, shown = (name) => name }: KeyHolders,
-): Promise<AdminAnswer> {
+): Promise<AdminResponse> {
   const { who } = request;
-  const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListWish(request, parameter);
+  const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListOptions(request, parameter);
   const directory = await changes.latest();
   const found = isAll ? all : isOwn ? [who.user] : await Promise.all(named.map(find));
   const lists = found.flatMap((user) => {
@@ -219,7 +227,7 @@ interface KeyListWish {
 }
 
 /** What a list of access keys is asked to have, once it is clear that who asks may see it. */
-export function keyListWish(request: AdminRequest, parameter: string): KeyListWish {
+export function keyListOptions(request: AdminRequest, parameter: string): KeyListWish {
   const { query, who } = request;
   const named = query.pairs.flatMap(([name, value]) => (name === parameter ? [value] : []));
   const isAll = query.get('all') === 'true';
@@ -239,7 +247,10 @@ export function keyListWish(request: AdminRequest, parameter: string): KeyListWi
 }
 
 /** Ends temporary credentials: all of a user, or those of one kind. */
-export async function revokeTokens({ authority, changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function revokeTokens(
+  { authority, changes }: AdminContext,
+  request: AdminRequest,
+): Promise<AdminResponse> {
   const { query, who, rest } = request;
   const isFull = query.get('fullRevoke') === 'true';
   const named = query.get('user') ?? '';
@@ -305,7 +316,7 @@ function infoOf(directory: Directory, account: Account): object {
 function factsIn(
   wish: Members,
   names: Readonly<Record<'policy' | 'secretKey' | 'name' | 'description' | 'expires', string>>,
-): AccessKeyFacts {
+): AccessKeyInfo {
   const expires = textIn(wish, names.expires);
   const ms = expires === undefined ? Number.NaN : Date.parse(expires);
   if (expires !== undefined && Number.isNaN(ms))

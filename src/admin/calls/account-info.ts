@@ -2,11 +2,11 @@
 import { isStorageError } from '../../base/index.js';
 import { bucketQuota, parseTagging, type BucketSettings } from '../../bucket/index.js';
 import { policyOf, policyOfUser } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { wireTime } from '../wire.js';
 import { backendOf } from './info.js';
 
-export async function accountInfo(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function accountInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { who, may } = request;
   const directory = await room.changes.directory();
   const [reports, buckets] = await Promise.all([room.nodes.reports(), room.store.listBuckets()]);

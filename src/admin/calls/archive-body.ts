@@ -1,12 +1,12 @@
 /** Zip archives that admin calls take and give. */
 import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
-import type { AdminAnswer, AdminRequest } from '../context.js';
+import type { AdminResponse, AdminRequest } from '../context.js';
 import { AdminError } from '../errors.js';
 
 /** 100,000 access keys with policies of their own are half of it. */
 const ARCHIVE_BYTES_MAX = 128 * 1024 * 1024;
 
-export const archiveAnswer = (entries: readonly ZipEntry[]): AdminAnswer => ({
+export const archiveResponse = (entries: readonly ZipEntry[]): AdminResponse => ({
   bytes: writeZip(entries),
   contentType: 'application/zip',
 });

@@ -11,18 +11,18 @@ import type { ZipEntry } from '../../zip/index.js';
 import {
   DOCUMENT_BYTES_MAX,
   S3Error,
-  TAKE_DOCUMENT,
+  APPLY_DOCUMENT,
   wholePolicy,
   type SettingsContext,
-  type TakeDocument,
+  type ApplyDocument,
 } from '../../s3/index.js';
 import { xmlDocument } from '../../xml/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { DraftedBuckets } from '../drafted-buckets.js';
 import { AdminError, describeError } from '../errors.js';
 import { parseMembers } from '../sealed.js';
-import { archiveAnswer, readArchiveBody } from './archive-body.js';
-import { keptQuota } from './quota.js';
+import { archiveResponse, readArchiveBody } from './archive-body.js';
+import { quotaDocuments } from './quota.js';
 
 /** Members of a bucket's report, in the order in which clients are used to them. */
 const REPORTED = [
@@ -44,7 +44,7 @@ interface ArchivedFile {
   /** undefined where a bucket has nothing of it. */
   readonly give: (settings: BucketSettings) => Uint8Array | string | undefined;
   /** undefined: it is for people to read. */
-  readonly take?: TakeDocument;
+  readonly take?: ApplyDocument;
   /** Of others only failures are told. */
   readonly reported?: ReportedPart;
   /** Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported. */
@@ -56,8 +56,8 @@ const stored =
   ({ documents }: BucketSettings): Uint8Array | undefined =>
     documents.get(name);
 
-const takeQuota: TakeDocument = async ({ store }, bucket, read) =>
-  store.updateBucket(bucket, keptQuota(parseMembers(await read())));
+const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
+  store.updateBucket(bucket, quotaDocuments(parseMembers(await read())));
 
 /**
  * In the order in which they need each other. MinIO has the first ten, takes what has a place in its report, and passes over the others:
@@ -70,38 +70,38 @@ const FILES: readonly ArchivedFile[] = [
       versioning === 'unversioned'
         ? undefined
         : (documents.get('VersioningConfigXML') ?? NEW_VERSIONING_DOCUMENTS[versioning]),
-    take: TAKE_DOCUMENT.VersioningConfigXML,
+    take: APPLY_DOCUMENT.VersioningConfigXML,
     reported: 'versioning',
   },
   {
     name: 'object-lock.xml',
     give: ({ objectLockEnabled, documents }) =>
       objectLockEnabled ? (documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT) : undefined,
-    take: TAKE_DOCUMENT.ObjectLockConfigXML,
+    take: APPLY_DOCUMENT.ObjectLockConfigXML,
     reported: 'olock',
   },
-  { name: 'policy.json', give: stored('PolicyConfigJSON'), take: TAKE_DOCUMENT.PolicyConfigJSON, reported: 'policy' },
+  { name: 'policy.json', give: stored('PolicyConfigJSON'), take: APPLY_DOCUMENT.PolicyConfigJSON, reported: 'policy' },
   {
     name: 'notification.xml',
     give: ({ documents }) => documents.get('NotificationConfigXML') ?? xmlDocument('NotificationConfiguration', ''),
-    take: TAKE_DOCUMENT.NotificationConfigXML,
+    take: APPLY_DOCUMENT.NotificationConfigXML,
     reported: 'notification',
     needsSetup: true,
   },
   {
     name: 'lifecycle.xml',
     give: stored('LifecycleConfigXML'),
-    take: TAKE_DOCUMENT.LifecycleConfigXML,
+    take: APPLY_DOCUMENT.LifecycleConfigXML,
     reported: 'lifecycle',
   },
   {
     name: 'bucket-encryption.xml',
     give: stored('EncryptionConfigXML'),
-    take: TAKE_DOCUMENT.EncryptionConfigXML,
+    take: APPLY_DOCUMENT.EncryptionConfigXML,
     reported: 'sse',
     needsSetup: true,
   },
-  { name: 'tagging.xml', give: stored('TaggingConfigXML'), take: TAKE_DOCUMENT.TaggingConfigXML, reported: 'tagging' },
+  { name: 'tagging.xml', give: stored('TaggingConfigXML'), take: APPLY_DOCUMENT.TaggingConfigXML, reported: 'tagging' },
   {
     name: 'quota.json',
     give: ({ documents }) => JSON.stringify(bucketQuota(documents.get('QuotaConfigJSON'))),
@@ -110,27 +110,27 @@ const FILES: readonly ArchivedFile[] = [
   },
   { name: 'replication.xml', give: stored('ReplicationConfigXML') },
   { name: 'bucket-targets.json', give: () => '<BucketTargets></BucketTargets>' },
-  { name: 'cors.xml', give: stored('CorsConfigXML'), take: TAKE_DOCUMENT.CorsConfigXML, reported: 'cors' },
+  { name: 'cors.xml', give: stored('CorsConfigXML'), take: APPLY_DOCUMENT.CorsConfigXML, reported: 'cors' },
   // MinIO takes no policy with a word on services in it, and would lose what users may do.
   {
     name: 'policy-with-services.json',
     give: (settings) => (settings.documents.has('ServicePolicyJSON') ? wholePolicy(settings) : undefined),
-    take: TAKE_DOCUMENT.PolicyConfigJSON,
+    take: APPLY_DOCUMENT.PolicyConfigJSON,
   },
   {
     name: 'ownership-controls.xml',
     give: stored('OwnershipControlsXML'),
-    take: TAKE_DOCUMENT.OwnershipControlsXML,
+    take: APPLY_DOCUMENT.OwnershipControlsXML,
   },
-  { name: 'public-access-block.xml', give: stored('PublicAccessBlockXML'), take: TAKE_DOCUMENT.PublicAccessBlockXML },
+  { name: 'public-access-block.xml', give: stored('PublicAccessBlockXML'), take: APPLY_DOCUMENT.PublicAccessBlockXML },
   // Its target must have said in its policy that it takes them.
-  { name: 'logging.xml', give: stored('LoggingConfigXML'), take: TAKE_DOCUMENT.LoggingConfigXML, needsSetup: true },
+  { name: 'logging.xml', give: stored('LoggingConfigXML'), take: APPLY_DOCUMENT.LoggingConfigXML, needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);
 
-export async function exportBuckets({ store }: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
+export async function exportBuckets({ store }: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const wanted = query.get('bucket') ?? '';
-  if (wanted !== '') return archiveAnswer(filesOf(wanted, await store.bucketSettings(wanted)));
+  if (wanted !== '') return archiveResponse(filesOf(wanted, await store.bucketSettings(wanted)));
   const entries: ZipEntry[] = [];
   for (const { name } of await store.listBuckets()) {
     try {
@@ -140,7 +140,7 @@ export async function exportBuckets({ store }: AdminRoom, { query }: AdminReques
       if (!isStorageError(error, 'bucket-not-found')) throw error;
     }
   }
-  return archiveAnswer(entries);
+  return archiveResponse(entries);
 }
 
 function filesOf(bucket: string, settings: BucketSettings): ZipEntry[] {
@@ -154,7 +154,7 @@ function filesOf(bucket: string, settings: BucketSettings): ZipEntry[] {
  * Validates all files first, then creates missing buckets and writes their settings. A bucket with a refused file is left
  * as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access block.
  */
-export async function importBuckets(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function importBuckets(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { kms, region, events, store } = room;
   const report = new ImportReport();
   const archive = archivedBuckets(await readArchiveBody(request), request.query.get('bucket') ?? '', report);

@@ -4,11 +4,15 @@ import { storageClasses } from '../../cluster/index.js';
 import { nameOf, Settings, type Place, type StoredSettings } from '../../config/index.js';
 import { tryTarget } from '../../events/index.js';
 import { externalAuthorizer, openSources, sourceSettings } from '../../iam/index.js';
-import type { AdminRoom } from '../context.js';
+import type { AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 
 /** Throws XMinioConfigError where the server could not do what is set in one of these places. */
-export async function checkSettings(room: AdminRoom, stored: StoredSettings, places: readonly Place[]): Promise<void> {
+export async function checkSettings(
+  room: AdminContext,
+  stored: StoredSettings,
+  places: readonly Place[],
+): Promise<void> {
   const settings = new Settings(room.environment, stored);
   try {
     for (const place of places) {
@@ -27,7 +31,7 @@ export async function checkSettings(room: AdminRoom, stored: StoredSettings, pla
   }
 }
 
-function checkClasses({ deployment }: AdminRoom, settings: Settings): void {
+function checkClasses({ deployment }: AdminContext, settings: Settings): void {
   storageClasses({
     setSizes: deployment.pools.map(({ sets }) => sets[0]?.size ?? 1),
     standard: settings.chosen('storage_class.standard'),
@@ -35,7 +39,7 @@ function checkClasses({ deployment }: AdminRoom, settings: Settings): void {
   });
 }
 
-async function checkSource(room: AdminRoom, settings: Settings, place: Place): Promise<void> {
+async function checkSource(room: AdminContext, settings: Settings, place: Place): Promise<void> {
   const faults: string[] = [];
   const { providers, ldap } = openSources(sourceSettings(settings), {
     region: room.region,
@@ -50,7 +54,7 @@ async function checkSource(room: AdminRoom, settings: Settings, place: Place): P
 }
 
 /** Tried now, since nobody would look for its fault when events do not come. */
-async function checkTarget({ authorities }: AdminRoom, settings: Settings, place: Place): Promise<void> {
+async function checkTarget({ authorities }: AdminContext, settings: Settings, place: Place): Promise<void> {
   try {
     await tryTarget(settings, place.subsystem.name, place.target, authorities);
   } catch (error) {

@@ -17,16 +17,16 @@ import {
   type StoredSettings,
   type Subsystem,
 } from '../../config/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { readSealedText, sealedJson, sealedText, wanted } from '../sealed.js';
+import { readSealedText, sealedJson, sealedText, requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
 import { checkSettings } from './checked-settings.js';
 
 const IDLE = 'stored for MinIO only: mts ignores it';
 
 /** All subsystems, or the settings of one, by their names or by those that they have in the environment. */
-export function describeSettings(_room: AdminRoom, { query }: AdminRequest): AdminAnswer {
+export function describeSettings(_room: AdminContext, { query }: AdminRequest): AdminResponse {
   const name = query.get('subSys') ?? '';
   if (name === '') {
     const keysHelp = (SUBSYSTEMS as readonly Subsystem[])
@@ -76,7 +76,7 @@ function describe({ meaning, default: value, isIdle, key }: Setting): string {
 }
 
 /** Of a subsystem with all its targets, or of one of them. */
-export async function showSettings(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function showSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = request.query.get('key') ?? '';
   const settings = await latest(room);
   const { subsystem, target } = refusing(() => placeNamed(name));
@@ -86,27 +86,27 @@ export async function showSettings(room: AdminRoom, request: AdminRequest): Prom
   return sealedText(request, shown.map((one) => shownTarget(settings, { subsystem, target: one })).join(''));
 }
 
-export async function setSettings(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function setSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
   return changed(await edit(room, (stored) => setLines(stored, text), text));
 }
 
-export async function resetSettings(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function resetSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
   return changed(await edit(room, (stored) => resetLines(stored, text)));
 }
 
 /** With secrets, so that another server can be given it. */
-export const exportSettings = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> =>
+export const exportSettings = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
   sealedText(request, exportedLines(await latest(room)));
 
 /** What is not in it has its default again. */
-export async function importSettings(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function importSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
   return changed(await edit(room, () => setLines({}, text), text));
 }
 
-export async function listHistory({ settings }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function listHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const count = request.query.get('count') ?? '';
   if (!/^-?\d{1,9}$/.test(count)) throw new AdminError('XMinioAdminInvalidArgument', '"count" must be a number.');
   const changes = await settings.history(Number(count));
@@ -118,8 +118,8 @@ export async function listHistory({ settings }: AdminRoom, request: AdminRequest
   );
 }
 
-export async function restoreFromHistory(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const id = wanted(request, 'restoreId');
+export async function restoreFromHistory(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const id = requiredParameter(request, 'restoreId');
   const text = await room.settings.pastText(id);
   if (text === undefined)
     throw new AdminError('XMinioConfigError', `The configuration history has no entry ${id.slice(0, 100)} to restore.`);
@@ -128,16 +128,16 @@ export async function restoreFromHistory(room: AdminRoom, request: AdminRequest)
   return changed(done);
 }
 
-export async function clearHistory({ settings }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const id = wanted(request, 'restoreId');
+export async function clearHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const id = requiredParameter(request, 'restoreId');
   await (id === 'all' ? settings.forgetAll() : settings.forget(id));
   return { empty: 200 };
 }
 
-const latest = async ({ environment, settings }: AdminRoom): Promise<Settings> =>
+const latest = async ({ environment, settings }: AdminContext): Promise<Settings> =>
   new Settings(environment, await settings.read());
 
-async function edit(room: AdminRoom, make: (stored: StoredSettings) => Edit, typed?: string): Promise<Edit> {
+async function edit(room: AdminContext, make: (stored: StoredSettings) => Edit, typed?: string): Promise<Edit> {
   let done: Edit | undefined;
   await room.settings.change(async (stored) => {
     done = refusing(() => make(stored));
@@ -149,7 +149,7 @@ async function edit(room: AdminRoom, make: (stored: StoredSettings) => Edit, typ
 }
 
 /** Says whether it counts already, and what of it counts nowhere here. */
-function changed({ places, idle }: Edit): AdminAnswer {
+function changed({ places, idle }: Edit): AdminResponse {
   const isLive = places.every(({ subsystem }) => subsystemNamed(subsystem.name)?.isLive === true);
   return {
     empty: 200,

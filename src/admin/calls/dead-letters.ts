@@ -2,14 +2,14 @@
 import { shortened } from '../../base/index.js';
 import type { ListedDeadLetter } from '../../events/index.js';
 import type { NodeResults } from '../cluster-dead-letters.js';
-import type { AdminAnswer, AdminCall, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminCall, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { wireTime } from '../wire.js';
 
 const PAGE_SIZE = 100;
 const IDS_MAX = 200;
 
-export async function listDeadLetters({ deadLetters }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function listDeadLetters({ deadLetters }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const target = targetOf(request);
   const listed = await deadLetters.list({ target, after: request.query.get('after') ?? '', limit: PAGE_SIZE });
   requireTarget(target, listed);

@@ -1,9 +1,9 @@
 /** `mts/former-root`: the root user had other keys, and what lies on the drives under those is to open with his of now. */
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealed, textIn } from '../sealed.js';
 
-export async function adoptFormerRoot(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function adoptFormerRoot(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   if (!request.who.isOwner)
     throw new AdminError('XMinioAdminInvalidArgument', 'Only the root user can perform this operation.');
   const members = await readSealed(request);

@@ -1,16 +1,16 @@
 /** Groups: `groups`, `group`, `update-group-members`, `set-group-status`. */
 import { joinGroup, knownGroup, leaveGroup, setGroupStatus } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { isEnabledBy, readPlain, textIn, textsIn, wanted } from '../sealed.js';
+import { isEnabledBy, readPlain, textIn, textsIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
-export async function listGroups({ changes }: AdminRoom): Promise<AdminAnswer> {
+export async function listGroups({ changes }: AdminContext): Promise<AdminResponse> {
   return { json: [...(await changes.directory()).groups.keys()].sort() };
 }
 
-export async function groupInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'group');
+export async function groupInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'group');
   const directory = await changes.directory();
   const { isEnabled, members, updatedAt } = knownGroup({ directory }, name);
   const policy = directory.groupAttachments.get(name)?.policies.join(',') ?? '';
@@ -18,7 +18,7 @@ export async function groupInfo({ changes }: AdminRoom, request: AdminRequest): 
 }
 
 /** Adds members, and makes the group where there is none; removes members, and without any the group. */
-export async function updateMembers({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function updateMembers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const update = await readPlain(request);
   const group = textIn(update, 'group');
   if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The group name is missing.');
@@ -30,9 +30,9 @@ export async function updateMembers({ changes }: AdminRoom, request: AdminReques
   return { empty: 200 };
 }
 
-export async function setStatusOfGroup({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const group = wanted(request, 'group');
-  const isEnabled = isEnabledBy(wanted(request, 'status'));
+export async function setStatusOfGroup({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const group = requiredParameter(request, 'group');
+  const isEnabled = isEnabledBy(requiredParameter(request, 'status'));
   await changes.make((draft) => setGroupStatus(draft, group, isEnabled));
   return { empty: 200 };
 }

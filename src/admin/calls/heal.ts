@@ -2,17 +2,17 @@
 import { defineSchema } from '../../schema/index.js';
 import type { HealDriveState, HealTarget } from '../../store/index.js';
 import { clientOf } from '../../net/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import type { HealSequences, NumberedItem, SequenceOptions, SequenceStart, SequenceStatus } from '../heal-sequences.js';
-import type { HealQuestion, NodeReport } from '../node-report.js';
+import type { HealQuery, NodeReport } from '../node-report.js';
 import { parseMembers, validMembers } from '../sealed.js';
 import { startHeal } from '../start-heal.js';
 import { wireDrive, wireTime } from '../wire.js';
 
 const SETTINGS_SIZE_MAX = 64 * 1024;
 
-export async function heal(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function heal(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { query } = request;
   const token = query.get('clientToken') ?? '';
   const isForcedStart = query.has('forceStart');
@@ -44,7 +44,7 @@ export async function heal(room: AdminRoom, request: AdminRequest): Promise<Admi
 }
 
 /** Any node answers for a heal, also one that another node runs. */
-async function here<T>(ask: () => Promise<T> | T, room: AdminRoom, question: HealQuestion): Promise<T> {
+async function here<T>(ask: () => Promise<T> | T, room: AdminContext, question: HealQuery): Promise<T> {
   try {
     return await ask();
   } catch (error) {
@@ -161,13 +161,13 @@ function wireItem({ id, item }: NumberedItem): object {
   };
 }
 
-function sequencesOf({ sequences }: AdminRoom): HealSequences {
+function sequencesOf({ sequences }: AdminContext): HealSequences {
   if (sequences === undefined)
     throw new AdminError('XMinioAdminVersionMismatch', 'Healing is not supported on a single-drive deployment.');
   return sequences;
 }
 
-export async function backgroundHealStatus(room: AdminRoom): Promise<AdminAnswer> {
+export async function backgroundHealStatus(room: AdminContext): Promise<AdminResponse> {
   sequencesOf(room);
   const reports = await room.nodes.reports();
   const offline = reports.filter(({ state }) => state !== 'online').map(({ endpoint }) => endpoint);
@@ -213,19 +213,19 @@ function wireSet(poolIndex: number, setIndex: number, reports: readonly NodeRepo
   };
 }
 
-function parityNames({ deployment }: AdminRoom): { standard: number; reduced: number } {
+function parityNames({ deployment }: AdminContext): { standard: number; reduced: number } {
   const set = deployment.pools[0]?.sets[0];
   return { standard: set?.defaultParity ?? 0, reduced: set?.reducedParity ?? 0 };
 }
 
-export async function listQuarantine(room: AdminRoom): Promise<AdminAnswer> {
+export async function listQuarantine(room: AdminContext): Promise<AdminResponse> {
   const items = await room.healing.quarantine.list();
   return {
     json: items.map(({ quarantinedMs, ...item }) => ({ ...item, quarantined: wireTime(quarantinedMs) })),
   };
 }
 
-export async function restoreQuarantined(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function restoreQuarantined(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const id = request.query.get('id') ?? '';
   const known = await room.healing.quarantine.list();
   if (!known.some((item) => item.id === id)) throw new AdminError('XMinioAdminNoSuchQuarantineItem');
@@ -233,7 +233,7 @@ export async function restoreQuarantined(room: AdminRoom, request: AdminRequest)
   return { json: { id } };
 }
 
-export async function emptyQuarantine(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function emptyQuarantine(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const olderThanMs = Number(request.query.get('olderThanMs') ?? Number.NaN);
   if (!Number.isFinite(olderThanMs) || olderThanMs < 0)
     throw new AdminError('XMinioAdminInvalidArgument', 'olderThanMs must be a number of milliseconds.');

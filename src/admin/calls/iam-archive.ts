@@ -11,25 +11,25 @@ import {
   type IdentityArchive,
   type Imported,
 } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, type AdminErrorCode } from '../errors.js';
-import { archiveAnswer, readArchiveBody } from './archive-body.js';
+import { archiveResponse, readArchiveBody } from './archive-body.js';
 
 const FOLDER = 'iam-assets';
 /** Older MinIO releases export the group mappings a second time under this name. */
 const REDUNDANT_FILE = 'stsgroup_mappings.json';
 
-export async function exportIam({ changes }: AdminRoom): Promise<AdminAnswer> {
+export async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
   const archive = exportIdentities(await changes.directory());
   const entries = ARCHIVE_KINDS.map((kind) => ({
     name: `${FOLDER}/${kind}.json`,
     bytes: Buffer.from(JSON.stringify(archive[kind])),
   }));
-  return archiveAnswer(entries);
+  return archiveResponse(entries);
 }
 
 /** Says what became of each entry. */
-export async function importIam(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function importIam(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const all = await take(room, request);
   const listed = (isMeant: (entry: Imported) => boolean, form: (entry: Imported) => unknown): object => {
     const lists: Record<string, unknown[]> = {};
@@ -47,7 +47,7 @@ export async function importIam(room: AdminRoom, request: AdminRequest): Promise
 }
 
 /** As older clients ask, who hear nothing of single entries: one that cannot be taken in fails the call. */
-export async function importIamSilently(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function importIamV1(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const failed = (await take(room, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };
   const { failure } = failed.outcome as { readonly failure: string };
@@ -76,7 +76,7 @@ const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
   error: typeof outcome === 'object' ? outcome.failure : '',
 });
 
-async function take({ changes }: AdminRoom, request: AdminRequest): Promise<readonly Imported[]> {
+async function take({ changes }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
   const archive = readArchive(await readArchiveBody(request));
   return changes.make((draft) => importIdentities(draft, archive));
 }

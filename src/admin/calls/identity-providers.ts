@@ -10,7 +10,7 @@ import {
   type Place,
   type SettingName,
 } from '../../config/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealedText, sealedJson } from '../sealed.js';
 import { checkSettings } from './checked-settings.js';
@@ -39,7 +39,7 @@ function askedBy({ rest }: AdminRequest): Asked {
 }
 
 /** All of a type, or what is set for one. */
-export async function showProviders(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function showProviders(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { type, name, place } = askedBy(request);
   const settings = new Settings(room.environment, await room.settings.read());
   const { providers, ldap } = room.authority.sources();
@@ -79,10 +79,12 @@ function saidOf(
   });
 }
 
-export const addProvider = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => put(room, request, true);
-export const editProvider = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => put(room, request, false);
+export const addProvider = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  put(room, request, true);
+export const editProvider = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  put(room, request, false);
 
-async function put(room: AdminRoom, request: AdminRequest, isNew: boolean): Promise<AdminAnswer> {
+async function put(room: AdminContext, request: AdminRequest, isNew: boolean): Promise<AdminResponse> {
   const { type, place } = askedBy(request);
   const { target } = place;
   const text = (await readSealedText(request)).replace(/\s*\n\s*/g, ' ');
@@ -110,7 +112,7 @@ async function put(room: AdminRoom, request: AdminRequest, isNew: boolean): Prom
   return { empty: 200 };
 }
 
-export async function removeProvider(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function removeProvider(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { type, name, place } = askedBy(request);
   await room.settings.change((stored) => {
     const settings = new Settings(room.environment, stored);

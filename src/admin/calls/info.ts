@@ -2,12 +2,12 @@
 import { arnOf } from '../../bucket/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../store/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { DriveReport, NodeReport } from '../node-report.js';
 import { wireDrive, wireTime } from '../wire.js';
 import { kmsServers } from './kms.js';
 
-export async function serverInfo(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function serverInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const [reports, buckets, kmsStatus, warnings] = await Promise.all([
     room.nodes.reports(),
     room.store.listBuckets().catch(() => undefined),
@@ -17,7 +17,7 @@ export async function serverInfo(room: AdminRoom, request: AdminRequest): Promis
   ]);
   const counted = room.healing.usage();
   const usage = totalUsage(counted);
-  const uncounted = counted.lastUpdateMs === undefined && { error: "object usage has not been calculated yet" };
+  const uncounted = counted.lastUpdateMs === undefined && { error: 'object usage has not been calculated yet' };
   const drives = reports.flatMap((report) => report.drives);
   return {
     json: {
@@ -102,7 +102,7 @@ function records(reports: readonly NodeReport[]): object {
   return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
 }
 
-function server(room: AdminRoom, request: AdminRequest, report: NodeReport, reports: readonly NodeReport[]): object {
+function server(room: AdminContext, request: AdminRequest, report: NodeReport, reports: readonly NodeReport[]): object {
   const withMetrics = request.query.get('metrics') === 'true';
   const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
   const { process, drives, heals } = report;
@@ -146,16 +146,16 @@ function server(room: AdminRoom, request: AdminRequest, report: NodeReport, repo
 }
 
 /** A server that is alone calls itself what the client calls it: clients build URLs from the name. */
-function nameOf(room: AdminRoom, request: AdminRequest, endpoint: string): string {
+function nameOf(room: AdminContext, request: AdminRequest, endpoint: string): string {
   return room.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
 }
 
-function parities({ deployment }: AdminRoom): { standardSCParity: number; rrSCParity: number } {
+function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
   const [first] = allSets(deployment);
   return { standardSCParity: first?.defaultParity ?? 0, rrSCParity: first?.reducedParity ?? 0 };
 }
 
-function pools({ deployment }: AdminRoom, drives: readonly DriveReport[], usage: Totals): object {
+function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usage: Totals): object {
   const share = evenly(allSets(deployment).length);
   const ofSet = (set: ErasureSet): object => {
     const own = drives.filter(({ poolIndex, setIndex }) => poolIndex === set.poolIndex && setIndex === set.setIndex);
@@ -184,7 +184,7 @@ const evenly =
   (total: number): number =>
     Math.round(total / Math.max(1, setCount));
 
-export async function storageInfo(room: AdminRoom): Promise<AdminAnswer> {
+export async function storageInfo(room: AdminContext): Promise<AdminResponse> {
   const reports = await room.nodes.reports();
   const heals = reports.flatMap((report) => report.heals);
   return {
@@ -199,7 +199,7 @@ export async function storageInfo(room: AdminRoom): Promise<AdminAnswer> {
   };
 }
 
-export function backendOf(room: AdminRoom, reports: readonly NodeReport[]): object {
+export function backendOf(room: AdminContext, reports: readonly NodeReport[]): object {
   const perPool = <T>(of: (set: ErasureSet) => T): T[] =>
     room.deployment.pools.flatMap((pool) => pool.sets.slice(0, 1).map(of));
   const byHost = (isOnline: boolean): Record<string, number> =>
@@ -226,7 +226,7 @@ export function backendOf(room: AdminRoom, reports: readonly NodeReport[]): obje
   };
 }
 
-export async function dataUsageInfo(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function dataUsageInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const usage = room.healing.usage();
   const totals = totalUsage(usage);
   const buckets = [...usage.buckets];
@@ -247,7 +247,7 @@ export async function dataUsageInfo(room: AdminRoom, request: AdminRequest): Pro
   };
 }
 
-async function capacityOf(room: AdminRoom): Promise<object> {
+async function capacityOf(room: AdminContext): Promise<object> {
   const spaces = (await room.nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
   return {
     capacity: sum(spaces.map(({ totalBytes }) => totalBytes)),

@@ -7,14 +7,14 @@ import { allSets } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { sealChunks } from '../../wire/index.js';
 import { writeZip } from '../../zip/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 
 const FORM_SIZE_MAX = 64 * 1024;
 /** Files of all drives together: the answer is made in memory. */
 const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 
-export async function inspectData(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function inspectData(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
   if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify a volume and a file.');
   const files = await Promise.all(drivesOf(room).map((drive) => readFrom(drive, volume, file)));
@@ -47,7 +47,7 @@ async function wantedFile(request: AdminRequest): Promise<{ readonly volume: str
 }
 
 /** All drives that were given, those without a place too: their identity is what is asked for. */
-function drivesOf({ statuses, deployment }: AdminRoom): Drive[] {
+function drivesOf({ statuses, deployment }: AdminContext): Drive[] {
   const all = [
     ...statuses().flatMap(({ drive }) => drive ?? []),
     ...allSets(deployment).flatMap((set) => set.drives.flatMap((drive) => drive ?? [])),

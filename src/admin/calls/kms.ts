@@ -1,17 +1,17 @@
 /** The keys of the KMS: whether they work, which there are, and new ones. */
 import { matchesWildcard } from '../../base/index.js';
 import { requireKms } from '../../content/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
-import { wanted } from '../sealed.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import { requiredParameter } from '../sealed.js';
 
-export async function kmsStatus(room: AdminRoom): Promise<AdminAnswer> {
+export async function kmsStatus(room: AdminContext): Promise<AdminResponse> {
   const kms = requireKms(room.kms);
   const endpoints = [...(await kms.status())].map(([endpoint, fault]) => [endpoint, wordFor(fault)] as const);
   return { json: { name: kms.name, 'default-key-id': kms.defaultKey, endpoints: Object.fromEntries(endpoints) } };
 }
 
 /** As `admin info` has it: undefined where there is no KMS. */
-export async function kmsServers({ kms }: AdminRoom): Promise<readonly object[] | undefined> {
+export async function kmsServers({ kms }: AdminContext): Promise<readonly object[] | undefined> {
   const servers = kms && [...(await kms.status())];
   return servers?.map(([endpoint, fault]) => ({
     status: wordFor(fault),
@@ -23,7 +23,7 @@ export async function kmsServers({ kms }: AdminRoom): Promise<readonly object[] 
 const wordFor = (fault: string | undefined): string => (fault === undefined ? 'online' : 'offline');
 
 /** Seals something with the key, and opens it again. */
-export async function keyStatus(room: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
+export async function keyStatus(room: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const kms = requireKms(room.kms);
   const keyName = query.get('key-id') || kms.defaultKey;
   const { sealing, opening } = await kms.check(keyName);
@@ -36,7 +36,7 @@ export async function keyStatus(room: AdminRoom, { query }: AdminRequest): Promi
   };
 }
 
-export async function listKeys(room: AdminRoom, { query, may }: AdminRequest): Promise<AdminAnswer> {
+export async function listKeys(room: AdminContext, { query, may }: AdminRequest): Promise<AdminResponse> {
   const names = await requireKms(room.kms).listKeys();
   const pattern = query.get('pattern') || '*';
   return {
@@ -46,7 +46,7 @@ export async function listKeys(room: AdminRoom, { query, may }: AdminRequest): P
   };
 }
 
-export async function createKey(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  await requireKms(room.kms).createKey(wanted(request, 'key-id'));
+export async function createKey(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  await requireKms(room.kms).createKey(requiredParameter(request, 'key-id'));
   return { empty: 200 };
 }

@@ -1,18 +1,18 @@
 /** Policies and access keys of users and groups of an LDAP directory, who are named as the directory or they themselves do. */
 import { StorageError } from '../../base/index.js';
 import { holdersOf, normalName, readableName, type Directory, type LdapSource } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { listKeysOf, makeAccessKey } from './access-keys.js';
-import { answerEntities, associate, ATTACH, DETACH } from './policies.js';
+import { listKeysOf, issueAccessKey } from './access-keys.js';
+import { entitiesResponse, associate, ATTACH, DETACH } from './policies.js';
 
-function ldapOf({ authority }: AdminRoom): LdapSource {
+function ldapOf({ authority }: AdminContext): LdapSource {
   const { ldap } = authority.sources();
   if (ldap === undefined) throw new AdminError('XMinioLDAPNotEnabled');
   return ldap;
 }
 
-export const attachToOutsider = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const attachToExternalUser = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
   return associate(room, request, ATTACH, async (named) => {
     if ('user' in named) return { outsider: (await ldap.userNamed(named.user)) ?? nobody('user', named.user) };
@@ -21,7 +21,7 @@ export const attachToOutsider = (room: AdminRoom, request: AdminRequest): Promis
 };
 
 /** Who has left the directory can still be named by his entry. */
-export const detachFromOutsider = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const detachFromExternalUser = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
   return associate(room, request, DETACH, async (named) => {
     if ('group' in named) return { outsideGroup: normalName(named.group) ?? nobody('group', named.group) };
@@ -37,10 +37,10 @@ function nobody(kind: 'user' | 'group', name: string): never {
   );
 }
 
-export const outsideEntities = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const externalEntities = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
   const directory = await room.changes.directory();
-  return answerEntities(room, request, {
+  return entitiesResponse(room, request, {
     ofUser: async (name) => {
       const known = await ldap.lookUp(name);
       const user = known?.user ?? normalName(name) ?? name;
@@ -65,12 +65,12 @@ function ofGroup(directory: Directory, group: string): object[] {
   return policies.length === 0 ? [] : [{ group: readableName(group), policies }];
 }
 
-export const createOutsidersKey = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const createExternalUserKey = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
-  return makeAccessKey(room, request, (name) => ldap.lookUp(name));
+  return issueAccessKey(room, request, (name) => ldap.lookUp(name));
 };
 
-export const listOutsidersKeys = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const listExternalUserKeys = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
   const { outsiderAttachments, accessKeys, temporary } = await room.changes.directory();
   const parents = [...accessKeys.values(), ...temporary.values()].map(({ parent }) => parent);

@@ -1,14 +1,14 @@
 /** Access keys and temporary credentials of users of OpenID providers: what the provider said of them is in their tokens. */
 import { MAIN_TARGET } from '../../config/index.js';
 import { tokenClaims, type Account, type Claims, type OpenIdSource } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { sealedJson } from '../sealed.js';
-import { keyListWish, wireKeys } from './access-keys.js';
+import { keyListOptions, wireKeys } from './access-keys.js';
 
-export async function listProvidersKeys(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function listProvidersKeys(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { providers } = room.authority.sources();
-  const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListWish(request, 'users');
+  const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListOptions(request, 'users');
   const { query, who } = request;
   const asked = query.get('allConfigs') === 'true' ? [...providers.keys()] : [query.get('configName') || MAIN_TARGET];
   const { accessKeys, temporary } = await room.changes.latest();

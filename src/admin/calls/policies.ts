@@ -10,14 +10,14 @@ import {
   setPolicies,
   type Directory,
   type Draft,
-  type Holder,
+  type PolicyHolder,
 } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { parseMembers, readPlainBytes, readSealed, sealedJson, textIn, textsIn, wanted } from '../sealed.js';
+import { parseMembers, readPlainBytes, readSealed, sealedJson, textIn, textsIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
-export async function listPolicies({ changes }: AdminRoom, { query }: AdminRequest): Promise<AdminAnswer> {
+export async function listPolicies({ changes }: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
   const bucket = query.get('bucket');
   const named = directory.policyNames.map((name) => [name, policyOf({ directory }, name)] as const);
@@ -25,16 +25,16 @@ export async function listPolicies({ changes }: AdminRoom, { query }: AdminReque
   return { json: Object.fromEntries(wantedOnes.map(([name, { document }]) => [name, document])) };
 }
 
-export async function policyInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'name');
+export async function policyInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'name');
   const { document, createdAt, updatedAt } = policyOf({ directory: await changes.directory() }, name);
   const dates = { ...(createdAt && { CreateDate: createdAt }), ...(updatedAt && { UpdateDate: updatedAt }) };
   const value = request.query.get('v') === '2' ? { PolicyName: name, Policy: document, ...dates } : document;
   return { bytes: Buffer.from(JSON.stringify(value, null, 1)), contentType: 'application/json' };
 }
 
-export async function addPolicy({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'name');
+export async function addPolicy({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'name');
   const document = await readPlainBytes(request);
   // A syntax error has another error code than an invalid policy.
   parseMembers(document);
@@ -45,41 +45,41 @@ export async function addPolicy({ changes }: AdminRoom, request: AdminRequest): 
   return { empty: 200 };
 }
 
-export async function deletePolicy({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'name');
+export async function deletePolicy({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'name');
   await changes.make((draft) => removePolicy(draft, name));
   return { empty: 200 };
 }
 
 /** The old form: a list in place of all that were attached. */
-export async function replacePolicies({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'userOrGroup');
+export async function replacePolicies({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'userOrGroup');
   const holder = request.query.get('isGroup') === 'true' ? { group: name } : { user: name };
   await changes.make((draft) => setPolicies(draft, holder, request.query.get('policyName') ?? ''));
   return { empty: 200 };
 }
 
-export const attachPolicy = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> =>
+export const attachPolicy = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
   associate(room, request, ATTACH, (holder) => holder);
 
-export const detachPolicy = (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> =>
+export const detachPolicy = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
   associate(room, request, DETACH, (holder) => holder);
 
 interface Association {
   /** Of the answer, for the policies that were not so before. */
   readonly member: string;
-  readonly change: (draft: Draft, holder: Holder, names: readonly string[]) => Promise<readonly string[]>;
+  readonly change: (draft: Draft, holder: PolicyHolder, names: readonly string[]) => Promise<readonly string[]>;
 }
 export const ATTACH: Association = { member: 'policiesAttached', change: attachPolicies };
 export const DETACH: Association = { member: 'policiesDetached', change: detachPolicies };
 
 /** @param find who is meant by a name */
 export async function associate(
-  { changes }: AdminRoom,
+  { changes }: AdminContext,
   request: AdminRequest,
   { member, change }: Association,
-  find: (named: { readonly user: string } | { readonly group: string }) => Holder | Promise<Holder>,
-): Promise<AdminAnswer> {
+  find: (named: { readonly user: string } | { readonly group: string }) => PolicyHolder | Promise<PolicyHolder>,
+): Promise<AdminResponse> {
   const wish = await readSealed(request);
   const [user, group, names] = [textIn(wish, 'user'), textIn(wish, 'group'), textsIn(wish, 'policies')];
   if ((user === undefined) === (group === undefined) || names.length === 0)
@@ -91,9 +91,9 @@ export async function associate(
   return sealedJson(request, { [member]: changed, updatedAt });
 }
 
-export const policyEntities = async (room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> => {
+export const policyEntities = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const directory = await room.changes.directory();
-  return answerEntities(room, request, {
+  return entitiesResponse(room, request, {
     ofUser: (user) => Promise.resolve(ofUser(directory, user)),
     ofGroup: (group) => ofGroup(directory, group),
     holdersOf: (policy) => holdersOf({ directory }, policy),
@@ -107,7 +107,11 @@ interface Entities {
 }
 
 /** Who has which policies: of the users, groups and policies that are named, or by all policies. */
-export async function answerEntities(room: AdminRoom, request: AdminRequest, entities: Entities): Promise<AdminAnswer> {
+export async function entitiesResponse(
+  room: AdminContext,
+  request: AdminRequest,
+  entities: Entities,
+): Promise<AdminResponse> {
   const named = (name: string): string[] =>
     request.query.pairs.flatMap(([key, value]) => (key === name ? [value] : []));
   const [users, groups, policies] = [named('user'), named('group'), named('policy')];

@@ -1,23 +1,23 @@
 /** How many bytes a bucket may hold. */
 import { bucketQuota, type BucketSettings, type Quota } from '../../bucket/index.js';
 import { defineSchema } from '../../schema/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { readPlain, validMembers, wanted, type Members } from '../sealed.js';
+import { readPlain, validMembers, requiredParameter, type Members } from '../sealed.js';
 
-export async function getBucketQuota({ store }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const { documents } = await store.bucketSettings(wanted(request, 'bucket'));
+export async function getBucketQuota({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { documents } = await store.bucketSettings(requiredParameter(request, 'bucket'));
   return { json: bucketQuota(documents.get('QuotaConfigJSON')) };
 }
 
-export async function setBucketQuota({ store }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const bucket = wanted(request, 'bucket');
-  await store.updateBucket(bucket, keptQuota(await readPlain(request)));
+export async function setBucketQuota({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const bucket = requiredParameter(request, 'bucket');
+  await store.updateBucket(bucket, quotaDocuments(await readPlain(request)));
   return { empty: 200 };
 }
 
 /** What a bucket keeps of a quota that was sent. Throws XMinioAdminConfigBadJSON, XMinioAdminInvalidArgument. */
-export function keptQuota(members: Members): BucketSettings['documents'] {
+export function quotaDocuments(members: Members): BucketSettings['documents'] {
   const quota = quotaIn(members);
   const isSet = quota.quota > 0 || quota.size > 0;
   return new Map([['QuotaConfigJSON', Buffer.from(isSet ? JSON.stringify(quota) : '')]]);

@@ -1,6 +1,6 @@
 /** `service`: restart, stop, freeze and unfreeze. The answer goes out first. */
 import { AdminError } from '../errors.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { ServiceAction } from '../node-report.js';
 
 const ACTIONS: readonly ServiceAction[] = ['restart', 'stop', 'freeze', 'unfreeze'];
@@ -12,7 +12,7 @@ const NEEDS: Readonly<Record<ServiceAction, string>> = {
   unfreeze: 'ServiceFreeze',
 };
 
-export async function service(room: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function service(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const wanted = request.query.get('action') ?? '';
   const action = ACTIONS.find((candidate) => candidate === wanted);
   if (action === undefined)

@@ -1,8 +1,8 @@
 /** `trace`, `log` and `metrics`: JSON values one after the other for as long as the client listens. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer } from '../../base/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
-import type { KeptLog, LogRecord } from '../kept-log.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import type { RecentLog, LogRecord } from '../recent-log.js';
 import { nanoseconds, wireTime } from '../wire.js';
 
 const STREAM_TYPE = 'text/event-stream';
@@ -19,20 +19,20 @@ const KINDS: Readonly<Record<Exclude<TraceKind, RecordKind>, { readonly flag: st
 };
 
 /** Which events somebody wants. */
-export interface TraceWish {
+export interface TraceOptions {
   readonly kinds: readonly TraceKind[];
   readonly onlyErrors: boolean;
   readonly thresholdMs: number;
 }
 
 /** How many lines of before somebody wants. */
-export interface LogWish {
+export interface LogOptions {
   readonly limit: number;
 }
 
-export function trace(room: AdminRoom, request: AdminRequest): AdminAnswer {
+export function trace(room: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
-  const wish: TraceWish = {
+  const wish: TraceOptions = {
     kinds: (Object.keys(KINDS) as (keyof typeof KINDS)[]).filter((kind) => query.get(KINDS[kind].flag) === 'true'),
     onlyErrors: query.get('err') === 'true',
     thresholdMs: parseGoDurationMs(query.get('threshold') ?? '0s'),
@@ -55,7 +55,7 @@ export function trace(room: AdminRoom, request: AdminRequest): AdminAnswer {
 /** Events of this node that are wished for, until the result is called. */
 export function listenTrace(
   tracer: Tracer,
-  { kinds, onlyErrors, thresholdMs }: TraceWish,
+  { kinds, onlyErrors, thresholdMs }: TraceOptions,
   listener: (event: TraceEvent) => void,
 ): () => void {
   return tracer.listen(kinds, (event) => {
@@ -120,9 +120,9 @@ function wireHeaders(
   );
 }
 
-export function consoleLog(room: AdminRoom, request: AdminRequest): AdminAnswer {
+export function consoleLog(room: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
-  const wish: LogWish = { limit: Number(query.get('limit') ?? 10) || 0 };
+  const wish: LogOptions = { limit: Number(query.get('limit') ?? 10) || 0 };
   const node = query.get('node') ?? '';
   return {
     contentType: STREAM_TYPE,
@@ -138,7 +138,7 @@ export function consoleLog(room: AdminRoom, request: AdminRequest): AdminAnswer 
 }
 
 /** Records of this node, those of before first, until the result is called. */
-export function listenLog(log: KeptLog, { limit }: LogWish, listener: (record: LogRecord) => void): () => void {
+export function listenLog(log: RecentLog, { limit }: LogOptions, listener: (record: LogRecord) => void): () => void {
   log.last(limit).forEach(listener);
   return log.listen(listener);
 }
@@ -183,7 +183,7 @@ const NET = 32;
 const MEMORY = 64;
 const CPU = 128;
 
-export function realtimeMetrics(room: AdminRoom, request: AdminRequest): AdminAnswer {
+export function realtimeMetrics(room: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
   const types = Number(query.get('types') ?? 0) || SCANNER + DISK + NET + MEMORY + CPU;
   const rounds = Number(query.get('n') ?? 0) || Infinity;
@@ -199,7 +199,7 @@ export function realtimeMetrics(room: AdminRoom, request: AdminRequest): AdminAn
   };
 }
 
-async function realtime(room: AdminRoom, isByHost: boolean, types: number, isFinal: boolean): Promise<object> {
+async function realtime(room: AdminContext, isByHost: boolean, types: number, isFinal: boolean): Promise<object> {
   const reports = (await room.nodes.reports()).filter(({ state }) => state === 'online');
   const collected = wireTime(room.clock.now());
   const section = <T>(bit: number, name: string, value: () => T): object =>
@@ -264,9 +264,9 @@ function scannerMetrics(reports: readonly { readonly scanner: AdminRoomScanner }
   };
 }
 
-type AdminRoomScanner = Awaited<ReturnType<AdminRoom['nodes']['reports']>>[number]['scanner'];
+type AdminRoomScanner = Awaited<ReturnType<AdminContext['nodes']['reports']>>[number]['scanner'];
 
-function driveOperations(reports: Awaited<ReturnType<AdminRoom['nodes']['reports']>>): object {
+function driveOperations(reports: Awaited<ReturnType<AdminContext['nodes']['reports']>>): object {
   const lifeTime: Record<string, number> = {};
   const operations: Record<string, { count: number; acc_time_ns: number }> = {};
   for (const { calls } of reports.flatMap(({ drives }) => drives)) {

@@ -1,8 +1,8 @@
 /** `mts/traffic`: what all nodes served since they started, by operation. Two answers make a rate. */
 import { FIRST_BYTE_BOUNDS_SECONDS, sumTraffic } from '../../s3/index.js';
-import type { AdminAnswer, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminContext } from '../context.js';
 
-export async function traffic({ nodes, clock }: AdminRoom): Promise<AdminAnswer> {
+export async function traffic({ nodes, clock }: AdminContext): Promise<AdminResponse> {
   const reports = await nodes.reports();
   const { operations, rejected } = sumTraffic(reports.flatMap((report) => report.traffic ?? []));
   return { json: { atMs: clock.now(), operations, rejected, firstByteBounds: FIRST_BYTE_BOUNDS_SECONDS } };

@@ -1,11 +1,11 @@
 /** Users: `list-users`, `user-info`, `add-user`, `set-user-status`, `remove-user`. */
 import { isAboutBucket, putUser, removeUser, setUserStatus, userOf, type Directory } from '../../iam/index.js';
-import type { AdminAnswer, AdminRequest, AdminRoom } from '../context.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { isEnabledBy, readSealed, sealedJson, textIn, wanted } from '../sealed.js';
+import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
-export async function listUsers({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
+export async function listUsers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
   const bucket = request.query.get('bucket');
   const names = [...directory.users.keys()].filter((name) => bucket === undefined || concerns(directory, name, bucket));
@@ -13,8 +13,8 @@ export async function listUsers({ changes }: AdminRoom, request: AdminRequest): 
 }
 
 /** Everybody may see himself. */
-export async function userInfo({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'accessKey');
+export async function userInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
   request.demand(['GetUser'], { unlessDenied: name === request.who.accessKey });
   const directory = await changes.directory();
   userOf({ directory, root: changes.root }, name);
@@ -22,8 +22,8 @@ export async function userInfo({ changes }: AdminRoom, request: AdminRequest): P
 }
 
 /** Everybody may change his own secret, but not by an access key of his. */
-export async function addUser({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'accessKey');
+export async function addUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
   const { who } = request;
   request.demand(['CreateUser'], { unlessDenied: name === who.accessKey });
   if (who.user === name && who.accessKey !== name)
@@ -43,16 +43,16 @@ export async function addUser({ changes }: AdminRoom, request: AdminRequest): Pr
   return { empty: 200 };
 }
 
-export async function setStatusOfUser({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'accessKey');
-  const isEnabled = isEnabledBy(wanted(request, 'status'));
+export async function setStatusOfUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
+  const isEnabled = isEnabledBy(requiredParameter(request, 'status'));
   refuseOneself(request, name);
   await changes.make((draft) => setUserStatus(draft, name, isEnabled));
   return { empty: 200 };
 }
 
-export async function deleteUser({ changes }: AdminRoom, request: AdminRequest): Promise<AdminAnswer> {
-  const name = wanted(request, 'accessKey');
+export async function deleteUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const name = requiredParameter(request, 'accessKey');
   refuseOneself(request, name);
   await changes.make((draft) => removeUser(draft, name));
   return { empty: 200 };

@@ -1,12 +1,12 @@
 /** What each bucket holds and how it is used. */
 import type { OperationCounts } from '../../s3/index.js';
-import type { AdminRoom } from '../context.js';
+import type { AdminContext } from '../context.js';
 import type { NodeReport } from '../node-report.js';
 import { histogramFamily, SIZE_RANGES, VERSION_RANGES } from './cluster.js';
 import { single, type Family } from './exposition.js';
 import { operationFamilies } from './traffic.js';
 
-export function bucketFamilies(room: AdminRoom, reports: readonly NodeReport[]): Family[] {
+export function bucketFamilies(room: AdminContext, reports: readonly NodeReport[]): Family[] {
   const usage = room.healing.usage();
   const names = new Set([
     ...usage.buckets.keys(),

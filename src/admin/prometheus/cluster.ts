@@ -1,11 +1,11 @@
 /** Capacity, health, usage: what the cluster is as a whole. */
 import { allSets, readQuorum, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { totalUsage } from '../calls/info.js';
-import type { AdminRoom } from '../context.js';
+import type { AdminContext } from '../context.js';
 import type { DriveReport, NodeReport } from '../node-report.js';
 import { single, type Family, type Labels } from './exposition.js';
 
-export async function clusterFamilies(room: AdminRoom, reports: readonly NodeReport[]): Promise<Family[]> {
+export async function clusterFamilies(room: AdminContext, reports: readonly NodeReport[]): Promise<Family[]> {
   const server = { server: room.nodes.self };
   const buckets = await room.store.listBuckets().catch(() => []);
   const drives = reports.flatMap((report) => report.drives);
@@ -28,7 +28,7 @@ export async function clusterFamilies(room: AdminRoom, reports: readonly NodeRep
 
 type Gauge = (name: string, help: string, value: number) => Family;
 
-function capacityFamilies(room: AdminRoom, drives: readonly DriveReport[], gauge: Gauge): Family[] {
+function capacityFamilies(room: AdminContext, drives: readonly DriveReport[], gauge: Gauge): Family[] {
   const spaces = drives.flatMap(({ space }) => space ?? []);
   const usable = (of: (drive: DriveReport) => number): number =>
     sum(
@@ -69,7 +69,7 @@ function driveFamilies(drives: readonly DriveReport[], gauge: Gauge): Family[] {
   ];
 }
 
-function usageFamilies(room: AdminRoom, server: Labels, gauge: Gauge): Family[] {
+function usageFamilies(room: AdminContext, server: Labels, gauge: Gauge): Family[] {
   const usage = room.healing.usage();
   const totals = totalUsage(usage);
   const buckets = [...usage.buckets.values()];
@@ -144,7 +144,7 @@ export function histogramFamily(
   };
 }
 
-function healthFamilies(room: AdminRoom, server: Labels): Family[] {
+function healthFamilies(room: AdminContext, server: Labels): Family[] {
   const sets = allSets(room.deployment).map((set) => {
     const online = set.drives.filter((drive) => drive?.state === 'online');
     const write = writeQuorum(set.size - set.defaultParity, set.defaultParity);
@@ -191,7 +191,7 @@ function healthFamilies(room: AdminRoom, server: Labels): Family[] {
   ];
 }
 
-function healFamilies(room: AdminRoom, reports: readonly NodeReport[], server: Labels): Family[] {
+function healFamilies(room: AdminContext, reports: readonly NodeReport[], server: Labels): Family[] {
   const scanner = reports.map((report) => report.scanner).find((one) => one?.isLeader === true) ?? reports[0]?.scanner;
   const lastMs = Math.max(
     scanner?.finishedMs ?? scanner?.startedMs ?? 0,
@@ -232,7 +232,7 @@ function healFamilies(room: AdminRoom, reports: readonly NodeReport[], server: L
 }
 
 async function kmsFamilies(
-  { kms, nodes }: AdminRoom,
+  { kms, nodes }: AdminContext,
   reports: readonly NodeReport[],
   server: Labels,
 ): Promise<Family[]> {

@@ -1,5 +1,5 @@
 /** The four metric endpoints of MinIO's version 2, from the reports of the nodes. */
-import type { AdminRoom } from '../context.js';
+import type { AdminContext } from '../context.js';
 import type { NodeReport } from '../node-report.js';
 import { bucketFamilies } from './bucket.js';
 import { clusterFamilies } from './cluster.js';
@@ -11,7 +11,7 @@ import { trafficFamilies } from './traffic.js';
 export const METRIC_KINDS = ['cluster', 'node', 'bucket', 'resource'] as const;
 export type MetricKind = (typeof METRIC_KINDS)[number];
 
-export async function metricsText(room: AdminRoom, kind: MetricKind): Promise<string> {
+export async function metricsText(room: AdminContext, kind: MetricKind): Promise<string> {
   const reports = await room.nodes.reports();
   const own = reports.filter(({ endpoint }) => endpoint === room.nodes.self);
   const online = reports.filter(({ state }) => state === 'online');

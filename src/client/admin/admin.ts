@@ -4,9 +4,9 @@
 import { createHmac } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { S3 } from '../s3.js';
-import type { S3Answer } from '../s3-connection.js';
+import type { S3ClientResponse } from '../s3-connection.js';
 import { encodeStrict } from '../sign.js';
-import { answerBytes } from './answer.js';
+import { responseBytes } from './answer.js';
 import { jsonObjects } from './json-stream.js';
 import type {
   BackgroundHeal,
@@ -201,8 +201,8 @@ export class Admin {
   /** A file as each drive has it, e.g. `.minio.sys`, `format.json`. */
   async inspect(volume: string, file: string, signal?: AbortSignal): Promise<readonly InspectedFile[]> {
     const answer = await this.#call('GET', 'inspect-data', { query: { volume, file }, signal });
-    const { readInspectAnswer } = await import('./inspect.js');
-    return readInspectAnswer(await buffer(answer.body));
+    const { readInspectResponse } = await import('./inspect.js');
+    return readInspectResponse(await buffer(answer.body));
   }
 
   quota(bucket: string): Promise<BucketQuota> {
@@ -217,7 +217,7 @@ export class Admin {
 
   /** The settings of a bucket, or of all where it is empty, in a zip archive. */
   async exportBuckets(bucket: string): Promise<Buffer> {
-    return answerBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
+    return responseBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
   }
 
   /** Gives a bucket, or all where it is empty, the settings that such an archive has. Throws for what is no archive, unsent. */
@@ -307,8 +307,8 @@ export class Admin {
     });
   }
 
-  async #text(answer: S3Answer): Promise<string> {
-    return (await answerBytes(answer)).toString('utf8');
+  async #text(answer: S3ClientResponse): Promise<string> {
+    return (await responseBytes(answer)).toString('utf8');
   }
 }
 

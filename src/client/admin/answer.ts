@@ -2,9 +2,9 @@
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
-import type { S3Answer } from '../s3-connection.js';
+import type { S3ClientResponse } from '../s3-connection.js';
 
-export async function answerBytes({ headers, body }: S3Answer): Promise<Buffer> {
+export async function responseBytes({ headers, body }: S3ClientResponse): Promise<Buffer> {
   const bytes = await buffer(body);
   return headers['content-encoding'] === 'gzip' ? promisify(gunzip)(bytes) : bytes;
 }

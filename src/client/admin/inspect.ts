@@ -6,7 +6,7 @@ import type { InspectedFile } from './types.js';
 const KEY_SIZE = 32;
 
 /** Throws an Error where the answer is none, is sealed for somebody else, or is damaged. */
-export async function readInspectAnswer(answer: Uint8Array): Promise<readonly InspectedFile[]> {
+export async function readInspectResponse(answer: Uint8Array): Promise<readonly InspectedFile[]> {
   if (answer[0] === 2) throw new Error("the server encrypted its response with a support service's public key");
   if (answer[0] !== 1 || answer.length < 1 + KEY_SIZE)
     throw new Error("the server's response is not an archive of drive files");

@@ -1,8 +1,8 @@
 /** Calls of the admin API about identities: bodies that hold secrets are sealed with the secret key of the caller. */
 import { sealPayload, unsealPayload } from '../../wire/index.js';
-import { answerBytes } from '../admin/answer.js';
+import { responseBytes } from '../admin/answer.js';
 import type { S3 } from '../s3.js';
-import type { S3Answer } from '../s3-connection.js';
+import type { S3ClientResponse } from '../s3-connection.js';
 import type { Query } from '../sign.js';
 
 type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -17,13 +17,13 @@ interface CallOptions {
 export class IdentityCalls {
   constructor(private readonly s3: S3) {}
 
-  send(method: Method, path: string, { query, body, attempts }: CallOptions = {}): Promise<S3Answer> {
+  send(method: Method, path: string, { query, body, attempts }: CallOptions = {}): Promise<S3ClientResponse> {
     const headers = body === undefined ? {} : { 'content-type': 'application/octet-stream' };
     return this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts });
   }
 
   async bytes(method: Method, path: string, options?: CallOptions): Promise<Buffer> {
-    return answerBytes(await this.send(method, path, options));
+    return responseBytes(await this.send(method, path, options));
   }
 
   async json<T>(method: Method, path: string, options?: CallOptions): Promise<T> {

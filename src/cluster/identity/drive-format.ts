@@ -12,7 +12,7 @@ import {
   SYSTEM_VOLUME,
   type FormatJson,
 } from '../../format/index.js';
-import type { FormatAnswer, PoolFormat, SlotPlace } from './pool-format.js';
+import type { FormatResponse, PoolFormat, SlotPlace } from './pool-format.js';
 import { anyObject, slotEvidence } from './slot-evidence.js';
 
 const FORMAT_PATH = 'format.json';
@@ -23,12 +23,12 @@ const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
 /** Asks a drive that has no identity attached what it is. Never rejects. */
-export async function askFormat(drive: Drive): Promise<FormatAnswer> {
+export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const isRootDevice = (await drive.info()).isRootDevice;
     const bytes = await readIfThere(drive, FORMAT_PATH);
     if (bytes === undefined) return { kind: 'unformatted', isRootDevice };
-    const answer = formatAnswerOf(bytes, isRootDevice);
+    const answer = formatResponseOf(bytes, isRootDevice);
     if (answer.kind !== 'formatted' || answer.driveId !== '') return answer;
     const evidence = await slotEvidence(drive, answer.format);
     return evidence === undefined ? answer : { ...answer, evidence };
@@ -39,7 +39,7 @@ export async function askFormat(drive: Drive): Promise<FormatAnswer> {
 }
 
 /** What format.json says of a drive; whether it is empty is not known from that. */
-export function formatAnswerOf(bytes: Uint8Array, isRootDevice: boolean): FormatAnswer {
+export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): FormatResponse {
   let format: FormatJson;
   try {
     format = decodeFormatJson(bytes);

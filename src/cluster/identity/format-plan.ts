@@ -13,7 +13,7 @@ import {
   driveCountOf,
   formatKey,
   sameFormat,
-  type FormatAnswer,
+  type FormatResponse,
   type NamedLayout,
   type PoolFormat,
 } from './pool-format.js';
@@ -35,7 +35,7 @@ export type PoolPlan =
 export class DrivesMissingError extends UsageError {}
 
 /** True where more than half of the drives that were given, or that a format names, agree: no further answer can change what they are. */
-export function isCertain(layout: NamedLayout, answers: readonly FormatAnswer[]): boolean {
+export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[]): boolean {
   const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer.format] : []));
   return formats.some((format) => {
     const agreeing = formats.filter((other) => sameFormat(other, format)).length;
@@ -44,7 +44,7 @@ export function isCertain(layout: NamedLayout, answers: readonly FormatAnswer[])
 }
 
 /** Decides for one pool; `answers` in the order of the arguments. Throws a UsageError where the pool must not be started. */
-export function planPool(layout: NamedLayout, given: readonly FormatAnswer[], options: PlanOptions): PoolPlan {
+export function planPool(layout: NamedLayout, given: readonly FormatResponse[], options: PlanOptions): PoolPlan {
   const answers = unifyOldFormats(given);
   const readable = answers.filter((answer) => answer.kind === 'formatted');
   if (readable.length === 0) {
@@ -66,7 +66,7 @@ export function planPool(layout: NamedLayout, given: readonly FormatAnswer[], op
   return { kind: 'start', format, drives: planDrives(layout, answers, format, options), isFirstFormatting };
 }
 
-function refuseUnlessAllNew(layout: NamedLayout, answers: readonly FormatAnswer[]): void {
+function refuseUnlessAllNew(layout: NamedLayout, answers: readonly FormatResponse[]): void {
   answers.forEach((answer, index) => {
     const path = layout.drives[index] ?? '';
     if (answer.kind === 'old')
@@ -93,7 +93,7 @@ function refuseUnlessAllNew(layout: NamedLayout, answers: readonly FormatAnswer[
 }
 
 /** The format that a strict majority of the readable ones agree on. */
-function referenceFormat(layout: NamedLayout, answers: readonly FormatAnswer[]): PoolFormat {
+function referenceFormat(layout: NamedLayout, answers: readonly FormatResponse[]): PoolFormat {
   const groups = new Map<string, { format: PoolFormat; paths: string[] }>();
   answers.forEach((answer, index) => {
     if (answer.kind !== 'formatted') return;
@@ -116,7 +116,7 @@ function referenceFormat(layout: NamedLayout, answers: readonly FormatAnswer[]):
   );
 }
 
-function checkGeometry(layout: NamedLayout, answers: readonly FormatAnswer[], format: PoolFormat): void {
+function checkGeometry(layout: NamedLayout, answers: readonly FormatResponse[], format: PoolFormat): void {
   const witness =
     layout.drives[answers.findIndex((answer) => answer.kind === 'formatted' && sameFormat(answer.format, format))] ??
     '';
@@ -142,7 +142,7 @@ function checkGeometry(layout: NamedLayout, answers: readonly FormatAnswer[], fo
   }
 }
 
-function refuseQuorum(layout: NamedLayout, answers: readonly FormatAnswer[], agreeing: number): never {
+function refuseQuorum(layout: NamedLayout, answers: readonly FormatResponse[], agreeing: number): never {
   const problems = answers.flatMap((answer, index) =>
     answer.kind === 'formatted' ? [] : [`${layout.drives[index] ?? ''}: ${stateOf(answer)}`],
   );
@@ -155,7 +155,7 @@ function refuseQuorum(layout: NamedLayout, answers: readonly FormatAnswer[], agr
 }
 
 /** A short clause about a drive that has no readable format. */
-function stateOf(answer: FormatAnswer): string {
+function stateOf(answer: FormatResponse): string {
   switch (answer.kind) {
     case 'formatted':
       return 'formatted';

@@ -4,12 +4,12 @@
  * through, come to the same.
  */
 import { createHash } from 'node:crypto';
-import type { FormatAnswer } from './pool-format.js';
+import type { FormatResponse } from './pool-format.js';
 
-type Formatted = Extract<FormatAnswer, { kind: 'formatted' }>;
+type Formatted = Extract<FormatResponse, { kind: 'formatted' }>;
 
 /** The answers with a deployment id and a drive id in each, as far as both can be known. */
-export function unifyOldFormats(answers: readonly FormatAnswer[]): FormatAnswer[] {
+export function unifyOldFormats(answers: readonly FormatResponse[]): FormatResponse[] {
   return answers.map((answer, position) => {
     if (answer.kind !== 'formatted' || (answer.format.deploymentId !== '' && answer.driveId !== '')) return answer;
     const { sets } = answer.format;
@@ -32,7 +32,7 @@ export function unifyOldFormats(answers: readonly FormatAnswer[]): FormatAnswer[
 
 /** A blanked drive that holds nothing: the slot at its place in the arguments, where the others prove that they are in order. */
 function emptyPlace(
-  answers: readonly FormatAnswer[],
+  answers: readonly FormatResponse[],
   position: number,
   { format }: Formatted,
 ): { readonly setIndex: number; readonly slot: number } | undefined {

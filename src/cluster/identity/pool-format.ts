@@ -15,7 +15,7 @@ export interface NamedLayout {
 }
 
 /** What one drive answered when its format.json was asked for. */
-export type FormatAnswer =
+export type FormatResponse =
   | {
       readonly kind: 'formatted';
       readonly format: PoolFormat;

@@ -5,7 +5,7 @@
  * set lie on devices of their own, which is what a vanished mount looks like.
  */
 import { UsageError } from '../../base/index.js';
-import type { FormatAnswer, NamedLayout } from './pool-format.js';
+import type { FormatResponse, NamedLayout } from './pool-format.js';
 
 export interface PlanOptions {
   /** The root device rule is off (MINIO_CI_CD). */
@@ -15,7 +15,7 @@ export interface PlanOptions {
 /** Throws a UsageError where one of the new drives looks like that. */
 export function refuseVanishedMounts(
   layout: NamedLayout,
-  answers: readonly FormatAnswer[],
+  answers: readonly FormatResponse[],
   options: PlanOptions,
 ): void {
   if (options.allowRootDrive) return;
@@ -30,7 +30,7 @@ export function refuseVanishedMounts(
   });
 }
 
-export function isOnOwnDevice(answer: FormatAnswer): boolean {
+export function isOnOwnDevice(answer: FormatResponse): boolean {
   return (answer.kind === 'unformatted' || answer.kind === 'formatted') && !answer.isRootDevice;
 }
 

@@ -1,5 +1,5 @@
 /** Which slot each drive of a pool serves or is expected in, and what becomes of those that serve none. */
-import { sameFormat, type FormatAnswer, type NamedLayout, type PoolFormat, type SlotPlace } from './pool-format.js';
+import { sameFormat, type FormatResponse, type NamedLayout, type PoolFormat, type SlotPlace } from './pool-format.js';
 import { isOnOwnDevice, vanishedMount, type PlanOptions } from './root-device.js';
 
 export type DriveCondition = 'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled';
@@ -23,7 +23,7 @@ export interface DrivePlan {
 /** Gives every drive its slot: first those whose identity says it, then, where it is certain, the others. */
 export function planDrives(
   layout: NamedLayout,
-  answers: readonly FormatAnswer[],
+  answers: readonly FormatResponse[],
   format: PoolFormat,
   options: PlanOptions,
 ): DrivePlan[] {
@@ -92,7 +92,7 @@ function provenOrder(
 
 /** Position of the drive that carries each slot's id; of two with the same id, the one at the slot's own position. */
 function slotOwners(
-  answers: readonly FormatAnswer[],
+  answers: readonly FormatResponse[],
   format: PoolFormat,
   ids: readonly string[],
 ): (number | undefined)[] {
@@ -108,9 +108,9 @@ function slotOwners(
 function matesOf(
   slot: number,
   owners: readonly (number | undefined)[],
-  answers: readonly FormatAnswer[],
+  answers: readonly FormatResponse[],
   setSize: number,
-): FormatAnswer[] {
+): FormatResponse[] {
   const first = slot - (slot % setSize);
   return owners.slice(first, first + setSize).flatMap((position) => {
     const answer = position === undefined ? undefined : answers[position];
@@ -131,11 +131,11 @@ function doubled(path: string, twin: string): string {
 
 /** The condition of a drive that serves no slot, and whether it may be formatted. */
 function judge(
-  answer: FormatAnswer,
+  answer: FormatResponse,
   path: string,
   format: PoolFormat,
   expected: number | undefined,
-  mates: readonly FormatAnswer[],
+  mates: readonly FormatResponse[],
   options: PlanOptions,
 ): Pick<DrivePlan, 'condition' | 'isToFormat' | 'remark'> {
   const out = (condition: DriveCondition, remark: string) => ({ condition, isToFormat: false, remark });

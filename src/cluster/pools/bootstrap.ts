@@ -3,7 +3,7 @@ import { UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
 import type { PoolLayout } from '../layout/endpoints.js';
-import { storageClasses, type WantedClasses } from '../parity.js';
+import { storageClasses, type StorageClassOptions } from '../parity.js';
 import type { Deployment, Pool } from '../topology.js';
 import { DriveMonitor, type MonitorOptions } from './drive-monitor.js';
 import type { PoolContext } from './pool-context.js';
@@ -42,7 +42,7 @@ export interface OpenedDeployment {
   /** Looks at all drives now, as the monitor does from time to time. */
   readonly checkDrives: () => Promise<void>;
   /** `EC:n`, for objects that are written from now on. Throws a UsageError, with nothing changed, where a set cannot carry it. */
-  readonly setClasses: (wanted: WantedClasses) => void;
+  readonly setClasses: (wanted: StorageClassOptions) => void;
   readonly close: () => Promise<void>;
 }
 

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import type { DriveEndpoint } from '../layout/endpoints.js';
 
 /** Those of new drives, with the ones above them: a start that comes to nothing leaves none. */
-export class NewFolders {
+export class NewDirectories {
   /** Drive's folder -> the uppermost that was made for it. */
   readonly #uppermost = new Map<string, string>();
 
@@ -22,7 +22,7 @@ export class NewFolders {
 }
 
 /** Makes the folder of a lost drive again; see PoolContext. */
-export async function remakeFolder(
+export async function recreateDirectory(
   path: string,
   deviceId: number | undefined,
   allowRootDrive: boolean,

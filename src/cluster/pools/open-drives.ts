@@ -1,8 +1,8 @@
 /** The drives of one pool as they were given: opened, asked what they are, and opened anew where another disk is in the place of one. */
 import { assert, type Log } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
-import { askFormat, isEmptyDrive } from '../identity/drive-format.js';
-import type { FormatAnswer, PoolFormat } from '../identity/pool-format.js';
+import { requestFormat, isEmptyDrive } from '../identity/drive-format.js';
+import type { FormatResponse, PoolFormat } from '../identity/pool-format.js';
 import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { NodeAddress } from '../layout/node-addresses.js';
 
@@ -33,7 +33,7 @@ export class OpenDrives {
   }
 
   /** What each drive is, by position. Never rejects, and waits for drives that are slow to answer. */
-  async ask(): Promise<FormatAnswer[]> {
+  async ask(): Promise<FormatResponse[]> {
     const answers = await Promise.all(
       this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
     );
@@ -50,7 +50,7 @@ export class OpenDrives {
   }
 
   /** The same while the pool is served: a drive that is well in its place is not opened anew. */
-  askAgain(format: PoolFormat): Promise<FormatAnswer[]> {
+  askAgain(format: PoolFormat): Promise<FormatResponse[]> {
     return Promise.all(this.#drives.map((drive, position) => this.#askOneAgain(drive, position, format)));
   }
 
@@ -84,22 +84,22 @@ export class OpenDrives {
   }
 
   /** A drive that hangs or spins up keeps the start waiting: somebody may be looking on. */
-  async #askPatiently(drive: Drive, position: number): Promise<FormatAnswer> {
+  async #askPatiently(drive: Drive, position: number): Promise<FormatResponse> {
     const timer = setTimeout(
       () => this.access.log.info(`waiting for drive ${drive.endpoint} to respond`, { drive: drive.endpoint }),
       SILENT_MS,
     );
     try {
-      return await (drive.id === undefined ? askFormat(drive) : this.withFresh(position, askFormat));
+      return await (drive.id === undefined ? requestFormat(drive) : this.withFresh(position, requestFormat));
     } finally {
       clearTimeout(timer);
     }
   }
 
-  async #askOneAgain(drive: Drive, position: number, format: PoolFormat): Promise<FormatAnswer> {
+  async #askOneAgain(drive: Drive, position: number, format: PoolFormat): Promise<FormatResponse> {
     const unreachable = this.#unreachable(position);
     if (unreachable !== undefined) return unreachable;
-    if (drive.id === undefined) return askFormat(drive);
+    if (drive.id === undefined) return requestFormat(drive);
     try {
       const { isRootDevice } = await drive.info();
       if (drive.state === 'online')
@@ -109,11 +109,11 @@ export class OpenDrives {
       if (drive.state === 'faulty')
         return { kind: 'offline', reason: error instanceof Error ? error.message : String(error) };
     }
-    return this.withFresh(position, askFormat);
+    return this.withFresh(position, requestFormat);
   }
 
   /** The answer of a drive whose node does not answer. */
-  #unreachable(position: number): FormatAnswer | undefined {
+  #unreachable(position: number): FormatResponse | undefined {
     const node = this.endpoints[position]?.node;
     if (node === undefined || node.isThisNode || this.access.isReachable?.(node) !== false) return undefined;
     return { kind: 'offline', reason: `node ${node.name} is not responding` };

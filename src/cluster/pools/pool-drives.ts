@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
-import type { FormatAnswer, NamedLayout, PoolFormat } from '../identity/pool-format.js';
+import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
 import { placeOf, type DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
@@ -94,7 +94,7 @@ export class PoolDrives {
   }
 
   /** True for a while where new drives are among others that hold nothing: the first node has not come to ours yet. */
-  #isBeingFormatted(answers: readonly FormatAnswer[]): boolean {
+  #isBeingFormatted(answers: readonly FormatResponse[]): boolean {
     const isYoung = answers.every(
       (answer) => answer.kind === 'unformatted' || (answer.kind === 'formatted' && answer.isEmpty),
     );
@@ -106,7 +106,7 @@ export class PoolDrives {
   }
 
   /** Throws a UsageError where the pool must not be started, or not yet. */
-  async #planFrom(answers: readonly FormatAnswer[]): Promise<void> {
+  async #planFrom(answers: readonly FormatResponse[]): Promise<void> {
     this.#plan = undefined;
     this.#plan = this.#decide(answers);
     if (this.#plan.kind === 'start') {
@@ -224,7 +224,7 @@ export class PoolDrives {
     await this.#drives.close();
   }
 
-  #decide(answers: readonly FormatAnswer[]): PoolPlan {
+  #decide(answers: readonly FormatResponse[]): PoolPlan {
     const plan = planPool(this.#named, answers, { allowRootDrive: this.context.allowRootDrive });
     if (this.context.isReadOnly !== true) return plan;
     if (plan.kind === 'format-new')

@@ -4,7 +4,7 @@ import { cut, shown } from '../place.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';
 import { settingNamed, subsystemNamed } from '../table/index.js';
 import type { Subsystem } from '../table/setting.js';
-import { rightValue, wantedBy } from '../value-types.js';
+import { normalizedValue, expectedValues } from '../value-types.js';
 import { FIELDS, type Field, type FieldKind } from './fields.js';
 
 export interface ConfigJson {
@@ -146,9 +146,9 @@ class Reader {
     const [subsystem = '', key = ''] = to.split('.');
     const found = this.#of(subsystem, target, holder);
     const setting = settingNamed(found.subsystem, key);
-    const value = setting && rightValue(setting.type, text);
+    const value = setting && normalizedValue(setting.type, text);
     if (setting !== undefined && value === undefined)
-      this.#faults.push(`${name} is ${shown(setting, text)}; it must be ${wantedBy(setting.type)}`);
+      this.#faults.push(`${name} is ${shown(setting, text)}; it must be ${expectedValues(setting.type)}`);
     else found.values.set(key, value ?? text);
   }
 
@@ -172,7 +172,9 @@ class Reader {
     if (isSwitched && !isOn && missing.length > 0) return new Map();
     if (isOn)
       for (const { key, type } of missing)
-        this.#faults.push(`${path} is enabled, but ${key} is not set; it must be ${wantedBy(type) || 'a string'}`);
+        this.#faults.push(
+          `${path} is enabled, but ${key} is not set; it must be ${expectedValues(type) || 'a string'}`,
+        );
     return new Map(
       [...values].filter(([key, value]) => key === 'enable' || settingNamed(subsystem, key)?.default !== value),
     );
@@ -232,7 +234,7 @@ function textOf(kind: FieldKind, value: unknown): string | undefined {
       return typeof value === 'string' ? value : undefined;
     case 'switch':
       if (typeof value === 'boolean') return value ? 'on' : 'off';
-      return value === '' || typeof value !== 'string' ? undefined : rightValue('on|off', value);
+      return value === '' || typeof value !== 'string' ? undefined : normalizedValue('on|off', value);
     case 'number':
       return isNaturalNumber(value) ? String(value) : undefined;
     case 'texts':

@@ -15,7 +15,7 @@ export interface DataKey {
 }
 
 /** What does not work of a key; neither where it is as it should be. */
-export interface KeyFaults {
+export interface KeyErrors {
   readonly sealing?: StorageError;
   readonly opening?: StorageError;
 }
@@ -53,7 +53,7 @@ export interface Kms {
   createKey(keyName: string): void | Promise<void>;
   listKeys(): readonly string[] | Promise<readonly string[]>;
   /** Seals something with a key and opens it again, whatever is known already. Never throws StorageErrors. */
-  check(keyName: string): KeyFaults | Promise<KeyFaults>;
+  check(keyName: string): KeyErrors | Promise<KeyErrors>;
   /** Why a server of its does not serve, by its address; undefined where it does. Never rejects. */
   status(): ReadonlyMap<string, string | undefined> | Promise<ReadonlyMap<string, string | undefined>>;
   close(): void | Promise<void>;

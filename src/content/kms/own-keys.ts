@@ -9,7 +9,7 @@ import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:
 import { isStorageError, StorageError, UsageError } from '../../base/index.js';
 import { openSealed } from '../dare.js';
 import { hchacha20 } from './hchacha20.js';
-import { contextText, keyMissing, NO_COUNTS, type DataKey, type KeyFaults, type Kms, type KmsContext } from './kms.js';
+import { contextText, keyMissing, NO_COUNTS, type DataKey, type KeyErrors, type Kms, type KmsContext } from './kms.js';
 
 abstract class OwnKey {
   constructor(
@@ -137,7 +137,7 @@ class OwnKeys implements Kms {
     return [this.defaultKey];
   }
 
-  check(keyName: string): KeyFaults {
+  check(keyName: string): KeyErrors {
     try {
       this.newDataKey({}, keyName);
       return {};

@@ -6,7 +6,7 @@ import { StorageError } from '../../base/index.js';
 import { findName, CHECKSUM_RECORD_KEY } from '../../format/index.js';
 import { ByteFeed } from '../byte-feed.js';
 import { packagesOf } from '../dare.js';
-import { clientParts, isCompressed, type ClientPart, type StoredObject } from '../facts.js';
+import { clientParts, isCompressed, type ClientPart, type StoredObject } from '../content-info.js';
 import {
   encryptionKind,
   isEncryptedInParts,

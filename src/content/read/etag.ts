@@ -1,7 +1,7 @@
 /** The ETag of an encrypted object as clients see it. */
 import { isStorageError } from '../../base/index.js';
 import { findName } from '../../format/index.js';
-import type { StoredObject } from '../facts.js';
+import type { StoredObject } from '../content-info.js';
 import { encryptionKind, openObjectKey, openValue, type ContentKeys, type ObjectName } from '../object-key.js';
 
 /** A sealed MD5 has 96 digits. */

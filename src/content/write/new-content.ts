@@ -6,7 +6,7 @@ import { StorageError } from '../../base/index.js';
 import type { DigestValues } from '../../hash/index.js';
 import { CHECKSUM_RECORD_KEY } from '../../format/index.js';
 import { openedSize, sealedSize } from '../dare.js';
-import { isCompressed, S2 } from '../facts.js';
+import { isCompressed, S2 } from '../content-info.js';
 import type { Kms } from '../kms/kms.js';
 import {
   encryptionKind,
@@ -22,7 +22,7 @@ import { sealValue } from './packages.js';
 import { SealedStream, type ClientBytes } from './sealed-stream.js';
 
 /** How a new object is kept; where both are left out, as it comes. */
-export interface Keeping {
+export interface ContentEncoding {
   readonly encryption?: Encryption | undefined;
   readonly isCompressed?: boolean;
 }
@@ -39,7 +39,7 @@ interface Verdict {
 type Judge<V extends Verdict> = (digests: DigestValues, size: number) => V;
 
 /** Bytes as they are stored, and what judges them. */
-export interface Kept<V extends Verdict> {
+export interface EncodedContent<V extends Verdict> {
   readonly body: ClientBytes & { readonly clientSize?: number | undefined };
   readonly judge: Judge<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
 }
@@ -66,7 +66,7 @@ export class NewContent {
   }
 
   /** Of a new object. Throws kms-key-missing, kms-key-unknown. */
-  static async ofObject(keeping: Keeping, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
+  static async ofObject(keeping: ContentEncoding, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
     const mark = keeping.isCompressed === true ? [COMPRESSED] : [];
     if (keeping.encryption === undefined) return new NewContent(new Map(mark), undefined);
     const { metaSys, objectKey } = await newObjectKey(keeping.encryption, name, kms);
@@ -74,7 +74,7 @@ export class NewContent {
   }
 
   /** Of a new upload in parts. Throws kms-key-missing, kms-key-unknown. */
-  static async ofUpload(keeping: Keeping, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
+  static async ofUpload(keeping: ContentEncoding, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
     const { metaSys, objectKey } = await NewContent.ofObject(keeping, name, kms);
     return objectKey === undefined
       ? new NewContent(metaSys, undefined)
@@ -88,7 +88,7 @@ export class NewContent {
   }
 
   /** @param partNumber where the bytes are a part of an upload */
-  keep<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber?: number): Kept<V> {
+  keep<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber?: number): EncodedContent<V> {
     if (this.isCiphertext) return this.#keepCiphertext(bytes, judge, partNumber);
     const { objectKey } = this;
     const compressed = isCompressed(this)
@@ -127,7 +127,11 @@ export class NewContent {
     };
   }
 
-  #keepCiphertext<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber: number | undefined): Kept<V> {
+  #keepCiphertext<V extends Verdict>(
+    bytes: ClientBytes,
+    judge: Judge<V>,
+    partNumber: number | undefined,
+  ): EncodedContent<V> {
     return {
       body: bytes,
       judge: (digests, size) => ({

@@ -5,8 +5,8 @@
 import type { Worker } from 'node:worker_threads';
 
 import { startThread } from '../../base/index.js';
-import { Mailbox, type Letter, type Post } from '../mailbox.js';
-import type { AnswerBatch, RequestBatch, ThreadData } from '../messages.js';
+import { Mailbox, type OutgoingBatch, type BatchEnvelope } from '../mailbox.js';
+import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import type { DriveThread } from './thread-link.js';
 
 /** A thread's garbage is small change; without a limit each thread would let tens of megabytes of it pile up. */
@@ -38,7 +38,7 @@ export class DriveThreads {
 class SharedThread {
   readonly worker: Worker;
   readonly mailbox: Mailbox<RequestBatch>;
-  readonly #lines = new Map<number, (batch: AnswerBatch) => void>();
+  readonly #lines = new Map<number, (batch: ResponseBatch) => void>();
   /** Those that keep the process alive. */
   readonly #held = new Set<number>();
   #lastLine = 0;
@@ -48,7 +48,7 @@ class SharedThread {
     this.worker = startThread(new URL('../thread/drive-thread.js', import.meta.url), YOUNG_HEAP_MB);
     // Each drive listens to its end.
     this.worker.setMaxListeners(0);
-    this.worker.on('message', (post: Post<AnswerBatch>) => {
+    this.worker.on('message', (post: BatchEnvelope<ResponseBatch>) => {
       for (const [line, batch] of post) this.#lines.get(line)?.(batch);
     });
     this.mailbox = new Mailbox(this.worker);
@@ -67,7 +67,7 @@ class SharedThread {
     return line;
   }
 
-  listen(line: number, listener: (batch: AnswerBatch) => void): void {
+  listen(line: number, listener: (batch: ResponseBatch) => void): void {
     this.#lines.set(line, listener);
   }
 
@@ -98,19 +98,19 @@ class DriveLine implements DriveThread {
     this.#line = thread.open(data);
   }
 
-  on(event: 'message', listener: (batch: AnswerBatch) => void): unknown;
+  on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   on(
     event: 'message' | 'error' | 'exit',
-    listener: ((batch: AnswerBatch) => void) | ((error: Error) => void) | (() => void),
+    listener: ((batch: ResponseBatch) => void) | ((error: Error) => void) | (() => void),
   ): unknown {
     return event === 'message'
-      ? this.thread.listen(this.#line, listener as (batch: AnswerBatch) => void)
+      ? this.thread.listen(this.#line, listener as (batch: ResponseBatch) => void)
       : this.thread.worker.on(event, listener as () => void);
   }
 
-  plan(write: () => Letter<RequestBatch>): void {
+  plan(write: () => OutgoingBatch<RequestBatch>): void {
     this.thread.mailbox.plan(this.#line, write);
   }
 

@@ -11,7 +11,7 @@ interface Thread {
 const hung = new Set<Thread>();
 
 /** Neither the process nor anybody in it waits for this thread any more. */
-export function giveUp(thread: Thread): void {
+export function abandonThread(thread: Thread): void {
   thread.unref();
   if (hung.size === 0) process.on('exit', endAtOnce);
   hung.add(thread);

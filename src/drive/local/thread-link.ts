@@ -5,12 +5,12 @@ import { StorageError, type DriveErrorCode, type Tracer } from '../../base/index
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
 import type { DriveState } from '../drive.js';
-import type { Letter } from '../mailbox.js';
+import type { OutgoingBatch } from '../mailbox.js';
 import {
   bytesAt,
-  Parcel,
-  type Answer,
-  type AnswerBatch,
+  BatchBuffer,
+  type DriveResponse,
+  type ResponseBatch,
   type BytesRef,
   type CallName,
   type Calls,
@@ -18,7 +18,7 @@ import {
   type Request,
   type RequestBatch,
 } from '../messages.js';
-import { giveUp } from './hung-threads.js';
+import { abandonThread } from './hung-threads.js';
 
 /** Calls under way, all queued in the drive's thread: far more than a server's requests need, and a bound on memory. */
 const CALLS_MAX = 16_384;
@@ -27,11 +27,11 @@ const PROBE_INTERVAL_MS = 1000;
 
 /** What answers a drive's calls: a worker, as far as a drive needs to know. */
 export interface DriveThread {
-  on(event: 'message', listener: (batch: AnswerBatch) => void): unknown;
+  on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   /** Has `write` called for what is to be sent when this turn of the event loop ends. */
-  plan(write: () => Letter<RequestBatch>): void;
+  plan(write: () => OutgoingBatch<RequestBatch>): void;
   terminate(): Promise<unknown>;
   unref(): void;
 }
@@ -47,7 +47,7 @@ interface Pending {
 
 export class ThreadLink {
   readonly #pending = new Map<number, Pending>();
-  readonly #parcel = new Parcel();
+  readonly #parcel = new BatchBuffer();
   readonly #meter = new CallMeter();
   #requests: Request[] = [];
   #lastId = 0;
@@ -71,7 +71,7 @@ export class ThreadLink {
     private readonly deadlineMs: number,
     private readonly tracer?: Tracer,
   ) {
-    worker.on('message', (batch: AnswerBatch) => this.#receive(batch));
+    worker.on('message', (batch: ResponseBatch) => this.#receive(batch));
     worker.on('error', (error) => this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`));
     worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has exited`));
     this.#probeTimer = setInterval(() => {
@@ -120,7 +120,7 @@ export class ThreadLink {
     this.#stop('drive-not-found', `drive ${this.drive} was closed`);
     const isEnded = this.worker.terminate();
     // A thread inside a hung system call ends only with that call.
-    if (this.#isHung) giveUp(this.worker);
+    if (this.#isHung) abandonThread(this.worker);
     else await isEnded;
   }
 
@@ -140,14 +140,14 @@ export class ThreadLink {
     if (this.#requests.push(request) === 1) this.worker.plan(() => this.#write());
   }
 
-  #write(): Letter<RequestBatch> {
+  #write(): OutgoingBatch<RequestBatch> {
     const buffers = this.#parcel.seal();
     const requests = this.#requests;
     this.#requests = [];
     return { batch: { requests, buffers }, transfers: buffers };
   }
 
-  #receive(batch: AnswerBatch): void {
+  #receive(batch: ResponseBatch): void {
     this.#state = batch.state;
     if (!this.#isReady) {
       this.#isReady = true;
@@ -158,7 +158,7 @@ export class ThreadLink {
     for (const answer of batch.answers) this.#settle(answer, batch.buffers, nowMs);
   }
 
-  #settle([id, kind, value]: Answer, buffers: readonly ArrayBuffer[], nowMs: number): void {
+  #settle([id, kind, value]: DriveResponse, buffers: readonly ArrayBuffer[], nowMs: number): void {
     if (id === this.#probeId) {
       this.#probeId = undefined;
       if (kind !== 'failure') this.#isHung = false;

@@ -34,7 +34,7 @@ export const PLAIN_CALLS = [
 export type PlainCall = (typeof PLAIN_CALLS)[number];
 
 export type DriveAddress = readonly [path: string, id: string | null];
-export type StatedAnswer = readonly [state: DriveState, value: unknown];
+export type StatefulResponse = readonly [state: DriveState, value: unknown];
 
 /** Shard data of one message: so much waits whole in memory on the other side. */
 export const SHARD_BYTES_MAX = 16 * 1024 * 1024;

@@ -24,7 +24,7 @@ import type {
   WalkOptions,
 } from '../drive.js';
 import type { CallName } from '../messages.js';
-import type { PlainCall, StatedAnswer, WalkItem } from './remote-calls.js';
+import type { PlainCall, StatefulResponse, WalkItem } from './remote-calls.js';
 import { RemoteDataReader, RemoteShardWriter, type RemoteCalls } from './remote-data.js';
 
 export interface RemoteDriveOptions {
@@ -255,7 +255,7 @@ export class RemoteDrive implements Drive {
         throw new StorageError('drive-not-found', `drive ${this.endpoint} was closed`);
       for (const text of args) if (typeof text === 'string') checkUnicode(text);
       const answer = await peer.call(`drive.${name}`, [path, this.#id ?? null, ...args], { deadlineMs, ...options });
-      const [state, value] = answer as StatedAnswer;
+      const [state, value] = answer as StatefulResponse;
       this.#told = state;
       const nowMs = performance.now();
       this.#meter.answered(MINIO_CALLS[name], nowMs - startedMs, nowMs);

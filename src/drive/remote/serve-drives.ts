@@ -1,7 +1,7 @@
 /** The other end of remote drives: calls of other nodes, made on this node's own drives. */
 import { pause, StorageError } from '../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../hash/index.js';
-import { DataAnswer, sharedMemory, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
+import { DataResponse, sharedMemory, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
 import type { DataReader, Drive, DriveState, ShardWriter } from '../drive.js';
 import {
   PLAIN_CALLS,
@@ -218,7 +218,7 @@ class DriveHost {
     // After a failure a hung call may still write into the memory: it is not used again.
     await open.reader.read(partNumber, offset, memory);
     const value = valueBytes === 0 ? null : Uint8Array.from(memory.subarray(0, valueBytes));
-    return new DataAnswer([open.drive.state, value], memory.subarray(valueBytes), () => sharedMemory.give(memory));
+    return new DataResponse([open.drive.state, value], memory.subarray(valueBytes), () => sharedMemory.give(memory));
   }
 
   closeData({ payload, caller }: IncomingCall): unknown {

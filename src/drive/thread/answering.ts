@@ -1,29 +1,29 @@
 /** Answers batches of calls with batches of answers, in order but for what waits for a sync. */
 import { StorageError, type DriveErrorCode } from '../../base/index.js';
 import { driveFailure } from '../failures.js';
-import type { Letter } from '../mailbox.js';
+import type { OutgoingBatch } from '../mailbox.js';
 import {
-  Parcel,
-  type Answer,
-  type AnswerBatch,
+  BatchBuffer,
+  type DriveResponse,
+  type ResponseBatch,
   type Failure,
   type Request,
   type RequestBatch,
   type ThreadData,
 } from '../messages.js';
-import { ThreadCalls, WalkAnswer } from './thread-calls.js';
+import { ThreadCalls, WalkResponse } from './thread-calls.js';
 
 /** One drive's end of the way to the event loop. */
-export class Answering {
-  readonly #parcel = new Parcel();
+export class Responder {
+  readonly #parcel = new BatchBuffer();
   readonly #root: string;
   readonly #calls: ThreadCalls;
-  #answers: Answer[] = [];
+  #answers: DriveResponse[] = [];
   #transfers: ArrayBuffer[] = [];
 
   /** @param plan has the answers taken when the turn ends, at the latest */
   constructor(
-    private readonly plan: (write: () => Letter<AnswerBatch>) => void,
+    private readonly plan: (write: () => OutgoingBatch<ResponseBatch>) => void,
     { root, arena, isReadOnly }: ThreadData,
   ) {
     this.#root = root;
@@ -54,7 +54,7 @@ export class Answering {
   #succeed(id: number, value: unknown): void {
     if (id === 0) return;
     this.#announce();
-    if (value instanceof WalkAnswer) {
+    if (value instanceof WalkResponse) {
       this.#transfers.push(value.batch.metas.buffer, value.batch.sizes.buffer);
       this.#answers.push([id, 'value', value.batch]);
     } else if (value instanceof Uint8Array) this.#answers.push([id, 'bytes', this.#parcel.add(value)]);
@@ -71,7 +71,7 @@ export class Answering {
     if (this.#answers.length === 0) this.plan(() => this.#write());
   }
 
-  #write(): Letter<AnswerBatch> {
+  #write(): OutgoingBatch<ResponseBatch> {
     const buffers = this.#parcel.seal();
     const letter = {
       batch: { answers: this.#answers, buffers, state: this.#calls.state },

@@ -2,9 +2,9 @@
 import { parentPort } from 'node:worker_threads';
 
 import { assert } from '../../base/index.js';
-import { Mailbox, type Post } from '../mailbox.js';
-import type { AnswerBatch, RequestBatch, ThreadData } from '../messages.js';
-import { Answering } from './answering.js';
+import { Mailbox, type BatchEnvelope } from '../mailbox.js';
+import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
+import { Responder } from './answering.js';
 
 /** A drive that comes, or one that goes. */
 interface Opening {
@@ -16,14 +16,14 @@ interface Opening {
 const WAIT_MS_MAX = 1;
 
 assert(parentPort !== null, 'this module is the entry of a worker thread');
-const mailbox = new Mailbox<AnswerBatch>(parentPort);
-const drives = new Map<number, Answering>();
+const mailbox = new Mailbox<ResponseBatch>(parentPort);
+const drives = new Map<number, Responder>();
 
-parentPort.on('message', (message: Opening | Post<RequestBatch>) => {
+parentPort.on('message', (message: Opening | BatchEnvelope<RequestBatch>) => {
   if ('line' in message) {
     const { line, data } = message;
     if (data === undefined) drives.delete(line);
-    else drives.set(line, new Answering((write) => mailbox.plan(line, write), data));
+    else drives.set(line, new Responder((write) => mailbox.plan(line, write), data));
     mailbox.send();
     return;
   }

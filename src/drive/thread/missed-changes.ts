@@ -20,7 +20,7 @@ import type { DriveRoot } from './files/root.js';
 const NOTES_MAX = 100_000;
 const ALL = 'all';
 
-export class MissedNotes {
+export class MissedChangeLog {
   readonly #folder: string;
   /** Notes by slot, once counted. */
   readonly #counts = new Map<number, number>();

@@ -16,7 +16,7 @@ import { Removals } from './files/removals.js';
 import { DriveRoot, WHOLE_FILE_BYTES } from './files/root.js';
 import { Syncs } from './files/syncs.js';
 import { WorkArea } from './files/work-area.js';
-import { MissedNotes } from './missed-changes.js';
+import { MissedChangeLog } from './missed-changes.js';
 import { adoptOldFolder } from './old/old-folders.js';
 import { readObjectMeta } from './old/old-objects.js';
 import { DataReaders } from './parts/data-readers.js';
@@ -50,7 +50,7 @@ const WRITING = new Set<CallName>([
 ]);
 
 /** A batch whose buffers are handed over, not copied. */
-export class WalkAnswer {
+export class WalkResponse {
   constructor(readonly batch: WalkBatch) {}
 }
 
@@ -65,7 +65,7 @@ export class ThreadCalls {
   readonly #partMoves: PartMoves;
   readonly #volumes: Volumes;
   readonly #walks: Walks;
-  readonly #missed: MissedNotes;
+  readonly #missed: MissedChangeLog;
 
   /**
    * @param arena memory that calls may speak of places in, where they come from another thread
@@ -94,7 +94,7 @@ export class ThreadCalls {
     this.#partMoves = new PartMoves(tools);
     this.#volumes = new Volumes(this.#root, this.#syncs, this.#removals, this.#area, this.#readers);
     this.#walks = new Walks(this.#root);
-    this.#missed = new MissedNotes(this.#root, this.#removals);
+    this.#missed = new MissedChangeLog(this.#root, this.#removals);
   }
 
   get state(): DriveState {
@@ -135,9 +135,9 @@ export class ThreadCalls {
       case 'abortPart':
         return this.#writers.abort(...args);
       case 'openWalk':
-        return new WalkAnswer(this.#walks.open(...args));
+        return new WalkResponse(this.#walks.open(...args));
       case 'nextWalk':
-        return new WalkAnswer(this.#walks.next(...args));
+        return new WalkResponse(this.#walks.next(...args));
       case 'closeWalk':
         return this.#walks.close(...args);
       default:

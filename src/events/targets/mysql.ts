@@ -3,7 +3,7 @@ import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { gather } from './gather.js';
-import { sayGoodbye } from './goodbye.js';
+import { closeGracefully } from './close-gracefully.js';
 import { recordsOf, sortEvents } from './kept-events.js';
 import { mysqlAddress } from './mysql-address.js';
 import { connectMysql } from './mysql-connection.js';
@@ -45,7 +45,7 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
   const { connection, socket } = await connectMysql(address, authorities).catch((error: unknown) => {
     throw refusal(error as Error);
   });
-  const close = (): Promise<void> => sayGoodbye(connection.end(), socket);
+  const close = (): Promise<void> => closeGracefully(connection.end(), socket);
   const ask = async (sql: string, values: readonly string[] = []): Promise<unknown> =>
     (await connection.execute({ sql, timeout: ANSWER_MS_MAX }, [...values]))[0];
   const put = (rows: number): string =>

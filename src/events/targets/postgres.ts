@@ -6,7 +6,7 @@ import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
 import { connectionFault } from './connection-fault.js';
 import { gather } from './gather.js';
-import { sayGoodbye } from './goodbye.js';
+import { closeGracefully } from './close-gracefully.js';
 import { recordsOf, sortEvents } from './kept-events.js';
 import { openTable } from './open-table.js';
 import { postgresAddress } from './postgres-address.js';
@@ -47,7 +47,7 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
   const ask = async (statement: string, ...columns: readonly (readonly string[])[]): Promise<void> => {
     await client.query(statement, [...columns]);
   };
-  const close = (): Promise<void> => sayGoodbye(client.end(), socket);
+  const close = (): Promise<void> => closeGracefully(client.end(), socket);
   try {
     await client.connect();
     await openTable({

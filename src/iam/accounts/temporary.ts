@@ -10,7 +10,7 @@ const SECONDS = { min: 15 * 60, default: 60 * 60, max: 365 * 24 * 60 * 60 };
 const POLICY_LENGTH_MAX = 2048;
 
 /** What a request says of the credentials that it wants; empty where it says nothing. */
-export interface TemporaryWish {
+export interface TemporaryCredentialOptions {
   readonly seconds: string;
   /** What they are narrowed to. */
   readonly policy: string;
@@ -19,7 +19,7 @@ export interface TemporaryWish {
 }
 
 /** Whose rights they give. */
-export interface Bearer {
+export interface CredentialOwner {
   readonly user: string;
   /** Kept in the session token. */
   readonly claims?: Claims;
@@ -38,8 +38,8 @@ export interface TemporaryCredentials {
 
 /** `signer`: the root user's secret key. Throws duration-invalid, policy-invalid. */
 export function newTemporary(
-  { user, claims: told, endsMs, endsLatestMs = Infinity }: Bearer,
-  { seconds, policy, revokeType }: TemporaryWish,
+  { user, claims: told, endsMs, endsLatestMs = Infinity }: CredentialOwner,
+  { seconds, policy, revokeType }: TemporaryCredentialOptions,
   signer: string,
   nowMs: number,
 ): TemporaryCredentials {
@@ -77,7 +77,7 @@ function checkedPolicy(text: string): string {
 /** `identity.json` of temporary credentials. */
 export function temporaryDocument(
   { accessKey, secretKey, sessionToken, expiresMs }: TemporaryCredentials,
-  { user, groups = [] }: Bearer,
+  { user, groups = [] }: CredentialOwner,
   nowMs: number,
 ): Document {
   return {

@@ -19,7 +19,7 @@ const NAME_BYTES_MAX = 32;
 const DESCRIPTION_BYTES_MAX = 256;
 
 /** What may be said of an access key; undefined leaves it as it is. */
-export interface AccessKeyFacts {
+export interface AccessKeyInfo {
   readonly secretKey?: string | undefined;
   readonly isEnabled?: boolean | undefined;
   readonly name?: string | undefined;
@@ -30,7 +30,7 @@ export interface AccessKeyFacts {
   readonly policy?: unknown;
 }
 
-export interface NewAccessKey extends AccessKeyFacts {
+export interface NewAccessKey extends AccessKeyInfo {
   /** Made up where it is left out, as the secret. */
   readonly accessKey?: string | undefined;
   readonly user: string;
@@ -73,7 +73,7 @@ async function putAccessKey(draft: Draft, wish: NewAccessKey, isImport: boolean)
   return write(draft, accessKey, credentials);
 }
 
-export async function updateAccessKey(draft: Draft, accessKey: string, facts: AccessKeyFacts): Promise<Account> {
+export async function updateAccessKey(draft: Draft, accessKey: string, facts: AccessKeyInfo): Promise<Account> {
   const { sessionToken } = accessKeyOf(draft, accessKey);
   checkLimits(facts, draft.nowMs);
   const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
@@ -113,7 +113,7 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
 }
 
 /** An access key signs its own token, which has its policy. */
-function changed(before: Document, claims: Claims, facts: AccessKeyFacts): Document {
+function changed(before: Document, claims: Claims, facts: AccessKeyInfo): Document {
   const { name, description, expires, isEnabled } = facts;
   const secretKey = facts.secretKey ?? String(before['secretKey']);
   if (facts.secretKey !== undefined) checkSecretKey(secretKey);
@@ -141,7 +141,7 @@ function narrowed(before: Claims, policy: unknown): Claims {
   return { ...claims, 'sa-policy': 'embedded-policy', sessionPolicy: Buffer.from(text).toString('base64') };
 }
 
-function checkLimits({ name = '', description = '', expires }: AccessKeyFacts, nowMs: number): void {
+function checkLimits({ name = '', description = '', expires }: AccessKeyInfo, nowMs: number): void {
   if (name !== '' && (!NAME.test(name) || Buffer.byteLength(name) > NAME_BYTES_MAX))
     throw new StorageError(
       'name-invalid',

@@ -8,8 +8,8 @@ import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema
 import type { Draft } from './draft.js';
 import { joinGroup } from './groups.js';
 import { knownGroup } from './known.js';
-import { isOutsideGroup } from './names.js';
-import { putPolicy, removePolicy, setPolicies, type Holder } from './policies.js';
+import { isExternalGroup } from './names.js';
+import { putPolicy, removePolicy, setPolicies, type PolicyHolder } from './policies.js';
 import { putUser } from './users.js';
 
 export interface Imported {
@@ -78,10 +78,10 @@ export async function importIdentities(draft: Draft, archive: IdentityArchive): 
   return all;
 }
 
-function holderOf(draft: Draft, kind: ArchiveKind, name: string): Holder {
+function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {
   if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { outsider: name };
   // Treated as an external group, so that a disabled group gets its policies too. Only the directory knows LDAP groups.
-  if (!isOutsideGroup(name)) knownGroup(draft, name);
+  if (!isExternalGroup(name)) knownGroup(draft, name);
   return { outsideGroup: name };
 }
 

@@ -30,11 +30,11 @@ export function checkAccessKey(name: string): void {
 }
 
 /** True for the name of a group of an LDAP directory: no group of this server is called so. */
-export const isOutsideGroup = (name: string): boolean => /[=,]/.test(name);
+export const isExternalGroup = (name: string): boolean => /[=,]/.test(name);
 
 /** Throws name-invalid. */
 export function checkGroupName(name: string): void {
-  if (isOutsideGroup(name)) throw new StorageError('name-invalid', 'A group name must not contain "=" or ","');
+  if (isExternalGroup(name)) throw new StorageError('name-invalid', 'A group name must not contain "=" or ","');
   checkName('group', name);
 }
 

@@ -9,7 +9,7 @@ import { knownGroup, policyOf, userOf } from './known.js';
 import { checkName } from './names.js';
 
 /** Who has policies: a user or a group; an outsider is a user whom another directory knows. */
-export type Holder =
+export type PolicyHolder =
   | { readonly user: string }
   | { readonly group: string }
   | { readonly outsider: string }
@@ -69,7 +69,7 @@ export function policyOfUser(directory: Directory, user: string, groups: readonl
 /** Gives the policies that were not attached before. Throws policy-not-found, and policy-unchanged where there are none. */
 export async function attachPolicies(
   draft: Draft,
-  holder: Holder,
+  holder: PolicyHolder,
   names: readonly string[],
 ): Promise<readonly string[]> {
   const path = placeOf(draft, holder);
@@ -85,7 +85,7 @@ export async function attachPolicies(
 /** Gives the policies that were attached before. Throws policy-unchanged where there are none. */
 export async function detachPolicies(
   draft: Draft,
-  holder: Holder,
+  holder: PolicyHolder,
   names: readonly string[],
 ): Promise<readonly string[]> {
   const path = placeOf(draft, holder);
@@ -101,13 +101,13 @@ export async function detachPolicies(
 }
 
 /** In place of all that were attached before; an empty list takes all away. */
-export async function setPolicies(draft: Draft, holder: Holder, list: string): Promise<void> {
+export async function setPolicies(draft: Draft, holder: PolicyHolder, list: string): Promise<void> {
   const names = namesIn(list);
   for (const name of names) policyOf(draft, name);
   await attach(draft, placeOf(draft, holder), names);
 }
 
-function placeOf(draft: Draft, holder: Holder): string {
+function placeOf(draft: Draft, holder: PolicyHolder): string {
   if ('outsider' in holder) return pathOf.attachedToOutsider(holder.outsider);
   if ('outsideGroup' in holder) return pathOf.attachedToGroup(holder.outsideGroup);
   if ('user' in holder) {

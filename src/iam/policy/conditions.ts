@@ -2,17 +2,17 @@
 import { BlockList, isIP } from 'node:net';
 import { matchesWildcard, booleanOf, suggestion } from '../../base/index.js';
 import { COMMON_KEYS, isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
-import { factOf, type Facts } from './facts.js';
+import { conditionValueOf, type ConditionValues } from './condition-values.js';
 import { refuse, within } from './refusal.js';
 
 export interface Condition {
   /** Without what follows a slash. */
   readonly key: string;
-  readonly holds: (facts: Facts) => boolean;
+  readonly holds: (facts: ConditionValues) => boolean;
 }
 
 type Value = string | number | boolean;
-type Test = (given: readonly string[], facts: Facts) => boolean;
+type Test = (given: readonly string[], facts: ConditionValues) => boolean;
 interface Given {
   /** As it stands in the document, for refusals. */
   readonly operator: string;
@@ -38,10 +38,10 @@ const VARIABLE = /\$\{([^$}]*)\}/g;
 export const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
 
 /** Puts values into the place of variables such as `${aws:username}`; one without a value stays as it is written. */
-export function substituted(text: string, facts: Facts, escape = (value: string): string => value): string {
+export function substituted(text: string, facts: ConditionValues, escape = (value: string): string => value): string {
   if (!text.includes('${')) return text;
   return text.replace(VARIABLE, (variable, key: string) => {
-    const [value = ''] = COMMON_KEYS.includes(key) ? factOf(facts, key) : [];
+    const [value = ''] = COMMON_KEYS.includes(key) ? conditionValueOf(facts, key) : [];
     return value === '' ? variable : escape(value);
   });
 }
@@ -228,7 +228,7 @@ export function parseConditions(document: unknown, isForServices = false): reado
         const [plain = ''] = key.split('/');
         if (!isConditionKey(plain) && !(isForServices && isServiceKey(plain))) refuse(unknownConditionKey(plain));
         const test = make({ operator, key: plain, values: valuesOf(values), isForAll: qualifier === 'ForAllValues' });
-        return { key: plain, holds: (facts) => test(factOf(facts, key), facts) };
+        return { key: plain, holds: (facts) => test(conditionValueOf(facts, key), facts) };
       }),
     );
   });

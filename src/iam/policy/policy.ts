@@ -13,20 +13,20 @@ import {
   type ActionFamily,
 } from './actions.js';
 import { parseConditions, type Condition } from './conditions.js';
-import type { Facts } from './facts.js';
+import type { ConditionValues } from './condition-values.js';
 import { refuse, within } from './refusal.js';
 import { concernsBucket, isAbout, isOfBuckets, isOfObjects, parseResource, type Resource } from './resources.js';
 
 export const POLICY_VERSION = '2012-10-17';
 
 /** What somebody wants to do. */
-export interface Wish {
+export interface AccessRequest {
   /** `s3:GetObject`, `admin:ServerInfo`. */
   readonly action: string;
   /** Empty where the action concerns no single one. */
   readonly bucket: string;
   readonly key: string;
-  readonly facts: Facts;
+  readonly facts: ConditionValues;
 }
 
 interface Statement {
@@ -48,7 +48,7 @@ export interface Policy {
 export type Decision = 'allowed' | 'denied' | 'open';
 
 /** What the policies of an identity say together; `open` where they say nothing. */
-export function decide(policies: readonly Policy[], wish: Wish): Decision {
+export function decide(policies: readonly Policy[], wish: AccessRequest): Decision {
   // A bucket as a whole carries a slash here, so that `photos/*` covers the list of what is in it.
   const name = `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
   return decideBy(policies, (statement) => speaksOf(statement, wish, name));
@@ -65,7 +65,7 @@ export const isPublic = ({ statements }: Policy): boolean =>
   );
 
 /** What the policy of a bucket says to somebody; `who` is empty for who does not sign. */
-export function decideForBucket(policy: Policy, who: string, wish: Wish): Decision {
+export function decideForBucket(policy: Policy, who: string, wish: AccessRequest): Decision {
   const name = wish.key === '' ? wish.bucket : `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
   return decideBy(
     [policy],
@@ -76,7 +76,7 @@ export function decideForBucket(policy: Policy, who: string, wish: Wish): Decisi
 }
 
 /** What it says to a service that wants to write objects whose keys begin with `wish.key`. */
-export function decideForService(policy: Policy, service: string, wish: Wish): Decision {
+export function decideForService(policy: Policy, service: string, wish: AccessRequest): Decision {
   const name = `${wish.bucket}/${wish.key}`;
   return decideBy(
     [policy],
@@ -96,7 +96,7 @@ function decideBy(policies: readonly Policy[], speaks: (statement: Statement) =>
   return isAllowed ? 'allowed' : 'open';
 }
 
-function speaksOf(statement: Statement, { action, facts }: Wish, name: string): boolean {
+function speaksOf(statement: Statement, { action, facts }: AccessRequest, name: string): boolean {
   const { family, actions, notActions, resources, notResources, conditions } = statement;
   if ((actions.length > 0 && !covers(actions, action)) || covers(notActions, action)) return false;
   const isAnywhere =

@@ -1,7 +1,7 @@
 /** What a statement is about: patterns over buckets and keys (`arn:aws:s3:::photos/2025/*`), or over keys of a KMS. */
 import { matchesWildcard } from '../../base/index.js';
 import { literal, substituted } from './conditions.js';
-import type { Facts } from './facts.js';
+import type { ConditionValues } from './condition-values.js';
 import { refuse } from './refusal.js';
 
 const S3 = 'arn:aws:s3:::';
@@ -46,7 +46,7 @@ export function isOfObjects({ pattern }: Resource): boolean {
 }
 
 /** `name`: `bucket/key`, or a bucket with or without a slash. */
-export function isAbout({ pattern }: Resource, name: string, facts: Facts): boolean {
+export function isAbout({ pattern }: Resource, name: string, facts: ConditionValues): boolean {
   const [wanted, text] = [substituted(pattern, facts, literal), literal(name)];
   return matchesWildcard(wanted, text) || (text.endsWith('/') && text.length > 1 && wanted === text.slice(0, -1));
 }

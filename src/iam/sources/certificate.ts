@@ -1,7 +1,7 @@
 /** Clients with a certificate: its name is the name of their policy. */
 import type { X509Certificate } from 'node:crypto';
 import { StorageError, type Clock } from '../../base/index.js';
-import type { IdentitySource, Vouched } from './source.js';
+import type { IdentitySource, ExternalIdentity } from './source.js';
 
 export interface ClientCertificate {
   /** The client's own, without those of the authorities above it. */
@@ -20,7 +20,7 @@ export class CertificateSource implements IdentitySource<ClientCertificate> {
     private readonly clock: Pick<Clock, 'now'>,
   ) {}
 
-  identify({ certificate, fault }: ClientCertificate): Promise<Vouched> {
+  identify({ certificate, fault }: ClientCertificate): Promise<ExternalIdentity> {
     const [subject, issuer] = [fieldsOf(certificate.subject), fieldsOf(certificate.issuer)];
     const name = subject.get('CN')?.at(-1) ?? '';
     const endsLatestMs = Date.parse(certificate.validTo);

@@ -6,7 +6,15 @@ import type { Client } from 'ldapts';
 import { StorageError, UsageError } from '../../base/index.js';
 import { trusted } from '../../net/index.js';
 import { isWithin, normalName } from './distinguished-name.js';
-import { inTime, isOn, refuseOutsider, SOURCE_MS, type IdentitySource, type Values, type Vouched } from './source.js';
+import {
+  inTime,
+  isOn,
+  refuseExternalUser,
+  SOURCE_MS,
+  type IdentitySource,
+  type Values,
+  type ExternalIdentity,
+} from './source.js';
 
 export interface Login {
   readonly name: string;
@@ -73,9 +81,9 @@ export class LdapSource implements IdentitySource<Login> {
       : { bases: [], filter: '' };
   }
 
-  async identify({ name, password }: Login): Promise<Vouched> {
+  async identify({ name, password }: Login): Promise<ExternalIdentity> {
     // A directory takes a bind without a password for one of nobody, and lets it pass.
-    if (name === '' || password === '') refuseOutsider('A user name and a password are required');
+    if (name === '' || password === '') refuseExternalUser('A user name and a password are required');
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
       if (typeof user === 'string') return wrongLogin(user);
@@ -87,7 +95,7 @@ export class LdapSource implements IdentitySource<Login> {
   }
 
   /** The same of somebody who is not here to sign in; undefined where nobody is called so. */
-  lookUp(name: string): Promise<Vouched | undefined> {
+  lookUp(name: string): Promise<ExternalIdentity | undefined> {
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
       return typeof user === 'string' ? undefined : this.#vouch(client, name, user);
@@ -154,7 +162,7 @@ export class LdapSource implements IdentitySource<Login> {
       : `${found.length} directory entries match the user name ${JSON.stringify(name)}`;
   }
 
-  async #vouch(client: Client, name: string, user: Entry): Promise<Vouched> {
+  async #vouch(client: Client, name: string, user: Entry): Promise<ExternalIdentity> {
     const groups = await search(client, this.#groups, { name, written: user.written });
     return {
       user: user.name,
@@ -200,7 +208,7 @@ export class LdapSource implements IdentitySource<Login> {
       return await inTime(answer(), () => new Error(`no response within ${SOURCE_MS} ms`));
     } catch (error) {
       if (error instanceof StorageError) throw error;
-      return refuseOutsider('The LDAP server is unreachable or returned an error; retry later', error);
+      return refuseExternalUser('The LDAP server is unreachable or returned an error; retry later', error);
     } finally {
       isOver = true;
       client?.unbind().catch(() => undefined);
@@ -280,7 +288,7 @@ const escaped = (text: string): string =>
 
 /** Who guesses learns not whether it was the name or the password. */
 function wrongLogin(reason: unknown): never {
-  refuseOutsider('The user name or password is incorrect', reason);
+  refuseExternalUser('The user name or password is incorrect', reason);
 }
 
 /** Throws a UsageError where it is not set, or does not fit. */

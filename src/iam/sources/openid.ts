@@ -6,7 +6,15 @@ import { StorageError, UsageError, type Clock } from '../../base/index.js';
 import { openAgent } from '../../net/index.js';
 import { namesIn } from '../accounts/documents.js';
 import type { Claims } from '../accounts/session-token.js';
-import { inTime, isOn, refuseOutsider, SOURCE_MS, type IdentitySource, type Values, type Vouched } from './source.js';
+import {
+  inTime,
+  isOn,
+  refuseExternalUser,
+  SOURCE_MS,
+  type IdentitySource,
+  type Values,
+  type ExternalIdentity,
+} from './source.js';
 
 export interface WebIdentity {
   readonly token: string;
@@ -15,7 +23,7 @@ export interface WebIdentity {
 }
 
 /** What ties the return of a browser from its provider to its departure (RFC 7636; OpenID Connect Core, 3.1.2.1). */
-export interface Visit {
+export interface AuthorizationFlow {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
@@ -106,7 +114,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     this.roleArn = this.rolePolicies.length === 0 ? '' : `arn:minio:iam:${tools.region}::role/${id}`;
   }
 
-  async identify(proof: WebIdentity): Promise<Vouched> {
+  async identify(proof: WebIdentity): Promise<ExternalIdentity> {
     const late = (): Error => unreachable(`no response within ${SOURCE_MS} ms`);
     const told = await inTime(this.#claimsOf(proof), late);
     const { sub = '', iss = '', exp = 0 } = told;
@@ -123,7 +131,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   }
 
   /** Where a browser signs in. Throws outsider-refused. */
-  async signInUrl({ state, nonce, verifier, returnTo }: Visit): Promise<string> {
+  async signInUrl({ state, nonce, verifier, returnTo }: AuthorizationFlow): Promise<string> {
     const { description } = await this.#found();
     const url = new URL(addressIn(description, 'authorization_endpoint'));
     const query = {
@@ -145,13 +153,13 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
    *
    * @param issuer who sent him, where that is said (RFC 9207); else empty
    */
-  async welcome(code: string, issuer: string, visit: Visit): Promise<Vouched> {
+  async welcome(code: string, issuer: string, visit: AuthorizationFlow): Promise<ExternalIdentity> {
     const provider = await this.#found();
     if (issuer !== '' && issuer !== provider.description['issuer'])
-      refuseOutsider('The authorization code is from a different OpenID provider; log in again');
+      refuseExternalUser('The authorization code is from a different OpenID provider; log in again');
     const who = await this.identify(await this.#redeem(code, visit, provider));
     if (who.claims['nonce'] !== visit.nonce)
-      refuseOutsider('The token belongs to a different login attempt; log in again');
+      refuseExternalUser('The token belongs to a different login attempt; log in again');
     return who;
   }
 
@@ -160,7 +168,11 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     await inTime(this.#found(), () => unreachable(`no response within ${SOURCE_MS} ms`));
   }
 
-  async #redeem(code: string, { verifier, returnTo }: Visit, { fetch, description }: Provider): Promise<WebIdentity> {
+  async #redeem(
+    code: string,
+    { verifier, returnTo }: AuthorizationFlow,
+    { fetch, description }: Provider,
+  ): Promise<WebIdentity> {
     const form = new URLSearchParams({
       grant_type: 'authorization_code',
       code,
@@ -181,7 +193,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     try {
       answer = await jsonOf(await fetch(url, { method: 'POST', headers, body: form.toString() }));
     } catch (error) {
-      return refuseOutsider('The OpenID provider did not issue a token for this login; log in again', error);
+      return refuseExternalUser('The OpenID provider did not issue a token for this login; log in again', error);
     }
     const { id_token: token, access_token: accessToken } = answer;
     if (typeof token !== 'string') throw unreachable('the token response has no id_token');
@@ -192,11 +204,11 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     const provider = await this.#found();
     const claims = await this.#verified(token, provider);
     if (![claims.aud, claims['azp']].flat().includes(this.clientId))
-      refuseOutsider('The token was not issued for this server: neither aud nor azp matches its client ID');
+      refuseExternalUser('The token was not issued for this server: neither aud nor azp matches its client ID');
     if (!this.#asksUserInfo) return claims;
-    if (accessToken === '') refuseOutsider('WebIdentityAccessToken is required because claim_userinfo is on');
+    if (accessToken === '') refuseExternalUser('WebIdentityAccessToken is required because claim_userinfo is on');
     const more = await userInfo(provider, accessToken);
-    if (more['sub'] !== claims.sub) refuseOutsider('WebIdentityAccessToken belongs to a different user');
+    if (more['sub'] !== claims.sub) refuseExternalUser('WebIdentityAccessToken belongs to a different user');
     return { ...more, ...claims };
   }
 
@@ -205,15 +217,16 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     const keyFor: JWTVerifyGetKey = (header, input) => {
       if (!header.alg.startsWith('HS')) return keys(header, input);
       if (secret.length > 0) return secret;
-      return refuseOutsider('The token is signed with a client secret, but client_secret is not configured');
+      return refuseExternalUser('The token is signed with a client secret, but client_secret is not configured');
     };
     try {
       const currentDate = new Date(this.tools.clock.now());
       return (await jose.jwtVerify(token, keyFor, { currentDate, requiredClaims: ['sub', 'exp', 'aud'] })).payload;
     } catch (error) {
       if (error instanceof StorageError) throw error;
-      if (error instanceof jose.errors.JWTExpired) refuseOutsider('The token has expired; request a new one', error);
-      return refuseOutsider(
+      if (error instanceof jose.errors.JWTExpired)
+        refuseExternalUser('The token has expired; request a new one', error);
+      return refuseExternalUser(
         `The token is not valid: ${error instanceof Error ? error.message.slice(0, 200) : ''}`,
         error,
       );

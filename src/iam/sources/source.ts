@@ -3,7 +3,7 @@ import { StorageError, switchOf, UsageError } from '../../base/index.js';
 import type { Claims } from '../accounts/session-token.js';
 
 /** Somebody whom a source vouches for. */
-export interface Vouched {
+export interface ExternalIdentity {
   /** Under which his access keys and policies are kept. */
   readonly user: string;
   /** What the source says of him: kept in his session token, for the conditions of policies. */
@@ -21,7 +21,7 @@ export interface Vouched {
 
 export interface IdentitySource<Proof> {
   /** Answers within SOURCE_MS. Throws outsider-refused, with the reason for the log as its cause. */
-  identify(proof: Proof): Promise<Vouched>;
+  identify(proof: Proof): Promise<ExternalIdentity>;
 }
 
 /** How long a source may take for one sign-in, all questions to its server together. */
@@ -39,7 +39,7 @@ export function isOn(values: Values, name: string): boolean {
 }
 
 /** @param reason what only the operator should read */
-export function refuseOutsider(message: string, reason: unknown = message): never {
+export function refuseExternalUser(message: string, reason: unknown = message): never {
   throw new StorageError('outsider-refused', message, { cause: reason });
 }
 

@@ -1,6 +1,6 @@
 /** The answering side of a connection: hands calls and streams to their handlers, and sends what those give. */
 import { isExpected, PeerError } from './errors.js';
-import { DataAnswer, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
+import { DataResponse, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
 import { ChannelStream } from './stream.js';
 import { Channel, type ChannelOptions } from './wire/channel.js';
 import { CALLS_MAX, INCOMING_BYTES_MAX, KIND, ProtocolError, STREAMS_MAX, type MessageKind } from './wire/frames.js';
@@ -12,7 +12,7 @@ export interface Handlers {
   readonly streams: ReadonlyMap<string, StreamHandler>;
 }
 
-export interface AnsweringEvents {
+export interface InboundEvents {
   /** The caller's facts; gives why it is turned away, or undefined and our own. */
   facts(facts: unknown): { readonly why: string } | { readonly own: unknown };
   /** The caller turned us down. */
@@ -48,7 +48,7 @@ class Incoming implements IncomingCall {
   }
 }
 
-export class AnsweringConnection {
+export class InboundConnection {
   readonly #channel: Channel;
   readonly #caller: Caller;
   readonly #closed = new AbortController();
@@ -62,7 +62,7 @@ export class AnsweringConnection {
     caller: Omit<Caller, 'closed'>,
     private readonly handlers: Handlers,
     options: ChannelOptions,
-    private readonly events: AnsweringEvents,
+    private readonly events: InboundEvents,
   ) {
     this.#caller = { ...caller, closed: this.#closed.signal };
     this.#channel = new Channel(options, {
@@ -139,7 +139,7 @@ export class AnsweringConnection {
         this.#incoming.delete(id);
         this.#giveBack(data);
         if (!incoming.isAborted) this.#answer(id, value);
-        else if (value instanceof DataAnswer) value.release();
+        else if (value instanceof DataResponse) value.release();
       },
       (error: unknown) => {
         this.#incoming.delete(id);
@@ -199,7 +199,7 @@ export class AnsweringConnection {
 
   #answer(id: number, value: unknown): void {
     let isSent: boolean;
-    if (value instanceof DataAnswer)
+    if (value instanceof DataResponse)
       isSent = this.#channel.send({
         kind: KIND.answer,
         id,
@@ -209,7 +209,7 @@ export class AnsweringConnection {
       });
     else isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
     if (isSent) return;
-    if (value instanceof DataAnswer) value.release();
+    if (value instanceof DataResponse) value.release();
     // Nobody is left to hear it, or who asked takes nothing: the connection cannot be kept without the answer.
     this.#channel.close('the peer is not reading its responses');
   }

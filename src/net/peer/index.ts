@@ -1,10 +1,10 @@
 /** peer: authenticated, multiplexed calls and streams between nodes. */
 export {
-  DataAnswer,
+  DataResponse,
   type CallHandler,
   type Caller,
   type CallOptions,
-  type ClusterFacts,
+  type ClusterInfo,
   type IncomingCall,
   type Lane,
   type Peer,

@@ -90,7 +90,7 @@ export interface IncomingCall {
 }
 
 /** An answer with data behind the value; `release` is called when the memory is no longer needed. */
-export class DataAnswer {
+export class DataResponse {
   constructor(
     readonly value: unknown,
     readonly data: Uint8Array,
@@ -109,7 +109,7 @@ export interface PeerService {
 }
 
 /** What every node of the cluster must see alike, told at each connection and checked by both sides. */
-export interface ClusterFacts {
+export interface ClusterInfo {
   /** This node's facts at the moment. */
   own(): unknown;
   /** Why a node with such facts must not be talked to, as a sentence for the logs of both; undefined where it may. */

@@ -4,7 +4,7 @@ import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
 import type { CallOptions, Lane, Peer, PeerState, PeerStream } from './peer.js';
-import { describeSkew, NO_FACTS, type NodeOptions } from './server.js';
+import { describeSkew, NO_CLUSTER_INFO, type NodeOptions } from './server.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
 export interface PeerOptions extends NodeOptions {
@@ -196,7 +196,7 @@ class LaneLink {
       const options = { ...this.options, key: this.#key };
       const { socket, hello, keys } = await dial(this.options.address, this.lane, options, this.timeouts, signal);
       const why = await new Promise<Error>((resolve) => {
-        const { clock, facts = NO_FACTS, address } = this.options;
+        const { clock, facts = NO_CLUSTER_INFO, address } = this.options;
         let refusal: Error | undefined;
         const channel = {
           socket,

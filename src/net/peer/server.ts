@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
 import { assert, type Clock, type Log } from '../../base/index.js';
-import { AnsweringConnection } from './answering.js';
+import { InboundConnection } from './answering.js';
 import {
   channelOf,
   formatHello,
@@ -21,7 +21,7 @@ import {
   VERDICT,
   type Hello,
 } from './handshake.js';
-import type { CallHandler, ClusterFacts, PeerService, StreamHandler } from './peer.js';
+import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './peer.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
 /** Connections that have not proved themselves: each costs a socket until it does, or its time is up. */
@@ -48,18 +48,18 @@ export interface NodeOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly timeouts?: Partial<PeerTimeouts>;
-  readonly facts?: ClusterFacts;
+  readonly facts?: ClusterInfo;
 }
 
 /** Facts of nodes that have none. */
-export const NO_FACTS: ClusterFacts = { own: () => null, check: () => undefined };
+export const NO_CLUSTER_INFO: ClusterInfo = { own: () => null, check: () => undefined };
 
 export class PeerServer implements PeerService {
   readonly #options: NodeOptions;
   readonly #timeouts: PeerTimeouts;
   readonly #calls = new Map<string, CallHandler>();
   readonly #streams = new Map<string, StreamHandler>();
-  readonly #connections = new Set<AnsweringConnection>();
+  readonly #connections = new Set<InboundConnection>();
   readonly #unproved = new Set<Socket>();
   readonly #logged = new Map<string, number>();
   /** Lines by address, of those who proved nothing since then. */
@@ -190,9 +190,9 @@ export class PeerServer implements PeerService {
       socket.destroy();
       return;
     }
-    const { clock, facts = NO_FACTS, log } = this.#options;
+    const { clock, facts = NO_CLUSTER_INFO, log } = this.#options;
     const keys = handshake.sealKeys();
-    const connection: AnsweringConnection = new AnsweringConnection(
+    const connection: InboundConnection = new InboundConnection(
       { node: hello.node, processId: hello.processId },
       { calls: this.#calls, streams: this.#streams },
       { socket, keys: { in: keys?.dialing, out: keys?.answering }, timeouts: this.#timeouts, clock, pings: false },

@@ -29,7 +29,7 @@ export function rootCredential(environment: Readonly<Record<string, string | und
 }
 
 /** What could not be brought. Nothing that the target has is overwritten. Throws what drives throw. */
-export async function bringIam(
+export async function copyIam(
   files: SystemFiles,
   target: Pick<Store, 'put' | 'open'>,
   credential: string | undefined,

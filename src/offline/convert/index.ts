@@ -1,6 +1,6 @@
 /** `mts convert`: copies the objects of old drives to new drives or to a server. */
 import { SystemClock, UsageError, type Log } from '../../base/index.js';
-import { bringIam } from './iam.js';
+import { copyIam } from './iam.js';
 import { openSource, openTarget, pathsOf } from './open-drives.js';
 import type { RemotePlace } from '../../operations/index.js';
 import type { KeysFor } from '../content/keys.js';
@@ -71,7 +71,7 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
       const completed = await completionOf(opened.drives, fingerprint);
       if (completed !== undefined) return { ...common, completed: completed.toISOString() };
       const objects = await brought(drivesTarget(source.store, opened.store));
-      const iamNotes = await bringIam(source.system, opened.store, rootCredential);
+      const iamNotes = await copyIam(source.system, opened.store, rootCredential);
       const outcome = { ...objects, notes: [...objects.notes, ...iamNotes] };
       if (outcome.failures.length === 0 && iamNotes.length === 0)
         await noteCompletion(opened.drives, fingerprint, new Date(new SystemClock().now()));

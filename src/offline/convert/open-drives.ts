@@ -5,7 +5,7 @@ import { SystemClock, systemRandom, UsageError, type Log } from '../../base/inde
 import {
   allSets,
   LocalLocker,
-  NewFolders,
+  NewDirectories,
   openDeployment,
   parseDriveArguments,
   type DriveEndpoint,
@@ -157,7 +157,7 @@ async function openDrives(
       'run the command on the machine that has the drives, or specify the alias of a running server',
     );
   const tools = { clock: new SystemClock(), random: systemRandom, log };
-  const folders = new NewFolders();
+  const folders = new NewDirectories();
   const opened = await openDeployment({
     ...tools,
     layouts: pools,

@@ -26,7 +26,7 @@ export async function makeBucket(s3: S3, bucket: string, settings: BucketSetting
   if (settings.versioning !== 'unversioned') await s3.setVersioning(bucket, 'Enabled');
 }
 
-export async function bringSettings(s3: S3, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
+export async function copySettings(s3: S3, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
   const notes: SettingNote[] = [];
   for (const [document, bytes] of settings.documents) {
     if (bytes.length === 0 || SET_ELSEWHERE.has(document)) continue;

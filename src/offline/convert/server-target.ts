@@ -16,7 +16,7 @@ import type { KeysFor } from '../content/keys.js';
 import { clientObject, type ClientObject } from './client-object.js';
 import type { SourceStore } from './open-drives.js';
 import { partSizes } from './part-sizes.js';
-import { bringSettings, makeBucket } from './server-settings.js';
+import { copySettings, makeBucket } from './server-settings.js';
 import type { ConvertTarget, Difference, KeyTarget } from './target.js';
 
 export interface ServerTarget extends ConvertTarget {
@@ -46,7 +46,7 @@ export async function openServerTarget(
     isExact,
     async beginBucket(bucket, settings) {
       await makeBucket(s3, bucket, settings);
-      return bringSettings(s3, bucket, settings);
+      return copySettings(s3, bucket, settings);
     },
     async endBucket(bucket, settings) {
       if (settings.versioning === 'suspended') await s3.setVersioning(bucket, 'Suspended');

@@ -6,7 +6,7 @@ import { mostFrequent } from '../../base/index.js';
 import { generationName, OFFLINE_DRIVE_ID, type FormatJson } from '../../format/index.js';
 import { summarize } from './summary.js';
 import type { SourceAccess } from './sources.js';
-import { deploymentKey, eachOnce, expandPlaces, lookAt, tableKey, type Sighting } from './sighting.js';
+import { deploymentKey, eachOnce, expandPlaces, lookAt, tableKey, type FormatObservation } from './sighting.js';
 import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from './findings.js';
 
 /** Reads format.json of each folder (`/data{1...4}` stands for four) and compares; with `access` also drives of servers and other machines. Throws a UsageError for a malformed range only. */
@@ -17,7 +17,7 @@ export async function inspectFormats(paths: readonly string[], access?: SourceAc
 }
 
 /** The comparison alone, a pure function. */
-function compareFormats(sightings: readonly Sighting[]): FormatReport {
+function compareFormats(sightings: readonly FormatObservation[]): FormatReport {
   const formats = sightings.flatMap(({ format }) => (format === undefined ? [] : [format]));
   const reference = mostFrequent(formats.map(deploymentKey));
   const tables = poolTables(formats.filter((format) => deploymentKey(format) === reference));
@@ -66,12 +66,12 @@ export function sharesDrives(one: FormatJson, other: FormatJson): boolean {
 interface Comparison {
   readonly reference: string | undefined;
   readonly tables: readonly FormatJson[];
-  readonly byId: ReadonlyMap<string, readonly Sighting[]>;
+  readonly byId: ReadonlyMap<string, readonly FormatObservation[]>;
   /** One folder only was given. */
   readonly isAlone: boolean;
 }
 
-function judge(sighting: Sighting, { reference, tables, byId, isAlone }: Comparison): DriveFinding {
+function judge(sighting: FormatObservation, { reference, tables, byId, isAlone }: Comparison): DriveFinding {
   const { path, format, failure, isHealing } = sighting;
   if (format === undefined)
     return { path, condition: failure?.condition ?? 'unreadable', remark: failure?.remark ?? '', isHealing };

@@ -3,7 +3,7 @@ import { loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../..
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveCondition } from './findings.js';
-import { sightingOf, unseen, type Sighting } from './sighting.js';
+import { observationOf, unseen, type FormatObservation } from './sighting.js';
 
 export interface ServerAccess {
   readonly session: Session;
@@ -13,7 +13,7 @@ export interface ServerAccess {
 }
 
 export interface SeenByServer {
-  readonly sightings: readonly Sighting[];
+  readonly sightings: readonly FormatObservation[];
   /** Drives of each pool in the order of their slots, where the server told. */
   readonly layout?: readonly (readonly string[])[] | undefined;
 }
@@ -61,7 +61,7 @@ export async function seeServer(
 }
 
 /** MinIO sends the files of the drives that have one and does not mention the others: those it has are known from its state. */
-function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive[]): Sighting[] {
+function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive[]): FormatObservation[] {
   const told = new Set<WireDrive>();
   const seen = files.map(({ drive: name, bytes, error }) => {
     const folder = name.endsWith(FORMAT_FILE) ? name.slice(0, -FORMAT_FILE.length) : name;
@@ -70,7 +70,7 @@ function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive
     const path = drive?.endpoint ?? folder;
     return bytes === undefined
       ? unseen(path, conditionOf(error), `the server reports: ${error ?? 'no details'}`)
-      : sightingOf(path, bytes);
+      : observationOf(path, bytes);
   });
   const silent = drives
     .filter((drive) => !told.has(drive))

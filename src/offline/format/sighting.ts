@@ -6,7 +6,7 @@ import { decodeFormatJson, decodeHealingTracker, SYSTEM_VOLUME, type FormatJson 
 import type { DriveCondition } from './findings.js';
 import { isErrno, readIfThere } from '../read-file.js';
 
-export interface Sighting {
+export interface FormatObservation {
   /** Where it was seen: a folder, `host:folder`, or the URL that its server gives it. */
   readonly path: string;
   readonly format?: FormatJson;
@@ -25,11 +25,11 @@ export function expandPlaces(places: readonly string[]): string[] {
 }
 
 /** A folder of this machine. Never rejects. */
-export async function lookAt(path: string): Promise<Sighting> {
+export async function lookAt(path: string): Promise<FormatObservation> {
   try {
     if (!(await stat(path)).isDirectory()) return unseen(path, 'missing', 'the path is a file, not a directory');
     const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'format.json'), FORMAT_SIZE_MAX);
-    return sightingOf(path, bytes, await isBeingHealed(path));
+    return observationOf(path, bytes, await isBeingHealed(path));
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return unseen(path, 'missing', 'the directory does not exist');
     return unseen(path, 'unreadable', error instanceof Error ? error.message : String(error));
@@ -37,7 +37,7 @@ export async function lookAt(path: string): Promise<Sighting> {
 }
 
 /** `bytes`: of format.json; undefined where there is none. */
-export function sightingOf(path: string, bytes: Uint8Array | undefined, isHealing = false): Sighting {
+export function observationOf(path: string, bytes: Uint8Array | undefined, isHealing = false): FormatObservation {
   if (bytes === undefined) return unseen(path, 'unformatted', `${SYSTEM_VOLUME}/format.json is missing`, isHealing);
   try {
     return { path, format: decodeFormatJson(bytes), bytes, isHealing };
@@ -46,7 +46,7 @@ export function sightingOf(path: string, bytes: Uint8Array | undefined, isHealin
   }
 }
 
-export function unseen(path: string, condition: DriveCondition, remark: string, isHealing = false): Sighting {
+export function unseen(path: string, condition: DriveCondition, remark: string, isHealing = false): FormatObservation {
   return { path, failure: { condition, remark }, isHealing };
 }
 
@@ -82,8 +82,8 @@ export function placeKey(place: string): string {
 }
 
 /** Servers of one deployment tell of the same drives: each once, as the place says that could read it. */
-export function eachOnce(sightings: readonly Sighting[]): Sighting[] {
-  const byPlace = new Map<string, Sighting>();
+export function eachOnce(sightings: readonly FormatObservation[]): FormatObservation[] {
+  const byPlace = new Map<string, FormatObservation>();
   for (const sighting of sightings) {
     const key = placeKey(sighting.path);
     const known = byPlace.get(key);

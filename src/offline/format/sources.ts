@@ -11,7 +11,7 @@ import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../ope
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
 import { VOLUME_FILES, volumesIn } from './minio-volumes.js';
-import { expandPlaces, FORMAT_SIZE_MAX, lookAt, sightingOf, unseen, type Sighting } from './sighting.js';
+import { expandPlaces, FORMAT_SIZE_MAX, lookAt, observationOf, unseen, type FormatObservation } from './sighting.js';
 import { seeServer, type SeenByServer, type ServerAccess } from './server-source.js';
 
 export interface SourceAccess {
@@ -183,13 +183,13 @@ async function seeOverSsh(
   }
 }
 
-async function lookOver(files: SshFiles, host: string, folder: string): Promise<Sighting> {
+async function lookOver(files: SshFiles, host: string, folder: string): Promise<FormatObservation> {
   const path = `${host}:${folder}`;
   try {
     const bytes = await files.read(`${folder}/${SYSTEM_VOLUME}/format.json`, FORMAT_SIZE_MAX);
     if (bytes === undefined && !(await files.isFolder(folder)))
       return unseen(path, 'missing', `directory ${folder} does not exist on ${host}`);
-    return sightingOf(path, bytes);
+    return observationOf(path, bytes);
   } catch (error) {
     return unseen(path, 'unreadable', sentenceOf(error));
   }

@@ -1,26 +1,26 @@
 /** Whether a server would start with these arguments, and why not, in its own words. Changes nothing. */
 import { UsageError } from '../../base/index.js';
 import {
-  askFormat,
-  formatAnswerOf,
+  requestFormat,
+  formatResponseOf,
   isEmptyDrive,
   parseDriveArguments,
   planPool,
-  type FormatAnswer,
+  type FormatResponse,
   type PoolLayout,
   type PoolPlan,
 } from '../../cluster/index.js';
 import { LocalDrive } from '../../drive/index.js';
 import { parseListenAddress, systemHosts } from '../../net/index.js';
 import { findFsDrive, type FsDrive } from '../../store/index.js';
-import { placeKey, type Sighting } from './sighting.js';
+import { placeKey, type FormatObservation } from './sighting.js';
 
 export interface VerifyOptions {
   readonly args: readonly string[];
   /** As for `mts server`. */
   readonly address: string;
   /** What was seen of drives of other nodes. */
-  readonly seen: readonly Sighting[];
+  readonly seen: readonly FormatObservation[];
   readonly environment: NodeJS.ProcessEnv;
 }
 
@@ -76,7 +76,7 @@ function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
 
 async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions): Promise<VerifiedPool> {
   const answers = await Promise.all(
-    pool.drives.map(async ({ name, path, node }): Promise<FormatAnswer> => {
+    pool.drives.map(async ({ name, path, node }): Promise<FormatResponse> => {
       if (node === undefined || node.isThisNode) return localAnswer(path);
       const sighting = seen.find((one) => placeKey(one.path) === placeKey(name));
       return sighting === undefined
@@ -104,18 +104,18 @@ function drivesOf(plan: PoolPlan, names: readonly string[]): VerifiedPool['drive
 }
 
 /** As the server asks. */
-async function localAnswer(path: string): Promise<FormatAnswer> {
+async function localAnswer(path: string): Promise<FormatResponse> {
   const drive = new LocalDrive(path, { isReadOnly: true });
   try {
-    const answer = await askFormat(drive);
+    const answer = await requestFormat(drive);
     return answer.kind === 'formatted' ? { ...answer, isEmpty: await isEmptyDrive(drive) } : answer;
   } finally {
     await drive.close();
   }
 }
 
-function answerOf({ bytes, failure }: Sighting): FormatAnswer {
-  if (bytes !== undefined) return formatAnswerOf(bytes, false);
+function answerOf({ bytes, failure }: FormatObservation): FormatResponse {
+  if (bytes !== undefined) return formatResponseOf(bytes, false);
   switch (failure?.condition) {
     case 'unformatted':
       return { kind: 'unformatted', isRootDevice: false };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { defaultParity } from '../../cluster/index.js';
 import { SITE_REPLICATION_PATH, siteReplicationWarning, SYSTEM_VOLUME } from '../../format/index.js';
 import { loadCluster, type ClusterState, type DriveState, type DriveView } from '../../operations/index.js';
-import { withLacks } from './local-lacks.js';
+import { withMissingObjects } from './missing-objects.js';
 import type { DriveCondition, FormatReport } from '../format/findings.js';
 import { inspectFormats } from '../format/report.js';
 
@@ -29,7 +29,7 @@ export async function localCluster(paths: readonly string[]): Promise<ClusterSta
         set,
         size: drivesPerSet,
         parity: Math.min(parity, Math.floor(drivesPerSet / 2)),
-        drives: await withLacks(drives.filter((drive) => drive.pool === pool && drive.set === set)),
+        drives: await withMissingObjects(drives.filter((drive) => drive.pool === pool && drive.set === set)),
       }),
     ),
   );

@@ -55,11 +55,11 @@ export interface VersionReport {
   readonly fault?: string;
   /** Release that wrote the record. */
   readonly writtenBy?: Date | undefined;
-  readonly object?: ObjectFacts;
+  readonly object?: ObjectSummary;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
 }
 
-export interface ObjectFacts {
+export interface ObjectSummary {
   readonly size: number;
   /** Where the bytes that are kept are not the client's: how, and how many the client's are. */
   readonly kept?: { readonly as: readonly string[]; readonly clientSize: number };
@@ -161,7 +161,7 @@ async function inspectData(
   entry: XlVersionEntry,
   inline: Uint8Array | undefined,
   folder: string,
-): Promise<ObjectFacts> {
+): Promise<ObjectSummary> {
   const { erasure, size, dataDir, metaUser, metaSys } = version;
   const faults: string[] = [];
   const shardIndex = entryShardIndex(entry);
@@ -192,7 +192,7 @@ async function inspectData(
   };
 }
 
-function keptAs(version: ObjectVersion, faults: string[]): Pick<ObjectFacts, 'kept'> {
+function keptAs(version: ObjectVersion, faults: string[]): Pick<ObjectSummary, 'kept'> {
   if (!isTransformed(version)) return {};
   try {
     return { kept: { as: transformations(version), clientSize: clientSize(version) } };

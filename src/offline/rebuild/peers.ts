@@ -2,13 +2,13 @@
 import { UsageError } from '../../base/index.js';
 import { generationName, type FormatJson } from '../../format/index.js';
 import { sharesDrives } from '../format/report.js';
-import { deploymentKey, placeKey, tableKey, type Sighting } from '../format/sighting.js';
+import { deploymentKey, placeKey, tableKey, type FormatObservation } from '../format/sighting.js';
 import { fail } from './fail.js';
 import { slotsOf } from './slots.js';
 import type { FreeSlot, RebuildRequest } from './types.js';
 
 /** One format for each pool that the peers are of, in the order in which they were seen (see poolsOf). Throws where they disagree. */
-export function peerTables(peers: readonly Sighting[]): readonly FormatJson[] {
+export function peerTables(peers: readonly FormatObservation[]): readonly FormatJson[] {
   const readable = peers.flatMap(({ path, format }) => (format === undefined ? [] : [{ path, format }]));
   // Among drives of 2017, one that 2025 spoilt says nothing that the others do not say better.
   const named = readable.filter(({ format }) => format.driveId !== '');
@@ -114,7 +114,7 @@ export function layoutPlaces(
   const unused = new Set(layout);
   tables.forEach((table, index) => {
     const slots = slotsOf(table, pools[index] ?? fail());
-    const isOld = table.generation === 'xl 1' || isSpoilt(table);
+    const isOld = table.generation === 'xl 1' || hasErasedIds(table);
     const seen = new Map(
       peers.flatMap(({ path, format }) =>
         format === undefined || format.driveId === '' ? [] : [[placeKey(path), format.driveId] as const],
@@ -139,7 +139,7 @@ export function layoutPlaces(
 }
 
 /** A release of 2025 was started on drives of 2017, and erased every id. */
-export function isSpoilt(format: FormatJson): boolean {
+export function hasErasedIds(format: FormatJson): boolean {
   return format.generation === 'xl 3' && format.deploymentId === '' && format.driveId === '';
 }
 
@@ -147,6 +147,6 @@ export function describe(format: FormatJson): string {
   return `${format.deploymentId === '' ? 'a deployment without an ID' : `deployment ${format.deploymentId}`}, ${format.sets.flat().length} drives, ${generationName(format.generation)}`;
 }
 
-function reasonsOf(peers: readonly Sighting[]): string {
+function reasonsOf(peers: readonly FormatObservation[]): string {
   return peers.map(({ path, failure }) => `${path}: ${failure?.remark ?? ''}`).join('; ') || 'none was specified';
 }

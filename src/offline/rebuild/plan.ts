@@ -3,11 +3,11 @@
  * that names the drives and says what to do otherwise.
  */
 import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../format/index.js';
-import { tableKey, type Sighting } from '../format/sighting.js';
+import { tableKey, type FormatObservation } from '../format/sighting.js';
 import { assign } from './assign.js';
 import { fail } from './fail.js';
 import { optionsOf } from './options.js';
-import { claimsOf, isSpoilt, layoutPlaces, peerTables, poolsOf } from './peers.js';
+import { claimsOf, hasErasedIds, layoutPlaces, peerTables, poolsOf } from './peers.js';
 import { slotsOf } from './slots.js';
 import type { OpenSlot, RebuildPlan, RebuildRequest, RebuiltDrive } from './types.js';
 
@@ -43,15 +43,15 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
   });
   return {
     deploymentId: reference?.deploymentId ?? '',
-    generation: reference === undefined ? '' : isSpoilt(reference) ? 'xl 1' : reference.generation,
+    generation: reference === undefined ? '' : hasErasedIds(reference) ? 'xl 1' : reference.generation,
     drives,
     silent,
   };
 }
 
-function bytesFor(table: FormatJson, peers: readonly Sighting[], driveId: string): Uint8Array {
+function bytesFor(table: FormatJson, peers: readonly FormatObservation[], driveId: string): Uint8Array {
   // What 2025 made of drives of 2017 serves no release: such drives get back what 2017 had written.
-  if (isSpoilt(table)) return encodeXl1(driveId, table.sets.flat());
+  if (hasErasedIds(table)) return encodeXl1(driveId, table.sets.flat());
   const witness = peers.find(({ format }) => format !== undefined && tableKey(format) === tableKey(table));
   return withDriveId(witness?.bytes ?? fail(), driveId);
 }

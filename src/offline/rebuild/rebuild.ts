@@ -10,7 +10,7 @@ import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
-import { eachOnce, expandPlaces, lookAt, type Sighting } from '../format/sighting.js';
+import { eachOnce, expandPlaces, lookAt, type FormatObservation } from '../format/sighting.js';
 import { refuseIfChanged, refuseRunningServer, writeIdentity } from './write-identity.js';
 
 export interface RebuildOptions {
@@ -96,7 +96,7 @@ async function planWith(choose: RebuildOptions['choose'], request: RebuildReques
 }
 
 /** Carries the plan out: each drive's healing tracker first, then its identity, each whole or not at all. Gives the backups made. */
-export async function carryOutRebuild(
+export async function applyRebuild(
   plan: RebuildPlan,
   nowMs: number,
 ): Promise<readonly { readonly path: string; readonly backup: string | undefined }[]> {
@@ -134,8 +134,8 @@ async function evidenceOn(path: string, table: FormatJson): Promise<SlotEvidence
   }
 }
 
-async function evidenceOf(peers: readonly Sighting[]): Promise<Map<Sighting, SlotEvidence>> {
-  const found = new Map<Sighting, SlotEvidence>();
+async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<FormatObservation, SlotEvidence>> {
+  const found = new Map<FormatObservation, SlotEvidence>();
   for (const peer of peers) {
     if (peer.format === undefined || peer.format.driveId !== '' || !peer.path.startsWith('/')) continue;
     const evidence = await evidenceOn(peer.path, peer.format);
@@ -153,7 +153,7 @@ export function layoutPools(args: readonly string[]): string[][] {
 
 /** A server says of a URL that there is no identity, and the URL is that of one of these folders of this machine. */
 async function isMissedHere(
-  { path, failure }: Sighting,
+  { path, failure }: FormatObservation,
   folders: readonly string[],
   host: string | undefined,
 ): Promise<boolean> {

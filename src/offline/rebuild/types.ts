@@ -1,6 +1,6 @@
 /** What is asked about lost drives, and what is to become of them. */
 import type { SlotEvidence } from '../../cluster/index.js';
-import type { Sighting } from '../format/sighting.js';
+import type { FormatObservation } from '../format/sighting.js';
 
 /** A place in a deployment; all from 0. */
 export interface DriveSlot {
@@ -10,7 +10,7 @@ export interface DriveSlot {
 }
 
 export interface LostDrive {
-  readonly sighting: Sighting;
+  readonly sighting: FormatObservation;
   /** What the person said. */
   readonly wanted?: DriveSlot | undefined;
   /** What the objects on it say, of each pool of the peers in the order of `peerTables`. */
@@ -21,9 +21,9 @@ export interface LostDrive {
 
 export interface RebuildRequest {
   readonly lost: readonly LostDrive[];
-  readonly peers: readonly Sighting[];
+  readonly peers: readonly FormatObservation[];
   /** Slots of peers that lost their ids, from the objects on them. */
-  readonly peerEvidence?: ReadonlyMap<Sighting, SlotEvidence>;
+  readonly peerEvidence?: ReadonlyMap<FormatObservation, SlotEvidence>;
   /** Drives of each pool in the order of the layout; empty where it is not known. */
   readonly layout: readonly (readonly string[])[];
 }

@@ -14,7 +14,7 @@ import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
 import { latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
 import type { Rescue } from './open.js';
-import { whyOf } from './scan.js';
+import { explainDamage } from './scan.js';
 
 export interface Hole {
   readonly start: number;
@@ -124,7 +124,7 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
               outcome: 'older',
               why:
                 `the version from ${timeOf(newest.salvaged).toISOString()} is lost ` +
-                `(${whyOf(newest.place.set, newest.salvaged)}); this is the previous version`,
+                `(${explainDamage(newest.place.set, newest.salvaged)}); this is the previous version`,
             },
       ];
     }
@@ -204,12 +204,12 @@ async function copyPartial(candidate: Candidate, isLatest: boolean, options: Cop
   if (options.sink.writePartial === undefined || obstacle !== undefined)
     return {
       ...(await lost(candidate, options)),
-      ...(obstacle !== undefined && { why: `${whyOf(candidate.place.set, candidate.salvaged)}; ${obstacle}` }),
+      ...(obstacle !== undefined && { why: `${explainDamage(candidate.place.set, candidate.salvaged)}; ${obstacle}` }),
     };
   const facts = await factsOf(candidate, options);
   try {
     const { target, holes } = await options.sink.writePartial(await jobOf(candidate, isLatest, options));
-    return { ...facts, outcome: 'partial', target, holes, why: whyOf(candidate.place.set, candidate.salvaged) };
+    return { ...facts, outcome: 'partial', target, holes, why: explainDamage(candidate.place.set, candidate.salvaged) };
   } catch (error) {
     return failed(facts, error);
   }
@@ -229,7 +229,7 @@ async function lost(candidate: Candidate, options: CopyOptions): Promise<CopyRes
     outcome: 'lost',
     target: '',
     holes: [],
-    why: whyOf(candidate.place.set, candidate.salvaged),
+    why: explainDamage(candidate.place.set, candidate.salvaged),
   };
 }
 

@@ -18,7 +18,7 @@ export async function prepareFormats(places: readonly string[], knownId: string 
 }
 
 /** Carries the plan out; gives the backups of what was replaced. */
-export async function carryOutFormats(
+export async function applyFormats(
   plan: FormatPlan,
   nowMs: number,
 ): Promise<readonly { readonly path: string; readonly backup: string | undefined }[]> {

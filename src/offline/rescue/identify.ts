@@ -6,14 +6,14 @@ import { setChooser } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { mostFrequent, SET_DRIVES_MAX } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
-import { deploymentKey, tableKey, type Sighting } from '../format/sighting.js';
+import { deploymentKey, tableKey, type FormatObservation } from '../format/sighting.js';
 import { groupDrives } from './group.js';
 import { sampleDrive, type Samples } from './samples.js';
 
 export interface IdentifiedDrive {
   readonly path: string;
   readonly drive: Drive;
-  readonly sighting: Sighting;
+  readonly sighting: FormatObservation;
   /** From 0; undefined where nothing tells. */
   readonly slot: number | undefined;
   /** Objects looked at, and how many of them agree on the slot. */
@@ -51,13 +51,13 @@ export interface Identified {
 interface Looked {
   readonly path: string;
   readonly drive: Drive;
-  readonly sighting: Sighting;
+  readonly sighting: FormatObservation;
   readonly samples: Samples;
 }
 
 /** Reads the first objects of every drive. Rejects for bugs only. */
 export async function identify(
-  drives: readonly { readonly path: string; readonly drive: Drive; readonly sighting: Sighting }[],
+  drives: readonly { readonly path: string; readonly drive: Drive; readonly sighting: FormatObservation }[],
 ): Promise<Identified> {
   const looked = await Promise.all(
     drives.map(async (one): Promise<Looked> => ({ ...one, samples: await sampleDrive(one.drive) })),

@@ -1,4 +1,4 @@
-/** Recovers objects from drives on which no server starts. Only `carryOutFormats` writes to a drive. */
+/** Recovers objects from drives on which no server starts. Only `applyFormats` writes to a drive. */
 export { clientRead, readChecked } from './content.js';
 export { clientSize } from '../../content/index.js';
 export { tierAloneOf } from '../../format/index.js';
@@ -7,13 +7,13 @@ export type { ObjectVersion } from '../../format/index.js';
 export { contentKeys, contentKeysFrom } from '../content/keys.js';
 export { copyBucket, type CopyResult, type CopySink } from './copy.js';
 export { folderSink, refuseDriveAsTarget } from './folder-sink.js';
-export { carryOutFormats, prepareFormats } from './format.js';
+export { applyFormats, prepareFormats } from './format.js';
 export type { FormatPlan } from './format-plan.js';
 export { bucketsOf, latestOf, rescuedKeys, type RescuedKey } from './keys.js';
 export { findObject } from './one-object.js';
 export type { IdentifiedDrive } from './identify.js';
 export { openRescue, type Rescue } from './open.js';
 export type { PictureColumn } from './picture.js';
-export { scanDrives, whyOf, type Counts, type DriveCounts, type ScanProblem, type ScanReport } from './scan.js';
+export { scanDrives, explainDamage, type Counts, type DriveCounts, type ScanProblem, type ScanReport } from './scan.js';
 export { serverSink } from './server-sink.js';
-export { verifyDrives, type VerifySummary, type Wrong } from './verify.js';
+export { verifyDrives, type VerifySummary, type ShardMismatch } from './verify.js';

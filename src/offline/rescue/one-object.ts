@@ -1,7 +1,7 @@
 /** One object by its name: what `rescue cat` reads. */
 import { StorageError } from '../../base/index.js';
 import { salvagedKey, type StoredVersion } from '../../store/index.js';
-import { whyOf } from './scan.js';
+import { explainDamage } from './scan.js';
 import type { Rescue } from './open.js';
 
 /** The version to read; without an id the newest that can be read. Throws object-not-found, version-not-found, delete-marker, read-quorum. */
@@ -47,7 +47,7 @@ export async function findObject(
   if (good < needed)
     throw new StorageError(
       'read-quorum',
-      `${name} is lost: ${whyOf(set, salvaged)}; to recover the readable ranges, use mts rescue cp --partial`,
+      `${name} is lost: ${explainDamage(set, salvaged)}; to recover the readable ranges, use mts rescue cp --partial`,
       { bucket, key },
     );
   return { entry: salvaged.entry, version, volume: bucket, path, shards: salvaged.shards };

@@ -130,7 +130,7 @@ function problemOf({ bucket, key, set }: KeyInSet, salvaged: SalvagedVersion): S
     set: set.name,
     good,
     needed,
-    why: whyOf(set, salvaged),
+    why: explainDamage(set, salvaged),
   };
 }
 
@@ -151,7 +151,7 @@ const WORDS: Readonly<Record<Exclude<SalvageState, 'ok'>, string>> = {
 };
 
 /** What is wrong with a version, drive by drive. */
-export function whyOf(
+export function explainDamage(
   set: Rescue['sets'][number],
   { states, verdict, good, needed, version }: SalvagedVersion,
 ): string {

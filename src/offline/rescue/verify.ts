@@ -10,7 +10,7 @@ import type { Rescue } from './open.js';
 /** `unfit`: its shard has a good hash and is of another write than the others. */
 export type VerifiedState = SalvageState | 'unfit';
 
-export interface Wrong {
+export interface ShardMismatch {
   readonly bucket: string;
   readonly key: string;
   readonly versionId: string;
@@ -44,7 +44,7 @@ export interface VerifyOptions {
   readonly bucket: string | undefined;
   readonly prefix: string;
   readonly signal?: AbortSignal | undefined;
-  readonly onWrong: (wrong: Wrong) => Promise<void> | void;
+  readonly onWrong: (wrong: ShardMismatch) => Promise<void> | void;
   readonly onFailure: (path: string, error: unknown) => void;
 }
 

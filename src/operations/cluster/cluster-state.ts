@@ -122,14 +122,14 @@ export interface ClusterState {
   readonly warnings?: readonly string[];
 }
 
-export interface ClusterFacts {
+export interface ClusterInfo {
   readonly info: ServerInfo;
   readonly storage?: StorageInfo | undefined;
   readonly background?: BackgroundHeal | undefined;
   readonly nowMs: number;
 }
 
-export function clusterState({ info, storage, background, nowMs }: ClusterFacts): ClusterState {
+export function clusterState({ info, storage, background, nowMs }: ClusterInfo): ClusterState {
   const servers = info.servers ?? [];
   const wired = drivesOf(servers, storage, background);
   const missed = missedChanges(servers);

@@ -2,4 +2,4 @@
 export { FolderWatch } from '../mirror/watch-local.js';
 export { EventStream, type RemoteEvent } from './listen.js';
 export { addEventRule, eventRules, removeEventRule, removeEventRules, type EventRule } from './rules.js';
-export { heardEvents, ruleEvents } from './words.js';
+export { listenEvents, ruleEvents } from './words.js';

@@ -1,7 +1,7 @@
 /** Events as they happen, from MinIO's notification stream. */
 import { isS3Error, type S3 } from '../../client/index.js';
 
-export interface ListenWish {
+export interface ListenOptions {
   /** Empty: all. */
   readonly bucket: string;
   readonly prefix: string;
@@ -37,7 +37,7 @@ export class EventStream {
    */
   static async open(
     s3: S3,
-    wish: ListenWish,
+    wish: ListenOptions,
     { signal, patienceMs }: { readonly signal: AbortSignal; readonly patienceMs?: number },
   ): Promise<EventStream | undefined> {
     const stop = new AbortController();

@@ -21,7 +21,7 @@ const ALL_EVENTS: typeof OBJECT_EVENTS = {
 /** `put,delete` -> the events of a rule. Throws a UsageError. */
 export const ruleEvents = (words: string): readonly string[] => named(words, OBJECT_EVENTS);
 /** The same for who listens. */
-export const heardEvents = (words: string): readonly string[] => named(words, ALL_EVENTS);
+export const listenEvents = (words: string): readonly string[] => named(words, ALL_EVENTS);
 
 function named(words: string, events: typeof OBJECT_EVENTS): readonly string[] {
   return words.split(',').flatMap((word) => {

@@ -3,7 +3,7 @@ import { expiries, type DatedVersion, type Expiry, type LifecycleRule } from '..
 import { list, type Listed } from '../objects/list.js';
 import type { RemotePlace } from '../transfer/place.js';
 
-export interface Due {
+export interface DueExpiration {
   readonly key: string;
   readonly versionId: string | undefined;
   readonly dueAt: Date;
@@ -13,7 +13,7 @@ export interface Due {
 
 export interface DueList {
   /** Soonest first. */
-  readonly first: readonly Due[];
+  readonly first: readonly DueExpiration[];
   /** Of all versions that will go. */
   readonly count: number;
 }
@@ -24,16 +24,16 @@ interface ListedVersion extends DatedVersion {
   readonly versionId: string | undefined;
 }
 
-export async function whatIsDue(
+export async function dueExpirations(
   place: RemotePlace,
   rules: readonly LifecycleRule[],
   signal: AbortSignal,
 ): Promise<DueList> {
-  let first: Due[] = [];
+  let first: DueExpiration[] = [];
   let count = 0;
   const add = async (key: string, listed: readonly Listed[]): Promise<void> => {
     const versions = await Promise.all(listed.map((one) => datedVersion(place, rules, one)));
-    const soonest = new Map<ListedVersion, Due>();
+    const soonest = new Map<ListedVersion, DueExpiration>();
     for (const { version, dueMs, ruleId, takes } of expiries(rules, key, versions))
       if (!soonest.has(version))
         soonest.set(version, { key, versionId: version.versionId, dueAt: new Date(dueMs), ruleId, takes });
@@ -53,7 +53,7 @@ export async function whatIsDue(
   return { first: earliest(first), count };
 }
 
-const earliest = (due: readonly Due[]): Due[] =>
+const earliest = (due: readonly DueExpiration[]): DueExpiration[] =>
   due.toSorted((a, b) => a.dueAt.getTime() - b.dueAt.getTime()).slice(0, SHOWN_MAX);
 
 /** Listings show no tags: they are asked for only where a rule wants some. */

@@ -2,7 +2,7 @@
 import { list } from '../objects/list.js';
 import { namedKeys, type RemotePlace } from '../transfer/place.js';
 
-export interface VersionsWanted {
+export interface VersionSelection {
   readonly isRecursive: boolean;
   readonly withVersions: boolean;
   readonly versionId: string | undefined;
@@ -17,7 +17,7 @@ export interface NamedVersion {
 }
 
 /** Without delete markers, which cannot be locked. */
-export async function* versionsMeant(place: RemotePlace, wanted: VersionsWanted): AsyncGenerator<NamedVersion> {
+export async function* selectedVersions(place: RemotePlace, wanted: VersionSelection): AsyncGenerator<NamedVersion> {
   const { isRecursive, withVersions, versionId, rewindTo, signal } = wanted;
   if (versionId !== undefined || (!isRecursive && !withVersions && rewindTo === undefined)) {
     yield { key: place.key, versionId };

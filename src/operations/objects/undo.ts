@@ -12,13 +12,13 @@ export interface UndoOptions {
   readonly signal: AbortSignal;
 }
 
-export interface Undone {
+export interface UndoResult {
   readonly version: Listed;
   /** Why the server kept it. */
   readonly error: { readonly code: string; readonly message: string } | undefined;
 }
 
-export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGenerator<Undone> {
+export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGenerator<UndoResult> {
   const { count, isRecursive, action, isDryRun, signal } = options;
   const isMeant = isRecursive ? await namedKeys(place, signal, true) : (key: string) => key === place.key;
   for await (const versions of byKey(list(place, { isRecursive: true, withVersions: true, signal }))) {

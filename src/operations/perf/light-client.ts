@@ -2,7 +2,7 @@
  * The S3 calls of the load generator over one connection.
  */
 import { createHash } from 'node:crypto';
-import { LightConnection, type Answer } from './light-connection.js';
+import { LightConnection, type PerfResponse } from './light-connection.js';
 import { PerfError } from './perf-error.js';
 import { EMPTY_SHA256, LightSigner, UNSIGNED, type PerfEndpoint } from './light-signer.js';
 
@@ -101,7 +101,7 @@ export class LightClient {
   }
 }
 
-function expect(answer: Answer, ...statuses: readonly number[]): void {
+function expect(answer: PerfResponse, ...statuses: readonly number[]): void {
   if (statuses.includes(answer.status)) return;
   const said = /<Message>([^<]*)</.exec(answer.body)?.[1];
   throw new PerfError(said === undefined ? `HTTP ${answer.status}` : `HTTP ${answer.status}: ${said}`, answer.status);

@@ -6,7 +6,7 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { TlsOptions } from '../../client/index.js';
 
-export interface Answer {
+export interface PerfResponse {
   readonly status: number;
   /** Payload bytes. */
   readonly bodyBytes: number;
@@ -24,7 +24,7 @@ const IDLE_TIMEOUT_MS = 60_000;
 interface Pending {
   readonly keepsBody: boolean;
   readonly hasBody: boolean;
-  resolve(answer: Answer): void;
+  resolve(answer: PerfResponse): void;
   reject(error: Error): void;
 }
 
@@ -51,8 +51,8 @@ export class LightConnection {
     head: string,
     body: Uint8Array | undefined,
     options: { readonly keepsBody: boolean; readonly hasBody: boolean },
-  ): Promise<Answer> {
-    return new Promise<Answer>((resolve, reject) => {
+  ): Promise<PerfResponse> {
+    return new Promise<PerfResponse>((resolve, reject) => {
       this.#pending = { ...options, resolve, reject };
       this.#state = 'head';
       this.#held = Buffer.alloc(0);

@@ -6,7 +6,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
 import { makePayload, type LightClient } from './light-client.js';
 import type { PerfEndpoint } from './light-signer.js';
-import { emptyBucket, fillPool, runSlice, Station, Tally } from './slice.js';
+import { emptyBucket, fillPool, runSlice, LoadTarget, Tally } from './slice.js';
 import type { PerfOp } from './workload.js';
 
 export interface PerfOptions {
@@ -63,8 +63,8 @@ const WARM_UP_MS = 300;
 export async function* runPerf(endpoints: readonly PerfEndpoint[], options: PerfOptions): AsyncGenerator<PerfResult> {
   const payload = makePayload(randomBytes(options.sizeBytes));
   const bucket = options.bucket ?? `mts-perf-${randomUUID().slice(0, 8)}`;
-  const stations = endpoints.map((endpoint) => new Station(endpoint, bucket, options.concurrency));
-  const made: Station[] = [];
+  const stations = endpoints.map((endpoint) => new LoadTarget(endpoint, bucket, options.concurrency));
+  const made: LoadTarget[] = [];
   try {
     for (const station of stations) {
       const client = firstClient(station);
@@ -94,7 +94,7 @@ export async function* runPerf(endpoints: readonly PerfEndpoint[], options: Perf
 
 async function runOp(
   op: PerfOp,
-  stations: readonly Station[],
+  stations: readonly LoadTarget[],
   payload: ReturnType<typeof makePayload>,
   options: PerfOptions,
 ): Promise<PerfResult> {
@@ -120,7 +120,7 @@ async function runOp(
   return { op, rows, ratio };
 }
 
-function toRow(op: PerfOp, station: Station, tally: Tally, options: PerfOptions): PerfRow {
+function toRow(op: PerfOp, station: LoadTarget, tally: Tally, options: PerfOptions): PerfRow {
   const seconds = tally.elapsedMs / 1000;
   const perSecond = (count: number): number => (seconds > 0 ? count / seconds : 0);
   return {
@@ -140,7 +140,7 @@ function toRow(op: PerfOp, station: Station, tally: Tally, options: PerfOptions)
   };
 }
 
-async function refuseForeignObjects(station: Station, client: LightClient): Promise<void> {
+async function refuseForeignObjects(station: LoadTarget, client: LightClient): Promise<void> {
   const { keys } = await client.list(station.bucket, 'perf%2F', '');
   if (keys.length > 0) {
     throw new UsageError(
@@ -151,7 +151,7 @@ async function refuseForeignObjects(station: Station, client: LightClient): Prom
   }
 }
 
-async function cleanUp(station: Station, isOwnBucket: boolean): Promise<void> {
+async function cleanUp(station: LoadTarget, isOwnBucket: boolean): Promise<void> {
   try {
     if (station.pool.size > 0 || isOwnBucket) await emptyBucket(station);
     if (isOwnBucket) await firstClient(station).removeBucket(station.bucket);
@@ -160,7 +160,7 @@ async function cleanUp(station: Station, isOwnBucket: boolean): Promise<void> {
   }
 }
 
-function firstClient(station: Station): LightClient {
+function firstClient(station: LoadTarget): LightClient {
   const [client] = station.clients;
   if (!client) throw new UsageError('The concurrency must be at least 1.', 'Use --concurrency 1 or more.');
   return client;

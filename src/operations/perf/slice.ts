@@ -7,7 +7,7 @@ import type { PerfEndpoint } from './light-signer.js';
 import { ObjectPool, STEPS, type PerfOp } from './workload.js';
 
 /** An endpoint under load: its bucket, its objects, its connections. */
-export class Station {
+export class LoadTarget {
   readonly pool = new ObjectPool();
   readonly clients: LightClient[];
 
@@ -40,7 +40,7 @@ const ERRORS_IN_A_ROW_MAX = 20;
 
 /** Runs `op` for about `durationMs` and adds to `tally`. The time counted ends with the last answer. */
 export async function runSlice(
-  station: Station,
+  station: LoadTarget,
   op: PerfOp,
   payload: Payload,
   durationMs: number,
@@ -78,7 +78,12 @@ export async function runSlice(
 }
 
 /** Uploads objects until the pool holds `count`. Rejects with the first error. */
-export async function fillPool(station: Station, payload: Payload, count: number, signal: AbortSignal): Promise<void> {
+export async function fillPool(
+  station: LoadTarget,
+  payload: Payload,
+  count: number,
+  signal: AbortSignal,
+): Promise<void> {
   let missing = count - station.pool.size;
   await Promise.all(
     station.clients.map(async (client) => {
@@ -94,7 +99,7 @@ export async function fillPool(station: Station, payload: Payload, count: number
 }
 
 /** Removes every object under `perf/`, page by page. */
-export async function emptyBucket(station: Station): Promise<void> {
+export async function emptyBucket(station: LoadTarget): Promise<void> {
   const [client] = station.clients;
   if (!client) return;
   for (;;) {

@@ -17,7 +17,7 @@ export type PlaceUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
  * Throws a UsageError that says what is wrong and how to say what was meant.
  * @param isDangerous a whole server may be cleared
  */
-export function refuseSlips(place: Place, use: PlaceUse, isDangerous = false): void {
+export function refuseUnsafeTarget(place: Place, use: PlaceUse, isDangerous = false): void {
   if (place.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
   if (place.kind === 'local') refuseLocal(place, use);
   else if (use !== 'look') refuseRemote(place, use, isDangerous);

@@ -1,7 +1,7 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
 import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
-import { refuseSlips, type PlaceUse } from './place-guard.js';
+import { refuseUnsafeTarget, type PlaceUse } from './place-guard.js';
 import type { Place } from '../transfer/place.js';
 
 export interface SessionOptions extends S3Options {
@@ -40,7 +40,7 @@ export class Session {
    */
   place(text: string, use: PlaceUse, isDangerous = false): Place {
     const place = this.#parse(text, use);
-    refuseSlips(place, use, isDangerous);
+    refuseUnsafeTarget(place, use, isDangerous);
     return place;
   }
 

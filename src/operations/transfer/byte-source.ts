@@ -123,14 +123,14 @@ export interface ObjectPlace {
 }
 
 /** What must be known of an object before its bytes are asked for; a listing's row or a HEAD tells it. */
-export interface ObjectFacts {
+export interface ObjectDetails {
   readonly sizeBytes: number;
   /** Without quotes. */
   readonly etag: string;
 }
 
 /** An object; every range is asked for on condition that the ETag is still the same. */
-export function objectSource(place: ObjectPlace, facts: ObjectFacts): ByteSource {
+export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSource {
   const { s3, bucket, key, versionId } = place;
   let canVerify = false;
   return {

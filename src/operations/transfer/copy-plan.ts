@@ -11,7 +11,7 @@ import {
   isFolder,
   isObject,
   namedKeys,
-  onlyBeginnings,
+  prefixOnlyError,
   refuseOtherKey,
   placeInside,
   placeName,
@@ -192,7 +192,7 @@ async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlan
     count += 1;
     yield item;
   }
-  if (count === 0 && other !== undefined) throw onlyBeginnings(source, other);
+  if (count === 0 && other !== undefined) throw prefixOnlyError(source, other);
   if (count === 0 && options.beforeMs === undefined && options.afterMs === undefined) {
     throw new UsageError(`Object does not exist: nothing is stored under \`${sourceName(source)}\``);
   }

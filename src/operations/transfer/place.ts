@@ -102,7 +102,7 @@ export async function isObject({ s3, bucket, key }: RemotePlace, signal: AbortSi
 }
 
 /** What is said where nothing is called so, but names begin so. */
-export const onlyBeginnings = (place: RemotePlace, example: string): UsageError =>
+export const prefixOnlyError = (place: RemotePlace, example: string): UsageError =>
   new UsageError(
     `\`${placeName(place)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
       'match.',

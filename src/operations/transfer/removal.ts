@@ -12,7 +12,7 @@ import {
   hasPrefix,
   refuseOtherKey,
   namedKeys,
-  onlyBeginnings,
+  prefixOnlyError,
   placeName,
   remoteAt,
   type LocalPlace,
@@ -146,7 +146,7 @@ async function* victimsOf(place: RemotePlace, options: RemovalOptions): AsyncGen
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
     yield { key: entry.key, versionId, modifiedAt: entry.modifiedAt };
   }
-  if (options.isRecursive && !isThere && other !== undefined) throw onlyBeginnings(place, other);
+  if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(place, other);
 }
 
 async function* removeBatch(

@@ -3,7 +3,7 @@
  */
 import { PUT_SIZE_MAX } from '../../base/index.js';
 import type { CompletedPart } from '../../client/index.js';
-import type { ObjectFacts, ObjectPlace } from './byte-source.js';
+import type { ObjectDetails, ObjectPlace } from './byte-source.js';
 import { encodeTags, metadataOf, tagCountOf } from './metadata.js';
 import { forEachParallel } from './parallel.js';
 import { choosePartSize, planParts } from './parts.js';
@@ -25,7 +25,7 @@ const COPY_PART_SIZE = 512 * 1024 * 1024;
 /** Resolves to the ETag of the copy. */
 export async function copyOnServer(
   source: ObjectPlace,
-  facts: ObjectFacts,
+  facts: ObjectDetails,
   target: ObjectPlace,
   changes: CopyChanges,
   context: TransferContext,
@@ -69,7 +69,7 @@ async function copyHeaders(
 
 async function copyParts(
   source: ObjectPlace,
-  facts: ObjectFacts,
+  facts: ObjectDetails,
   target: ObjectPlace,
   changes: CopyChanges,
   context: TransferContext,

@@ -11,7 +11,7 @@ import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
 
 /** Something below a local folder. Names are relative to it, with slashes; a folder's ends with one. */
-export type Walked = WalkedFile | WalkedFolder | Obstacle;
+export type WalkEntry = WalkedFile | WalkedFolder | Obstacle;
 
 interface WalkedFile {
   readonly kind: 'file';
@@ -44,7 +44,7 @@ export class NoFile extends Error {
 }
 
 /** All that is below `folder`, names sorted as keys are sorted. Links to files count as files. What vanishes meanwhile is left out. */
-export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''): AsyncGenerator<Walked> {
+export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''): AsyncGenerator<WalkEntry> {
   const entries: { readonly name: string; readonly isFolder: boolean }[] = [];
   for await (const entry of await opendir(folder)) {
     if (isPartial(entry.name)) continue;
@@ -76,7 +76,7 @@ export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''
 const isGone = (error: NodeJS.ErrnoException, name: string): boolean =>
   error.code === 'ENOENT' && !name.includes('\uFFFD');
 
-async function lookAt(path: string, name: string): Promise<Walked> {
+async function lookAt(path: string, name: string): Promise<WalkEntry> {
   const link = await lstat(path.replace(/\/$/, ''), { bigint: true });
   const isLink = link.isSymbolicLink();
   const stats = isLink ? await stat(path, { bigint: true }).catch(absent) : link;

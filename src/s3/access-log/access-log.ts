@@ -11,8 +11,8 @@ import { copySourceOf } from '../parameters/copy-source.js';
 import type { RequestTarget } from '../request/query.js';
 import { route } from '../router.js';
 import { writeLogObject } from './log-object.js';
-import { LogBooks, type LogBook } from './log-books.js';
-import { accessLine, errorCodeOf, type LoggedDeed } from './line.js';
+import { AccessLogBuffer, type AccessLogBatch } from './buffer.js';
+import { accessLine, errorCodeOf, type LoggedOperation } from './line.js';
 import { loggedName } from './operation-name.js';
 import { mayReceive } from './permission.js';
 import { placeOf, type LogPlace } from './place.js';
@@ -24,14 +24,14 @@ interface AccessLogTools {
 }
 
 export class AccessLog {
-  readonly #books: LogBooks<LogPlace>;
+  readonly #books: AccessLogBuffer<LogPlace>;
   #hasLost = false;
 
   constructor(
     private readonly context: S3Context,
     private readonly tools: AccessLogTools,
   ) {
-    this.#books = new LogBooks({
+    this.#books = new AccessLogBuffer({
       write: (book) => this.#write(book),
       clock: tools.clock,
       onLost: () => (this.#hasLost = true),
@@ -62,7 +62,7 @@ export class AccessLog {
     if (logging === undefined && ofSource === undefined) return;
     const durationMs = endedMs - exchange.startedMs;
     const startedMs = this.tools.clock.now() - durationMs;
-    const add = (where: BucketLogging, deed: LoggedDeed): void => {
+    const add = (where: BucketLogging, deed: LoggedOperation): void => {
       const place = placeOf(where, { source: deed.bucket, region: this.context.region, startedMs });
       const line = accessLine(exchange, target, deed, { startedMs, durationMs });
       this.#books.add(`${place.bucket}/${place.folder}`, place, deed.bucket, line);
@@ -83,7 +83,7 @@ export class AccessLog {
   }
 
   /** Never rejects. */
-  async #write({ place, lines }: LogBook<LogPlace>): Promise<void> {
+  async #write({ place, lines }: AccessLogBatch<LogPlace>): Promise<void> {
     const { log, clock, random } = this.tools;
     const about = { target: place.bucket, buckets: [...lines.keys()].join(' ') };
     if (this.#hasLost)

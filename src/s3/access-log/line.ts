@@ -8,7 +8,7 @@ import { OWNER_ID } from '../handlers/listing-entries.js';
 import { encodePath, type RequestTarget } from '../request/query.js';
 
 /** What a line is about; a request can be about several objects. */
-export interface LoggedDeed {
+export interface LoggedOperation {
   readonly bucket: string;
   /** `REST.GET.OBJECT`. */
   readonly operation: string;
@@ -38,7 +38,7 @@ function timeField(ms: number): string {
 export function accessLine(
   exchange: Exchange,
   target: RequestTarget,
-  deed: LoggedDeed,
+  deed: LoggedOperation,
   { startedMs, durationMs }: { readonly startedMs: number; readonly durationMs: number },
 ): string {
   const { message, requestId, requester, sent, responseHeaders } = exchange;
@@ -93,7 +93,10 @@ function signatureFields(
 }
 
 /** Of the whole object, where the request or its answer says it. */
-function objectSize({ message, responseHeaders }: Exchange, { operation, errorCode }: LoggedDeed): number | undefined {
+function objectSize(
+  { message, responseHeaders }: Exchange,
+  { operation, errorCode }: LoggedOperation,
+): number | undefined {
   if (errorCode !== undefined) return undefined;
   const { headers } = message;
   switch (operation) {

@@ -1,6 +1,6 @@
 /** Writes an object with lines, as a PUT of a client would be stored: encrypted and told of where the bucket wants it. */
 import { OWNER } from '../access/access.js';
-import { announce } from '../answer/events.js';
+import { publishEvent } from '../response/events.js';
 import type { S3Context } from '../handler.js';
 import { putObject } from '../handlers/put-object.js';
 import type { Random } from '../../base/index.js';
@@ -44,7 +44,9 @@ export async function writeLogObject(
       permission: OWNER,
       signal: new AbortController().signal,
       tell: (name, about) =>
-        events === undefined || events.isIdle ? undefined : announce(context, events, { bucket, name, about }, CAUSE),
+        events === undefined || events.isIdle
+          ? undefined
+          : publishEvent(context, events, { bucket, name, about }, CAUSE),
     },
     {
       metaUser: new Map([['content-type', 'text/plain']]),

@@ -5,7 +5,7 @@ import {
   decideForService,
   parseBucketPolicy,
   parseServicePolicy,
-  type Wish,
+  type AccessRequest,
 } from '../../iam/index.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 
@@ -24,7 +24,12 @@ export function mayReceive(
     SourceAccount: [OWNER_ID],
     SecureTransport: ['true'],
   };
-  const wish: Wish = { action: 's3:PutObject', bucket: targetBucket, key: targetPrefix, facts: (name) => told[name] };
+  const wish: AccessRequest = {
+    action: 's3:PutObject',
+    bucket: targetBucket,
+    key: targetPrefix,
+    facts: (name) => told[name],
+  };
   if (decideForService(parseServicePolicy(read(ofServices), targetBucket), SERVICE, wish) !== 'allowed') return false;
   const ofUsers = documents.get('PolicyConfigJSON');
   // What nobody may do services may not either.

@@ -9,7 +9,7 @@ import {
   parseBucketPolicy,
   type Authority,
   type Decision,
-  type Facts,
+  type ConditionValues,
   type Policy,
   type Requester,
 } from '../../iam/index.js';
@@ -68,7 +68,7 @@ export class Access {
     ): Promise<Decision> => {
       const action = `s3:${name}`;
       const policy = who === undefined ? await this.#policyOf(bucket) : undefined;
-      const evaluate = (facts: Facts): Decision => {
+      const evaluate = (facts: ConditionValues): Decision => {
         if (who !== undefined) return this.authority.decide(who, { action, bucket, key, facts });
         return policy === undefined ? 'open' : decideForBucket(policy, '', { action, bucket, key, facts });
       };
@@ -170,7 +170,7 @@ export function neededFor(request: RawRequest, operation: OperationName): readon
 }
 
 /** Throws AccessDenied unless all of these may be done. */
-export async function demand({ may }: Permission, actions: readonly string[]): Promise<void> {
+export async function requirePermissions({ may }: Permission, actions: readonly string[]): Promise<void> {
   for (const action of actions) if (!(await may(action))) throw new S3Error('AccessDenied');
 }
 

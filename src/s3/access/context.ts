@@ -4,7 +4,7 @@
  * the request.
  */
 import type { Clock } from '../../base/index.js';
-import { originOfKey, type Decision, type Facts, type KeyName, type Requester } from '../../iam/index.js';
+import { originOfKey, type Decision, type ConditionValues, type KeyName, type Requester } from '../../iam/index.js';
 import { clientOf, type ClientInfo } from '../../net/index.js';
 import type { OperationName } from '../operations.js';
 import type { RawRequest } from '../request/request.js';
@@ -73,7 +73,7 @@ export class AuthorizationContext {
    * Runs `evaluate` with this context. If it depends on the source address and that is in doubt, it runs for every
    * candidate address and the strictest decision wins.
    */
-  decide(evaluate: (facts: Facts) => Decision, details: RequestDetails = {}, tags?: ExistingTags): Decision {
+  decide(evaluate: (facts: ConditionValues) => Decision, details: RequestDetails = {}, tags?: ExistingTags): Decision {
     let usesAddress = false;
     const decideFor = (address?: string): Decision =>
       evaluate((name) => {

@@ -1,7 +1,7 @@
 /** Objects that are zip archives, with the files in them: MinIO's `x-minio-extract`. */
 import { clientSize } from '../../content/index.js';
 import type { ByteRange, ObjectInfo } from '../../store/index.js';
-import { presented, readable, readBytes } from '../answer/presented.js';
+import { presented, readable, readBytes } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
 import { extractFile, listZipFiles, rangeOf, ZipError, type ZipFile } from '../../zip/index.js';

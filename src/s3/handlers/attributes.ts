@@ -2,8 +2,8 @@
 import { clientSize } from '../../content/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { element, wrap, xmlDocument } from '../../xml/index.js';
-import { checksumBase64, storedChecksum, type ObjectChecksum } from '../answer/object-checksum.js';
-import { visible } from '../answer/presented.js';
+import { checksumBase64, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
+import { visible } from '../response/presented.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
 import { failed, judgeRead } from '../parameters/conditions.js';

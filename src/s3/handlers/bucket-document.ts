@@ -1,5 +1,5 @@
 /** What a bucket keeps as one document is given as it is kept, replaced, and removed, in the same way whatever it says. */
-import type { EventDesk } from '../../events/index.js';
+import type { EventDispatcher } from '../../events/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
 import type { ObjectStore } from '../../store/index.js';
 import { S3Error, type S3ErrorCode } from '../errors.js';
@@ -19,16 +19,20 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
 /** What documents are checked with before they are kept. */
 export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy'> {
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
-  readonly events: Pick<EventDesk, 'targets'> | undefined;
+  readonly events: Pick<EventDispatcher, 'targets'> | undefined;
   /** They are the settings of another bucket, not somebody's wish: what only a MinIO acts on is kept for it. */
   readonly areMoved?: true;
 }
 
 /** Has a bucket keep a document, wherever it comes from. Throws what is wrong with it, or what `read` throws. */
-export type TakeDocument = (context: SettingsContext, bucket: string, read: () => Promise<Uint8Array>) => Promise<void>;
+export type ApplyDocument = (
+  context: SettingsContext,
+  bucket: string,
+  read: () => Promise<Uint8Array>,
+) => Promise<void>;
 
 /** Takes the document that a client sends. */
-export function putDocument(take: TakeDocument, status = 200): Handler<DocumentParameters> {
+export function putDocument(take: ApplyDocument, status = 200): Handler<DocumentParameters> {
   return async (context, { bucket, body }, { claims }) => {
     await take(context, bucket, () => readDocument(body, claims));
     return { status };
@@ -36,7 +40,7 @@ export function putDocument(take: TakeDocument, status = 200): Handler<DocumentP
 }
 
 /** @param keep gives what is kept of a document that was sent; throws what is wrong with it */
-export function keepDocument(name: BucketDocumentName, keep: (sent: Uint8Array) => string): TakeDocument {
+export function storeDocument(name: BucketDocumentName, keep: (sent: Uint8Array) => string): ApplyDocument {
   return async ({ store }, bucket, read) => {
     const kept = Buffer.from(keep(await read()));
     await store.updateBucket(bucket, new Map([[name, kept]]));

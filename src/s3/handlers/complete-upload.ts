@@ -13,14 +13,14 @@ import {
   etagElement,
   xmlDocument,
 } from '../../xml/index.js';
-import { expirationHeader } from '../answer/expiration.js';
+import { expirationHeader } from '../response/expiration.js';
 import {
   checksumHeaders,
   checksumMetadata,
   checksumText,
   storedChecksum,
   type ObjectChecksum,
-} from '../answer/object-checksum.js';
+} from '../response/object-checksum.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import {

@@ -6,9 +6,9 @@ import { NULL_VERSION_ID } from '../../format/index.js';
 import { createCrc, type DigestName } from '../../hash/index.js';
 import { type BodyVerdict, type ByteRange, type ObjectInfo, type OpenedObject } from '../../store/index.js';
 import { element, etagElement, xmlDocument } from '../../xml/index.js';
-import { expirationHeader } from '../answer/expiration.js';
-import { checksumMetadata, checksumText, storedChecksum, type ObjectChecksum } from '../answer/object-checksum.js';
-import { readable, readBytes, visible } from '../answer/presented.js';
+import { expirationHeader } from '../response/expiration.js';
+import { checksumMetadata, checksumText, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
+import { readable, readBytes, visible } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import { ALGORITHMS, digestBase64, digestHex, parseChecksumName, type ChecksumName } from '../parameters/checksums.js';
@@ -17,7 +17,7 @@ import { replaces, type CopyParameters, type PartCopyParameters } from '../param
 import { encryptionHeaders } from '../parameters/encryption.js';
 import { copiedMetadata, etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY } from '../parameters/metadata.js';
 import { parseCopyRange } from '../parameters/ranges.js';
-import { begunContent, keptEncryption, wantedEncryption, wantedKeeping } from '../request/new-content.js';
+import { begunContent, storedEncryption, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { isoTime } from './listing-entries.js';
 import { uploadChecksum } from './multipart.js';
 import { refuseForbiddenAcl } from './public-access.js';
@@ -71,8 +71,8 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
     const storageClass = wantedClass(parameters, sourceInfo);
     const isOntoItself = source.bucket === bucket && source.key === key && source.versionId === undefined;
     const encryption =
-      wantedEncryption(context, settings, parameters.encryption) ??
-      (isOntoItself ? keptEncryption(object.info) : undefined);
+      effectiveEncryption(context, settings, parameters.encryption) ??
+      (isOntoItself ? storedEncryption(object.info) : undefined);
     const changesClass = parameters.namesStorageClass && (storageClass ?? 'STANDARD') !== storageClassOf(sourceInfo);
     const sourceChecksum = storedChecksum(sourceInfo)?.name;
     const checksumName =
@@ -146,7 +146,7 @@ async function copyBytes(
       'The specified copy source is larger than the maximum allowable size for a copy source: 5 GiB.',
     );
   const digests: DigestName[] = ['md5', ALGORITHMS[plan.checksumName].digest];
-  const keeping = wantedKeeping(context, plan.encryption, { key: request.key, metaUser: plan.metaUser, size });
+  const keeping = contentEncodingFor(context, plan.encryption, { key: request.key, metaUser: plan.metaUser, size });
   const newContent = await NewContent.ofObject(keeping, request, context.kms);
   const { body, judge } = newContent.keep(
     { size, stream: readBytes(object, content), digests },

@@ -2,9 +2,9 @@
 import { isStorageError } from '../../base/index.js';
 import { corsDocument, parseCors } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
-import { keepDocument } from './bucket-document.js';
+import { storeDocument } from './bucket-document.js';
 
-export const takeBucketCors = keepDocument('CorsConfigXML', (sent) => {
+export const applyBucketCors = storeDocument('CorsConfigXML', (sent) => {
   try {
     return corsDocument(parseCors(sent));
   } catch (error) {

@@ -15,7 +15,7 @@ import {
   type XmlSchema,
 } from '../../xml/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
-import { presentedVersion } from '../answer/presented.js';
+import { presentedVersion } from '../response/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
 import type { Deletion, Handler, S3Context, S3Request } from '../handler.js';
 import { claimedMd5, type BodyClaims } from '../parameters/checksums.js';

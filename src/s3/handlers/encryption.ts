@@ -1,9 +1,9 @@
 /** PutBucketEncryption and DeleteBucketEncryption. Objects stay as they are. */
 import { encryptionDocument, parseEncryption } from '../../bucket/index.js';
 import { plainKeyName, requireKms } from '../../content/index.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 
-export const takeBucketEncryption: TakeDocument = async (context, bucket, read) => {
+export const applyBucketEncryption: ApplyDocument = async (context, bucket, read) => {
   await context.store.bucketSettings(bucket);
   const wanted = parseEncryption(await read());
   const kms = requireKms(context.kms);

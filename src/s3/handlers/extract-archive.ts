@@ -6,7 +6,7 @@ import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
 import { checkKey } from '../parameters/values.js';
-import { writeParameters, type ArchiveWish, type WriteParameters } from '../parameters/write.js';
+import { writeParameters, type ExtractOptions, type WriteParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
 import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
@@ -34,7 +34,7 @@ export async function extractArchive(
   context: S3Context,
   request: S3Request<UploadBody>,
   { claims }: WriteParameters,
-  archive: ArchiveWish,
+  archive: ExtractOptions,
 ): Promise<S3Response> {
   for await (const entry of tarEntries(verified(request.body, claims))) {
     const key = keyOf(entry, archive);
@@ -51,7 +51,7 @@ export async function extractArchive(
 async function putFile(
   context: S3Context,
   request: S3Request<UploadBody>,
-  archive: ArchiveWish,
+  archive: ExtractOptions,
   key: string,
   entry: TarEntry,
 ): Promise<void> {
@@ -119,7 +119,7 @@ function isSparse({ header, pax }: TarEntry): boolean {
 }
 
 /** Undefined for links and devices, and for directories if those are not wanted. */
-function keyOf(entry: TarEntry, { prefix, withFolders }: ArchiveWish): string | undefined {
+function keyOf(entry: TarEntry, { prefix, withFolders }: ExtractOptions): string | undefined {
   const { name, type } = entry.header;
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   const isFolder = type === 'directory';

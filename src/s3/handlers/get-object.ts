@@ -1,11 +1,11 @@
 /** GetObject and HeadObject: the same answer, with and without the bytes. */
 import { clientSize } from '../../content/index.js';
 import type { ByteRange, ObjectInfo } from '../../store/index.js';
-import { expirationHeader } from '../answer/expiration.js';
-import { checksumHeaders, storedChecksum } from '../answer/object-checksum.js';
+import { expirationHeader } from '../response/expiration.js';
+import { checksumHeaders, storedChecksum } from '../response/object-checksum.js';
 import { hideLock } from '../access/seen-lock.js';
-import { readable, readBytes, visible } from '../answer/presented.js';
-import { tagsHeader, withReadiness } from '../answer/replication.js';
+import { readable, readBytes, visible } from '../response/presented.js';
+import { tagsHeader, withReadiness } from '../response/replication.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';

@@ -21,7 +21,7 @@ import { completeMultipartUpload } from './complete-upload.js';
 import * as configuration from './configuration.js';
 import { copyObject, uploadPartCopy } from './copy.js';
 import { deleteObject, deleteObjects } from './delete.js';
-import { TAKE_DOCUMENT } from './documents.js';
+import { APPLY_DOCUMENT } from './documents.js';
 import { extractArchive } from './extract-archive.js';
 import { getObject, headObject } from './get-object.js';
 import * as lifecycle from './lifecycle.js';
@@ -59,8 +59,8 @@ function onObject<P>(read: (request: RawRequest) => P, handle: Handler<P>): Oper
   };
 }
 
-const document = (name: keyof typeof TAKE_DOCUMENT, status?: number): Operation =>
-  operation(ofBucket.documentParameters, putDocument(TAKE_DOCUMENT[name], status));
+const document = (name: keyof typeof APPLY_DOCUMENT, status?: number): Operation =>
+  operation(ofBucket.documentParameters, putDocument(APPLY_DOCUMENT[name], status));
 
 const clientCopy = onObject(copyParameters, copyObject);
 const replicaCopy = onObject(replicaUpdateParameters, updateReplica);

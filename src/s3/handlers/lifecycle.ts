@@ -12,7 +12,7 @@ import {
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import type { GetLifecycleParameters } from '../parameters/bucket.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 
 const DOCUMENT = 'LifecycleConfigXML';
 
@@ -31,7 +31,7 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   };
 };
 
-export const takeBucketLifecycle: TakeDocument = async ({ store, areMoved }, bucket, read) => {
+export const applyBucketLifecycle: ApplyDocument = async ({ store, areMoved }, bucket, read) => {
   const sent = parseLifecycle(await read());
   const settings = await store.bucketSettings(bucket);
   const isStored = (id: string): boolean =>

@@ -2,7 +2,7 @@
 import { isTransformed } from '../../content/index.js';
 import type { ObjectInfo, ObjectSinks } from '../../store/index.js';
 import { element, TextBytes, xmlDocument, xmlDocumentAround } from '../../xml/index.js';
-import { listed } from '../answer/presented.js';
+import { listed } from '../response/presented.js';
 import type { Handler, S3Context, S3Response } from '../handler.js';
 import {
   type ObjectsParameters,

@@ -3,7 +3,7 @@ import { clientSize } from '../../content/index.js';
 import type { BriefObject } from '../../format/index.js';
 import type { ObjectInfo, ObjectListing, VersionInfo } from '../../store/index.js';
 import { element, escapeXml, etagElement, wrap } from '../../xml/index.js';
-import { checksumOf, storedChecksum, type ObjectChecksum } from '../answer/object-checksum.js';
+import { checksumOf, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import type { EntryOptions } from '../parameters/list.js';
 import { etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY, USER_METADATA } from '../parameters/metadata.js';
 import { encodePath } from '../request/query.js';

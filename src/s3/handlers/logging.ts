@@ -11,7 +11,7 @@ import { xmlDocument } from '../../xml/index.js';
 import { mayReceive } from '../access-log/permission.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
-import type { SettingsContext, TakeDocument } from './bucket-document.js';
+import type { SettingsContext, ApplyDocument } from './bucket-document.js';
 import { OWNER_ID } from './listing-entries.js';
 
 export const getBucketLogging: Handler = async ({ store }, { bucket }) => {
@@ -27,7 +27,7 @@ export const getBucketLogging: Handler = async ({ store }, { bucket }) => {
   };
 };
 
-export const takeBucketLogging: TakeDocument = async (context, bucket, read) => {
+export const applyBucketLogging: ApplyDocument = async (context, bucket, read) => {
   const { documents } = await context.store.bucketSettings(bucket);
   const logging = parseLogging(await read());
   if (logging?.grantees.some((id) => id !== OWNER_ID) === true)

@@ -17,7 +17,7 @@ import type {
   UploadParameters,
 } from '../parameters/multipart.js';
 import { originOf } from '../parameters/origin.js';
-import { begunContent, wantedEncryption, wantedKeeping } from '../request/new-content.js';
+import { begunContent, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-entries.js';
 import { refuseForbiddenAcl } from './public-access.js';
@@ -44,8 +44,8 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   await refuseExisting(context, request, claim, origin);
   // Older sources send the ETag only with this request.
   if (claim?.isReplica === true && claim.etag !== undefined) metaUser.set('etag', claim.etag);
-  const wanted = wantedEncryption(context, settings, encryption);
-  const keeping = wantedKeeping(context, wanted, { key, metaUser, size: undefined });
+  const wanted = effectiveEncryption(context, settings, encryption);
+  const keeping = contentEncodingFor(context, wanted, { key, metaUser, size: undefined });
   const { metaSys } =
     sealedContent(claim, encryption) ?? (await NewContent.ofUpload(keeping, { bucket, key }, context.kms));
   const upload = await context.store.createUpload(bucket, key, {

@@ -9,12 +9,12 @@ import {
   parseNotification,
   type NotificationRule,
 } from '../../bucket/index.js';
-import type { EventDesk, EventRecord } from '../../events/index.js';
+import type { EventDispatcher, EventRecord } from '../../events/index.js';
 import { xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import type { ListenParameters } from '../parameters/notification.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 
 const NAME = 'NotificationConfigXML';
 
@@ -24,7 +24,7 @@ export const getBucketNotification: Handler = async ({ store }, { bucket }) => {
   return { status: 200, headers: { 'Content-Type': 'application/xml' }, body };
 };
 
-export const takeBucketNotification: TakeDocument = async ({ store, region, events }, bucket, read) => {
+export const applyBucketNotification: ApplyDocument = async ({ store, region, events }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const rules = parseNotification(await read(), region);
   // Rules of before may name a target that was removed meanwhile: clients send them back with what they add.
@@ -67,7 +67,7 @@ export const listenNotification: Handler<ListenParameters> = async ({ store, eve
 };
 
 async function* lines(
-  desk: EventDesk,
+  desk: EventDispatcher,
   isWanted: (record: EventRecord) => boolean,
   pingSeconds: number | undefined,
   signal: AbortSignal,

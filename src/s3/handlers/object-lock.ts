@@ -17,7 +17,7 @@ import type { PutVersionDocumentParameters, PutRetentionParameters } from '../pa
 import type { VersionParameters } from '../parameters/read.js';
 import { namedVersion } from '../parameters/values.js';
 import { readDocument } from '../request/document-body.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 import { asMethodNotAllowed } from './delete-marker.js';
 
 const XML = { 'Content-Type': 'application/xml' };
@@ -28,7 +28,7 @@ export const getObjectLockConfiguration: Handler = async (context, { bucket }) =
   return { status: 200, headers: XML, body: documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT };
 };
 
-export const takeObjectLockConfiguration: TakeDocument = async ({ store, areMoved }, bucket, read) => {
+export const applyObjectLockConfiguration: ApplyDocument = async ({ store, areMoved }, bucket, read) => {
   const retention = parseObjectLock(await read());
   // Clients send such a document to take a default back: by mistake it would lock another bucket for good.
   if (retention === undefined && areMoved !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)

@@ -13,12 +13,12 @@ import {
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 
 /** Amazon's limit. */
 const POLICY_BYTES_MAX = 20 * 1024;
 
-export const takeBucketPolicy: TakeDocument = async ({ store, onPolicy }, bucket, read) => {
+export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   if (bytes.length > POLICY_BYTES_MAX) throw new S3Error('PolicyTooLarge');

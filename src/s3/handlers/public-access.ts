@@ -9,13 +9,13 @@ import {
   type BucketSettings,
 } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
-import { keepDocument } from './bucket-document.js';
+import { storeDocument } from './bucket-document.js';
 
-export const takePublicAccessBlock = keepDocument('PublicAccessBlockXML', (sent) =>
+export const applyPublicAccessBlock = storeDocument('PublicAccessBlockXML', (sent) =>
   publicAccessBlockDocument(parsePublicAccessBlock(sent)),
 );
 
-export const takeBucketOwnershipControls = keepDocument('OwnershipControlsXML', (sent) =>
+export const applyBucketOwnershipControls = storeDocument('OwnershipControlsXML', (sent) =>
   ownershipDocument(parseOwnership(sent)),
 );
 

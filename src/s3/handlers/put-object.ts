@@ -4,9 +4,9 @@ import type { EventName } from '../../bucket/index.js';
 import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
-import { expirationHeader } from '../answer/expiration.js';
-import { checksumHeaders, checksumMetadata, type ObjectChecksum } from '../answer/object-checksum.js';
-import { presented } from '../answer/presented.js';
+import { expirationHeader } from '../response/expiration.js';
+import { checksumHeaders, checksumMetadata, type ObjectChecksum } from '../response/object-checksum.js';
+import { presented } from '../response/presented.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { writePrecondition } from '../parameters/conditions.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
@@ -14,7 +14,7 @@ import { etagOf } from '../parameters/metadata.js';
 import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
-import { wantedEncryption, wantedKeeping } from '../request/new-content.js';
+import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload, type Received } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { refuseExisting, sealedContent, withReplicaState } from './replica.js';
@@ -35,7 +35,11 @@ export async function putObject(
   // The store asks again under its lock; asking now spares the client a body that is refused anyway.
   await precondition?.(await currentObject(context, request));
   const size = request.body.uploadSize();
-  const keeping = wantedKeeping(context, wantedEncryption(context, settings, encryption), { key, metaUser, size });
+  const keeping = contentEncodingFor(context, effectiveEncryption(context, settings, encryption), {
+    key,
+    metaUser,
+    size,
+  });
   const content =
     sealedContent(claim, encryption) ?? (await NewContent.ofObject(keeping, { bucket, key }, context.kms));
   const upload = receiveUpload(request.body, claims);

@@ -1,7 +1,7 @@
 /** CopyObject from a replication source: changes tags, lock and metadata of a version without creating a new one. */
 import type { ObjectInfo } from '../../store/index.js';
 import { element, etagElement, xmlDocument } from '../../xml/index.js';
-import { presented } from '../answer/presented.js';
+import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import { etagOf, modTimeMs } from '../parameters/metadata.js';

@@ -10,10 +10,10 @@ import {
 import { NewContent } from '../../content/index.js';
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo, Origin, UploadInfo } from '../../store/index.js';
-import { presented } from '../answer/presented.js';
+import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request } from '../handler.js';
-import type { AskedEncryption } from '../parameters/encryption.js';
+import type { RequestedEncryption } from '../parameters/encryption.js';
 import { etagOf } from '../parameters/metadata.js';
 import { requireSigned, type OriginClaim } from '../parameters/origin.js';
 
@@ -34,7 +34,7 @@ export function withReplicaState({ clock }: S3Context, claim: OriginClaim | unde
 /** The content of an SSE-C replica, which arrives encrypted; undefined for any other write. @throws S3Error InvalidRequest */
 export function sealedContent(
   claim: OriginClaim | undefined,
-  asked: AskedEncryption | undefined,
+  asked: RequestedEncryption | undefined,
 ): NewContent | undefined {
   if (claim?.sealed === undefined) return undefined;
   if (!claim.isReplica || asked !== undefined)

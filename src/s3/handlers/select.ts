@@ -3,7 +3,7 @@ import { clientSize } from '../../content/index.js';
 import { select, SelectError, type SelectProgress, type Source } from '../../select/index.js';
 import { eventMessage } from '../../wire/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
-import { readable, readBytes } from '../answer/presented.js';
+import { readable, readBytes } from '../response/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import type { SelectParameters } from '../parameters/read.js';

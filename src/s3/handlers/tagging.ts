@@ -10,7 +10,7 @@ import type { VersionParameters } from '../parameters/read.js';
 import { formatTags, parseTags } from '../parameters/tag-text.js';
 import { namedVersion } from '../parameters/values.js';
 import { readDocument } from '../request/document-body.js';
-import { keepDocument } from './bucket-document.js';
+import { storeDocument } from './bucket-document.js';
 import { asMethodNotAllowed } from './delete-marker.js';
 import { versionHeader } from './put-object.js';
 
@@ -63,6 +63,6 @@ async function setTags(
     .catch(asMethodNotAllowed(versionId));
 }
 
-export const takeBucketTagging = keepDocument('TaggingConfigXML', (sent) =>
+export const applyBucketTagging = storeDocument('TaggingConfigXML', (sent) =>
   taggingDocument(parseTagging(sent, 'bucket')),
 );

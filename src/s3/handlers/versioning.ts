@@ -3,7 +3,7 @@ import { parseVersioning, versioningDocument } from '../../bucket/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
-import type { TakeDocument } from './bucket-document.js';
+import type { ApplyDocument } from './bucket-document.js';
 
 export const getBucketVersioning: Handler = async (context, request) => {
   const { documents, versioning } = await context.store.bucketSettings(request.bucket);
@@ -13,7 +13,7 @@ export const getBucketVersioning: Handler = async (context, request) => {
   return { status: 200, headers: { 'Content-Type': 'application/xml' }, body };
 };
 
-export const takeBucketVersioning: TakeDocument = async ({ store }, bucket, read) => {
+export const applyBucketVersioning: ApplyDocument = async ({ store }, bucket, read) => {
   const wanted = parseVersioning(await read());
   const { documents } = await store.bucketSettings(bucket);
   if (wanted.status === 'Suspended' && (documents.get('ReplicationConfigXML')?.length ?? 0) > 0) {

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { clientSize } from '../../content/index.js';
 import type { ObjectInfo, VersionInfo } from '../../store/index.js';
-import { presented } from '../answer/presented.js';
+import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
 import type { RawRequest } from '../request/request.js';

@@ -3,7 +3,7 @@ import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { readConditions, writeConditions, type ReadConditions, type WriteConditions } from './conditions.js';
 import { parseCopySource, type SourceVersion } from './copy-source.js';
-import { askedEncryption, customerKey, type AskedEncryption, type CustomerKey } from './encryption.js';
+import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
 import { refuseUnsupported, requestMetadata, type RequestMetadata } from './metadata.js';
 import { partParameter, uploadIdParameter } from './values.js';
@@ -53,7 +53,7 @@ export function replaces(name: string, directive = 'COPY'): boolean {
 export interface PartCopyParameters extends SourceParameters {
   readonly uploadId: string;
   readonly number: number;
-  readonly encryption: AskedEncryption | undefined;
+  readonly encryption: RequestedEncryption | undefined;
   /** As sent: what it means depends on the source's size. */
   readonly range: string | undefined;
 }
@@ -66,7 +66,7 @@ export function partCopyParameters(request: RawRequest): PartCopyParameters {
   return {
     uploadId: uploadIdParameter(query),
     number: partParameter(query),
-    encryption: askedEncryption(request),
+    encryption: requestedEncryption(request),
     range: header(request, 'x-amz-copy-source-range'),
     ...sourceParameters(request),
   };
@@ -81,4 +81,3 @@ function sourceParameters(request: RawRequest): SourceParameters {
     sourceConditions: readConditions(request, 'source'),
   };
 }
-

@@ -79,10 +79,10 @@ export function refuseEncryptionOnRead(request: RawRequest): void {
 }
 
 /** How a client wants its object encrypted. */
-export type AskedEncryption = Exclude<Encryption, { kind: 'SSE-C' }> | ({ readonly kind: 'SSE-C' } & CustomerKey);
+export type RequestedEncryption = Exclude<Encryption, { kind: 'SSE-C' }> | ({ readonly kind: 'SSE-C' } & CustomerKey);
 
 /** Undefined where the client does not ask for it. @throws S3Error InvalidArgument, InvalidRequest */
-export function askedEncryption(request: RawRequest): AskedEncryption | undefined {
+export function requestedEncryption(request: RawRequest): RequestedEncryption | undefined {
   const { headers } = request.message;
   if (headers['x-amz-copy-source'] === undefined && hasHeaders(request, COPY_CUSTOMER))
     throw new S3Error('InvalidRequest', 'The encryption parameters are not applicable to this object.');

@@ -1,12 +1,12 @@
 /** Headers of a request -> metadata of an object, and back. */
 import { NULL_VERSION_ID, tierAloneOf, tierOf } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
-import { encodeWords } from '../answer/encoded-words.js';
+import { encodeWords } from '../response/encoded-words.js';
 import { S3Error } from '../errors.js';
 import { decodeHeaderText, encodeHeaderText, headerValue } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { replicationStatus, type VersionLock } from '../../bucket/index.js';
-import { askedEncryption, type AskedEncryption } from './encryption.js';
+import { requestedEncryption, type RequestedEncryption } from './encryption.js';
 import { requestLock } from './lock.js';
 import { checkTagText } from './tag-text.js';
 
@@ -43,7 +43,7 @@ export interface RequestMetadata {
   readonly metaUser: Map<string, string>;
   /** Undefined for STANDARD. */
   readonly storageClass: string | undefined;
-  readonly encryption: AskedEncryption | undefined;
+  readonly encryption: RequestedEncryption | undefined;
   readonly lock: VersionLock | undefined;
   /** An access control list by its name. */
   readonly acl: string | undefined;
@@ -81,7 +81,7 @@ export function requestMetadata(request: RawRequest): RequestMetadata {
     metaUser,
     storageClass,
     lock: requestLock(request),
-    encryption: askedEncryption(request),
+    encryption: requestedEncryption(request),
     acl: header(request, 'x-amz-acl'),
   };
 }

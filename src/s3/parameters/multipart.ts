@@ -1,5 +1,5 @@
 /** What requests say that have to do with uploads in parts. */
-import { objectLocation } from '../answer/location.js';
+import { objectLocation } from '../response/location.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import {
@@ -13,7 +13,7 @@ import {
   type ChecksumScope,
 } from './checksums.js';
 import { writeConditions, type WriteConditions } from './conditions.js';
-import { askedEncryption, customerKey, type AskedEncryption, type CustomerKey } from './encryption.js';
+import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
 import { requestMetadata, type RequestMetadata } from './metadata.js';
 import { hasOriginHeaders, isReplicationRequest, originClaim, type OriginClaim } from './origin.js';
@@ -76,7 +76,7 @@ export function uploadParameters(request: RawRequest): UploadParameters {
 /** UploadPart. */
 export interface PartParameters extends UploadParameters {
   readonly number: number;
-  readonly encryption: AskedEncryption | undefined;
+  readonly encryption: RequestedEncryption | undefined;
   readonly claims: BodyClaims;
   readonly origin: OriginClaim | undefined;
 }
@@ -87,7 +87,7 @@ export function partParameters(request: RawRequest): PartParameters {
   return {
     uploadId: uploadIdParameter(query),
     number: partParameter(query),
-    encryption: askedEncryption(request),
+    encryption: requestedEncryption(request),
     claims: bodyClaims(request),
     origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
   };

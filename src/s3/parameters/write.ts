@@ -1,5 +1,5 @@
 /** What requests say that store an object in one piece. */
-import { objectLocation } from '../answer/location.js';
+import { objectLocation } from '../response/location.js';
 import { decodeHeaderText } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { bodyClaims, type BodyClaims } from './checksums.js';
@@ -8,7 +8,7 @@ import { requestMetadata, type RequestMetadata } from './metadata.js';
 import { originClaim, type OriginClaim } from './origin.js';
 
 /** The body is a tar archive, whose files are to become objects. */
-export interface ArchiveWish {
+export interface ExtractOptions {
   /** Before all their names, with a slash behind it. */
   readonly prefix: string;
   readonly withFolders: boolean;
@@ -20,7 +20,7 @@ export interface ArchiveWish {
 
 /** PutObject. */
 export interface PutParameters extends WriteParameters {
-  readonly archive: ArchiveWish | undefined;
+  readonly archive: ExtractOptions | undefined;
 }
 
 export interface WriteParameters extends RequestMetadata {

@@ -9,20 +9,20 @@ import {
   kmsKeyName,
   NewContent,
   type Encryption,
-  type Keeping,
+  type ContentEncoding,
   type KmsContext,
 } from '../../content/index.js';
 import { findName } from '../../format/index.js';
 import type { ObjectInfo, UploadInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
-import type { AskedEncryption } from '../parameters/encryption.js';
+import type { RequestedEncryption } from '../parameters/encryption.js';
 
 /** Undefined where the object is kept as it comes. @throws StorageError document-malformed for a promise that cannot be read */
-export function wantedEncryption(
+export function effectiveEncryption(
   { encryptsAll }: S3Context,
   settings: BucketSettings,
-  asked: AskedEncryption | undefined,
+  asked: RequestedEncryption | undefined,
 ): Encryption | undefined {
   if (asked !== undefined) return asked;
   const promised = defaultEncryption(settings);
@@ -39,11 +39,11 @@ interface NewObject {
 }
 
 /** How a new object is kept that is encrypted so. */
-export function wantedKeeping(
+export function contentEncodingFor(
   { compression }: S3Context,
   encryption: Encryption | undefined,
   { key, metaUser, size }: NewObject,
-): Keeping {
+): ContentEncoding {
   const rules = compression();
   if (rules === undefined) return { encryption };
   const contentType = findName(metaUser, 'content-type') ?? '';
@@ -54,7 +54,7 @@ export function wantedKeeping(
 }
 
 /** As an object is kept that the server can open by itself: new metadata does not take its seal off. */
-export function keptEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encryption | undefined {
+export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encryption | undefined {
   const kind = encryptionKind(metaSys);
   if (kind === undefined || kind === 'SSE-C') return undefined;
   if (kind === 'SSE-S3') return { kind };
@@ -78,7 +78,7 @@ export async function begunContent(
   { kms }: S3Context,
   bucket: string,
   upload: UploadInfo,
-  asked: AskedEncryption | undefined,
+  asked: RequestedEncryption | undefined,
 ): Promise<NewContent> {
   refuseForeignUpload(upload);
   const kind = encryptionKind(upload.metaSys);

@@ -1,7 +1,7 @@
 /** The actions of the token service: who asks, by what proof, and the credentials for it. */
 import { createHash } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
-import type { Authority, Vouched } from '../../iam/index.js';
+import type { Authority, ExternalIdentity } from '../../iam/index.js';
 import { element } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
@@ -42,7 +42,10 @@ const assumeRole: StsAction = async (asked) => {
 };
 
 /** For whom a source vouches. Nobody is asked for before it is known what he may do here. */
-async function vouched(asked: StsRequest, identify: () => Promise<Vouched>): Promise<StsAnswer & { who: Vouched }> {
+async function vouched(
+  asked: StsRequest,
+  identify: () => Promise<ExternalIdentity>,
+): Promise<StsAnswer & { who: ExternalIdentity }> {
   await asked.authority.ready();
   const who = await identify();
   return { who, credentials: await asked.authority.issueVouched(who, wishOf(asked)) };

@@ -28,7 +28,7 @@ export function isStsRequest(request: RawRequest): boolean {
 }
 
 /** Never throws an error of the request: they have a form of their own here. */
-export async function answerSts(
+export async function handleSts(
   request: RawRequest,
   body: Buffer,
   context: AuthContext,

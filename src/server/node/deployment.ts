@@ -1,9 +1,9 @@
 /** Opens the drives of a layout as a deployment, once enough of the other nodes have theirs. */
 import type { Clock, Log, Random } from '../../base/index.js';
 import {
-  NewFolders,
+  NewDirectories,
   openDeployment,
-  remakeFolder,
+  recreateDirectory,
   type ClusterLayout,
   type DriveEndpoint,
   type NodeAddress,
@@ -50,7 +50,7 @@ export function openNodeDeployment(
   { standardClass, reducedClass, allowRootDrive, isReadOnly = false, withoutPools, stopped }: DeploymentSettings,
   { layout, drives, peers, ...tools }: Room,
 ): Promise<OpenedDeployment> {
-  const folders = new NewFolders();
+  const folders = new NewDirectories();
   return openDeployment({
     ...tools,
     standardClass,
@@ -73,7 +73,7 @@ export function openNodeDeployment(
     ...(!isReadOnly && {
       claims: new DriveClaims(tools.log),
       remakeFolder: ({ path }: DriveEndpoint, deviceId: number | undefined) =>
-        remakeFolder(path, deviceId, allowRootDrive),
+        recreateDirectory(path, deviceId, allowRootDrive),
     }),
     onFormatted: () => void peers?.tell('drives.changed', undefined),
     readPoolList: (pool) => readPoolList(pool, tools),

@@ -13,7 +13,7 @@ import {
   type RootUser,
   type Sources,
 } from '../../iam/index.js';
-import { isRootShutOut, regionIn } from '../settings/index.js';
+import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
 import type { ServedSettings } from './served-settings.js';
 import type { SystemDocuments } from './system-documents.js';
@@ -62,7 +62,7 @@ export function openIdentities(
     sources = openSources(sourceSettings(atStart), { region: regionIn(atStart), authorities, clock, log });
   };
   let isShutOut = false;
-  served.follow((latest) => (isShutOut = isRootShutOut(latest)));
+  served.follow((latest) => (isShutOut = isRootDisabled(latest)));
   const checkNonRoot = guardLocalPolicies(served, log);
   // The root user need not wait for the others.
   const loaded = Promise.all([identities.load(), openAll()]);

@@ -5,7 +5,7 @@ import type { Kms } from '../../content/index.js';
 import { sourceIpWarning, type Authority, type Changes, type PolicyListener, type RootUser } from '../../iam/index.js';
 import type { Store } from '../../store/index.js';
 import { Closing } from '../closing.js';
-import { startTidyingIdentities } from '../upkeep/identities.js';
+import { startIdentityCleanup } from '../upkeep/identities.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
 import { openIdentities, type IdentitySettings } from './identities.js';
@@ -44,7 +44,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   const { changes, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
   services.defer(close);
   if (!isReadOnly) {
-    services.defer(startTidyingIdentities(open.authority, changes, log));
+    services.defer(startIdentityCleanup(open.authority, changes, log));
     if (settings.former !== undefined) services.defer(adoptFormerRoot(settings.former, settings, changes, tools));
   }
   return {

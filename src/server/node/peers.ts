@@ -5,7 +5,7 @@ import {
   LockTable,
   RemoteLocks,
   layoutDifference,
-  layoutFacts,
+  layoutInfo,
   serveLocks,
   type ClusterLayout,
   type Deployment,
@@ -56,7 +56,7 @@ export class Peers {
       clock,
       log,
       facts: {
-        own: () => layoutFacts(layout),
+        own: () => layoutInfo(layout),
         check: (node: string, facts: unknown) => layoutDifference(layout, node, facts),
       },
     };

@@ -3,7 +3,7 @@ import type { DriveStatus } from '../../cluster/index.js';
 import { reachableHosts, urlOf, type ListenAddress } from '../../net/index.js';
 import type { RootKeys } from '../settings/index.js';
 
-export interface BannerFacts {
+export interface BannerInfo {
   readonly version: string;
   readonly address: ListenAddress;
   readonly scheme: 'http' | 'https';
@@ -28,12 +28,12 @@ function countDrives(drives: readonly DriveStatus[]): DriveCounts {
 }
 
 /** URLs under which the server can be reached; the one of this machine is last. */
-function endpointUrls({ address, scheme, port }: Pick<BannerFacts, 'address' | 'scheme' | 'port'>): string[] {
+function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 'scheme' | 'port'>): string[] {
   return reachableHosts(address.host).map((host) => urlOf(scheme, host, port));
 }
 
 /** Lines for people. Test suites that launch MinIO wait for the one that begins with `API: `. */
-export function bannerLines(facts: BannerFacts): string[] {
+export function bannerLines(facts: BannerInfo): string[] {
   const { version, keys, drives } = facts;
   const urls = endpointUrls(facts);
   const { online, offline, healing } = countDrives(drives);
@@ -53,7 +53,7 @@ export function bannerLines(facts: BannerFacts): string[] {
 }
 
 /** The same as one log record; keys only where they are the defaults. */
-export function bannerFields(facts: BannerFacts): Record<string, unknown> {
+export function bannerFields(facts: BannerInfo): Record<string, unknown> {
   const { version, keys, drives } = facts;
   const { online, offline, healing } = countDrives(drives);
   return {

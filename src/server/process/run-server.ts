@@ -3,12 +3,12 @@ import { join } from 'node:path';
 
 import type { Log } from '../../base/index.js';
 import { requirePosix } from '../../drive/index.js';
-import { loadAuthorities, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
+import { loadCaCertificates, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
-import { sparingLog } from './sparing-log.js';
+import { rateLimitedLog } from './rate-limited-log.js';
 import { StoppedError } from '../node/deployment.js';
 import { openServer, type OpenServer } from '../server.js';
 import { VERSION } from '../version.js';
@@ -51,7 +51,7 @@ interface RunOptions {
 export async function runServer(options: RunOptions): Promise<number> {
   requirePosix('run the server');
   const { isJson, isQuiet } = options;
-  const log = sparingLog(
+  const log = rateLimitedLog(
     isJson ? jsonLog(process.stdout, isQuiet) : humanLog((line) => process.stderr.write(`${line}\n`), isQuiet),
   );
   const stop = signalled(log);
@@ -125,7 +125,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     accessKey: keys.accessKey,
     secretKey: keys.secretKey,
     certificate: found?.certificate,
-    authorities: await loadAuthorities(certificatesFolder(options)),
+    authorities: await loadCaCertificates(certificatesFolder(options)),
     setDriveCount: environment['MINIO_ERASURE_SET_DRIVE_COUNT'],
     standardClass: environment['MINIO_STORAGE_CLASS_STANDARD'],
     reducedClass: environment['MINIO_STORAGE_CLASS_RRS'],
@@ -153,7 +153,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   if (isQuiet && server.notice !== undefined) log.warn(server.notice);
   if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
   logJudgement(judgement, log);
-  void server.sayWhatIsUnserved({ isWhole: isJson });
+  void server.logUnsupportedRules({ isWhole: isJson });
   for (const flag of options.ignored) log.info(`${flag} is accepted for compatibility with MinIO and has no effect`);
   return { server, certificate: found };
 }

@@ -6,7 +6,7 @@ import { isSwitchedOn } from './judge.js';
  * Whom clients are trusted by when they show a certificate; undefined: they are not asked for one. An empty list has them send any,
  * where others keep to those that it names.
  */
-export function clientAuthorities(
+export function clientCaCertificates(
   environment: Environment,
   authorities: readonly string[],
 ): readonly string[] | undefined {

@@ -9,7 +9,7 @@ import { wordsOf } from './words.js';
 export { checkCompression, compressionIn } from './compression.js';
 export { publicUrls, sharesPublicOrigin } from './console.js';
 export { withFiles } from './environment.js';
-export { clientAuthorities } from './identities.js';
+export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';
 export * from './served.js';
 export { isFulfilled, isSwitchedOn, judgeSettings, knownSetting, logJudgement } from './judge.js';

@@ -14,7 +14,7 @@ export const originsIn = (settings: Settings): readonly string[] =>
   settings.list('api.cors_allow_origin').map((origin) => origin.toLowerCase());
 
 /** Neither the root user nor his access keys are let in. */
-export function isRootShutOut(settings: Settings): boolean {
+export function isRootDisabled(settings: Settings): boolean {
   const said = settings.said('api.root_access');
   return said !== '' && !isSwitchedOn(said);
 }

@@ -1,6 +1,6 @@
 /** Hourly removal of expired temporary credentials, and of the credentials of users who have left the LDAP directory. */
 import { pause, type Log } from '../../base/index.js';
-import { followOutsiders, removeExpired, type Authority, type Changes } from '../../iam/index.js';
+import { syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 
 const HOUR_MS = 3_600_000;
 /** After a failure, and after startup: a server that restarts more often than hourly must still get a run. */
@@ -9,7 +9,7 @@ const SOON_MS = 300_000;
 const REMOVED_AT_ONCE = 100;
 
 /** Returns the function that stops it. */
-export function startTidyingIdentities(authority: Authority, changes: Changes, log: Log): () => Promise<void> {
+export function startIdentityCleanup(authority: Authority, changes: Changes, log: Log): () => Promise<void> {
   const closing = new AbortController();
   const removeAllExpired = async (): Promise<boolean> => {
     await changes.latest();
@@ -19,7 +19,7 @@ export function startTidyingIdentities(authority: Authority, changes: Changes, l
   const syncLdap = async (): Promise<boolean> => {
     const { ldap } = authority.sources();
     if (ldap === undefined) return true;
-    const { left, failures } = await followOutsiders(changes, ldap);
+    const { left, failures } = await syncLdapUsers(changes, ldap);
     for (const user of left) log.info(`${user} has left the LDAP directory; their access keys were removed`);
     for (const { user, error } of failures)
       log.warn('checking a user against the LDAP directory failed; retrying in 5 minutes', {

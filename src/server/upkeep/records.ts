@@ -1,7 +1,7 @@
 /** Gives the programs that administrators named a record of each request, and the server's log. */
-import { logEntry, type KeptLog } from '../../admin/index.js';
+import { logEntry, type RecentLog } from '../../admin/index.js';
 import type { Clock, Tracer } from '../../base/index.js';
-import { RecordTargets } from '../../events/index.js';
+import { LogTargets } from '../../events/index.js';
 import type { ServedSettings } from '../node/served-settings.js';
 
 interface Options {
@@ -13,16 +13,16 @@ interface Options {
   /** `host:port` of this node. */
   readonly node: string;
   readonly tracer: Tracer;
-  readonly log: KeptLog;
+  readonly log: RecentLog;
   readonly clock: Clock;
 }
 
-interface SentRecords extends Pick<RecordTargets, 'states' | 'deadLetterSources'> {
+interface SentRecords extends Pick<LogTargets, 'states' | 'deadLetterSources'> {
   close(): Promise<void>;
 }
 
-export function sendRecords({ served, deploymentId, node, tracer, log, ...options }: Options): SentRecords {
-  const targets = new RecordTargets({ ...options, deploymentId, log });
+export function sendLogs({ served, deploymentId, node, tracer, log, ...options }: Options): SentRecords {
+  const targets = new LogTargets({ ...options, deploymentId, log });
   let stop: (() => void) | undefined;
   served.follow((latest) => {
     targets.follow(latest);

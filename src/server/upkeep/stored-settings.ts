@@ -2,7 +2,7 @@
 import { isInUse, nameOf, openStored, SUBSYSTEMS, type Subsystem } from '../../config/index.js';
 
 /** A sentence for each feature, with what was set. */
-export function unservedSettings(document: Uint8Array): string[] {
+export function unsupportedSettings(document: Uint8Array): string[] {
   const stored = openStored(document) ?? {};
   const missed = new Map<string, string[]>();
   for (const subsystem of SUBSYSTEMS as readonly Subsystem[]) {

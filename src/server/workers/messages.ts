@@ -6,7 +6,7 @@ import type { Log, TraceEvent, TraceKind } from '../../base/index.js';
 import type { WorkerReport } from '../../admin/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
 import type { Certificate, ListenAddress } from '../../net/index.js';
-import type { S3Settings } from '../doors/s3.js';
+import type { S3Settings } from '../endpoints/s3.js';
 
 /** How a worker reaches its node's process. */
 export interface NodeAddress {

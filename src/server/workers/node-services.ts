@@ -6,7 +6,7 @@ import type { Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
 import type { NodeEventTargets } from '../node/event-targets.js';
 
-export interface NodeRoom {
+export interface NodeContext {
   readonly opened: OpenedDeployment;
   readonly drives: NodeDrives;
   readonly locker: Locker;
@@ -18,7 +18,7 @@ export interface NodeRoom {
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, eventTargets }: NodeRoom,
+  { opened, drives, locker, store, announceBucket, eventTargets }: NodeContext,
 ): void {
   // Drives of all nodes. Workers call them what people typed.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });

@@ -27,11 +27,11 @@ import { listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
 import { isForConsole } from '../../web/index.js';
 import { Closing } from '../closing.js';
-import { Gate } from '../doors/gate.js';
-import { isHealthPath } from '../doors/health.js';
-import { openEventDesk } from '../doors/events.js';
-import { openS3 } from '../doors/s3.js';
-import { StartingDoor } from '../doors/starting.js';
+import { FreezeGate } from '../endpoints/gate.js';
+import { isHealthPath } from '../endpoints/health.js';
+import { openEventDispatcher } from '../endpoints/events.js';
+import { openS3 } from '../endpoints/s3.js';
+import { StartupHandler } from '../endpoints/starting.js';
 import { DRIVE_MONITOR } from '../node/deployment.js';
 import { regionIn } from '../settings/index.js';
 import { keysOf, openIdentities, type OpenIdentities } from '../node/identities.js';
@@ -40,7 +40,7 @@ import { followClasses } from '../node/storage-classes.js';
 import { SystemDocuments } from '../node/system-documents.js';
 import { openTiers } from '../node/tiers.js';
 import type { ServedDeployment, WorkerCalls, WorkerMessage, WorkerSettings } from './messages.js';
-import { NODE_NAME } from './node-door.js';
+import { NODE_NAME } from './node-endpoint.js';
 import { relayRequest, relayUpgrades } from './relay.js';
 
 const START_PAUSE_MS = 50;
@@ -51,9 +51,9 @@ export class RequestWorker implements WorkerCalls {
   readonly #clock = new SystemClock();
   readonly #tracer = new Tracer();
   readonly #traffic = new Traffic();
-  readonly #gate = new Gate();
+  readonly #gate = new FreezeGate();
   readonly #log: Log;
-  readonly #starting = new StartingDoor();
+  readonly #starting = new StartupHandler();
   #settings: WorkerSettings | undefined;
   #listener: Listener | undefined;
   #node: Peer | undefined;
@@ -133,7 +133,7 @@ export class RequestWorker implements WorkerCalls {
     this.#served = served;
     this.#identities = openIdentities(settings, { ...common, documents, served, log: this.#log });
     await served.loadedSoon();
-    const events = openEventDesk({
+    const events = openEventDispatcher({
       ...common,
       targets: {
         names: targetNames(served.atStart),

@@ -9,17 +9,17 @@ import type { WorkerReport } from '../../admin/index.js';
 import { pause, type Clock, type Log, type Tracer } from '../../base/index.js';
 import type { Certificate, Listener, PeerServer, RequestHandler } from '../../net/index.js';
 import { endedTraffic } from '../../s3/index.js';
-import type { Gate } from '../doors/gate.js';
+import type { FreezeGate } from '../endpoints/gate.js';
 import type { ServedDeployment, WorkerCalls, WorkerSettings } from './messages.js';
-import { NodeDoor } from './node-door.js';
-import { serveWorkers, type NodeRoom } from './node-services.js';
+import { NodeEndpoint } from './node-endpoint.js';
+import { serveWorkers, type NodeContext } from './node-services.js';
 import { WorkerLink } from './worker-link.js';
 
 export interface RequestWorkersOptions {
   readonly count: number;
   readonly settings: CommonSettings;
   /** Holds up S3 requests in all of them. */
-  readonly gate: Gate;
+  readonly gate: FreezeGate;
   /** For requests that are the node's own to answer. */
   readonly handler: RequestHandler;
   /** For other nodes; undefined where this one is alone. */
@@ -51,7 +51,7 @@ export class RequestWorkers implements Listener {
   #deployment: ServedDeployment | undefined;
 
   private constructor(
-    private readonly door: NodeDoor,
+    private readonly door: NodeEndpoint,
     private readonly options: RequestWorkersOptions,
   ) {
     this.#settings = options.settings;
@@ -69,7 +69,7 @@ export class RequestWorkers implements Listener {
       args: [],
       serialization: 'advanced',
     });
-    const workers = new RequestWorkers(await NodeDoor.open(options), options);
+    const workers = new RequestWorkers(await NodeEndpoint.open(options), options);
     try {
       await Promise.all(Array.from({ length: options.count }, (_, index) => workers.#launch(index + 1)));
     } catch (error) {
@@ -80,7 +80,7 @@ export class RequestWorkers implements Listener {
   }
 
   /** Has them open the deployment and serve; resolves when all do. */
-  async serve(deployment: ServedDeployment, node: NodeRoom): Promise<void> {
+  async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
     serveWorkers(this.door.service, node);
     this.#deployment = deployment;
     await Promise.all([...this.#links.values()].map((link) => link.ask('serve', deployment)));

@@ -1,5 +1,5 @@
 /** Writes and deletions under the settings of their bucket: versioning, object lock and quota. */
-import { isLeftOut, keyVersioning, type Versioning } from '../../bucket/index.js';
+import { isExcludedFromVersioning, keyVersioning, type Versioning } from '../../bucket/index.js';
 import { NULL_VERSION_ID, SYSTEM_VOLUME } from '../../format/index.js';
 import { objectRef, type StoreContext } from '../context.js';
 import { newMetadata } from '../locks.js';
@@ -50,7 +50,7 @@ export class Admission {
     return deleteObject(context, bucket, key, {
       ...options,
       versioning: () => this.versioningOf(bucket, key),
-      isLeftOut: async () => isLeftOut(await settings.read(bucket), key),
+      isLeftOut: async () => isExcludedFromVersioning(await settings.read(bucket), key),
       onRemoved: ledger?.removed,
     });
   };

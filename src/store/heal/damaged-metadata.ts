@@ -1,7 +1,7 @@
 /** Objects whose xl.meta cannot be read on some drives: it is written anew where the set knows the object, and removed where the object is gone. */
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
-import { changeFor, inlineStreams } from './bring-version.js';
+import { changeFor, inlineStreams } from './heal-version.js';
 import type { VersionResult } from './heal-items.js';
 import type { LockedHealOptions } from './heal-options.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';

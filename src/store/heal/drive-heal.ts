@@ -10,8 +10,8 @@ import { SYSTEM_VOLUME, encodeObjectPath, msToNs, type HealingTracker } from '..
 import { inOrder } from '../in-order.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
-import { fullTooSoon, roomOf, tooSmall } from './drive-room.js';
-import { driveOf, type DriveTroubles } from './drive-troubles.js';
+import { fullTooSoon, capacityOf, tooSmall } from './drive-capacity.js';
+import { driveOf, type DriveProblems } from './drive-problems.js';
 import type { HealQueue } from './heal-queue.js';
 import { counted, freshTracker, readTracker, writeTracker } from './tracker-file.js';
 import type { HealFailure, HealItem } from './types.js';
@@ -22,7 +22,7 @@ export interface DriveHealOptions {
   readonly log: Log;
   readonly locker: Locker;
   readonly queue: HealQueue;
-  readonly troubles: DriveTroubles;
+  readonly troubles: DriveProblems;
   /** Newest first. Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly string[]>;
   readonly healBucket: (bucket: string) => Promise<HealItem>;
@@ -96,7 +96,7 @@ export class DriveHeal {
       if (this.drive.state === 'online') await this.#save().catch(() => undefined);
       if (signal.aborted) throw error;
       if (error.code === 'drive-full' || error.code === 'file-access-denied') {
-        const room = error.code === 'drive-full' ? await roomOf(this.set, this.drive) : undefined;
+        const room = error.code === 'drive-full' ? await capacityOf(this.set, this.drive) : undefined;
         troubles.block(this.drive, {
           kind: error.code === 'drive-full' ? 'full' : 'denied',
           reason: room === undefined ? error.message : fullTooSoon(this.drive, room),
@@ -141,7 +141,7 @@ export class DriveHeal {
   /** Says it at the beginning where the drive will not hold what was counted. It is filled as far as it goes all the same. */
   async #foresee(): Promise<void> {
     const { set, drive } = this;
-    const room = await roomOf(set, drive);
+    const room = await capacityOf(set, drive);
     if (room === undefined) return;
     const needsBytes = Math.min(room.needsBytes, this.options.total().bytes / (set.size - set.defaultParity));
     const reason = needsBytes > room.hasBytes ? tooSmall(drive, room) : undefined;

@@ -4,7 +4,7 @@ import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
-import { failureWords } from './heal-items.js';
+import { failureReason } from './heal-items.js';
 import { makeMissingFolder, type OnLostBucket } from './lost-buckets.js';
 import type { HealDrive, HealDriveState, HealItem, HealOptions } from './types.js';
 
@@ -65,7 +65,7 @@ async function lookAtBucket(
         ...place,
         before,
         after: isDone ? (exists ? 'ok' : 'missing') : before,
-        ...(failure !== undefined && failureWords(failure)),
+        ...(failure !== undefined && failureReason(failure)),
       });
     });
   }

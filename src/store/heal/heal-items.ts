@@ -1,7 +1,7 @@
 /** What a heal says of an object: an item for each version, a drive for each slot. */
 import { StorageError, type StorageErrorCode } from '../../base/index.js';
 import { SYSTEM_VOLUME, decodeObjectPath } from '../../format/index.js';
-import { driveState, type MetaAnswer } from './object-state.js';
+import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';
 
@@ -37,7 +37,7 @@ export function healItems(
         ...placeOf(subject, slot),
         before: was,
         after: isHealed ? 'ok' : stateOn(version, slot),
-        ...(failure !== undefined && failureWords(failure)),
+        ...(failure !== undefined && failureReason(failure)),
       };
     });
     const found = state.kind === 'agreed' ? state.agreed.version : undefined;
@@ -58,7 +58,7 @@ export function healItems(
 }
 
 /** What a drive's failure says in an item. */
-export function failureWords(error: unknown): { readonly reason: string; readonly code?: StorageErrorCode } {
+export function failureReason(error: unknown): { readonly reason: string; readonly code?: StorageErrorCode } {
   const reason = error instanceof Error ? error.message : String(error);
   return error instanceof StorageError ? { reason, code: error.code } : { reason };
 }
@@ -100,7 +100,7 @@ function isNowhere({ answers }: Survey): boolean {
   return answers.every(({ kind }) => kind === 'absent' || kind === 'offline');
 }
 
-function unversionedState({ kind }: MetaAnswer): HealDrive['before'] {
+function unversionedState({ kind }: MetaResponse): HealDrive['before'] {
   return kind === 'absent' || kind === 'meta' ? 'missing' : kind;
 }
 

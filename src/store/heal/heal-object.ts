@@ -3,29 +3,29 @@
  * another state of it, or has it damaged. Nothing that can be read is ever deleted here: versions that too few drives have are handed
  * to `onStray`.
  */
-import { withDrivesOfNow, type LockHandle } from '../../cluster/index.js';
+import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../format/index.js';
 import { withLock } from '../context.js';
-import { bringVersion } from './bring-version.js';
+import { healVersionOnDrives } from './heal-version.js';
 import { REMNANT, healRemnants, remnantsOf, rewriteDamaged } from './damaged-metadata.js';
 import { healItems, type VersionResult } from './heal-items.js';
-import type { MetaAnswer } from './object-state.js';
+import type { MetaResponse } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
-import { isCertain, isWhole, judge } from './verdict.js';
+import { isCertain, isHealthy, judge } from './verdict.js';
 import type { LockedHealOptions, ObjectHealOptions } from './heal-options.js';
 
 /** An item for each version that some drive holds; none where no drive knows the object. Never rejects for what drives do; throws aborted, timed-out. */
 export async function healObject({ set, ...place }: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
   const { confirm } = options;
   if (confirm === undefined && options.isLikely !== true) {
-    const subject = { ...place, set: withDrivesOfNow(set) };
+    const subject = { ...place, set: withCurrentDrives(set) };
     const look = await survey(subject, options.scan);
     // Most objects are whole, and looking needs no lock.
     const isRemnant = remnantsOf(look).length > 0;
     if (
       options.isDryRun ||
-      (look.versions.every((version) => isWhole(version, look)) && !(isRemnant && options.onRemnant !== undefined))
+      (look.versions.every((version) => isHealthy(version, look)) && !(isRemnant && options.onRemnant !== undefined))
     ) {
       return healItems(
         subject,
@@ -36,7 +36,7 @@ export async function healObject({ set, ...place }: HealSubject, options: Object
     }
   }
   const work = async (lock: LockHandle): Promise<HealItem[]> => {
-    const { items, silent } = await healLocked({ ...place, set: withDrivesOfNow(set) }, { ...options, lock });
+    const { items, silent } = await healLocked({ ...place, set: withCurrentDrives(set) }, { ...options, lock });
     await confirm?.(items, silent);
     return items;
   };
@@ -101,13 +101,14 @@ async function healVersion(
   if (options.modTimeMaxNs !== undefined && modTimeNs > options.modTimeMaxNs)
     return { outcome: 'skipped', reason: 'it was written after the heal began' };
   const verdict = judge(version, look, subject.set.size);
-  if (verdict.outcome === 'healable' && state.kind === 'agreed') return bringVersion(subject, options, version, state);
+  if (verdict.outcome === 'healable' && state.kind === 'agreed')
+    return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
   if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onStray === undefined) return verdict;
   const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));
   return options.onStray({ subject, entry, holders, isCertain: isCertain(version), verdict });
 }
 
-function holds(answer: MetaAnswer, { header }: XlVersionEntry): boolean {
+function holds(answer: MetaResponse, { header }: XlVersionEntry): boolean {
   return answer.kind === 'meta' && answer.meta.versions.some((held) => held.header.versionId === header.versionId);
 }

@@ -19,13 +19,13 @@ export interface ObjectHealOptions {
   readonly missedBy?: ReadonlySet<number> | undefined;
   /** Judges a version that can never be read again. The caller holds the object's lock. */
   readonly onStray?:
-    ((stray: StrayVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
+    ((stray: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
   /** Takes what a removal left behind. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
 }
 
 /** A version that too few drives have, whole or in parts. */
-export interface StrayVersion {
+export interface DanglingVersion {
   readonly subject: HealSubject;
   readonly entry: XlVersionEntry;
   /** Slots that hold its metadata. */

@@ -7,7 +7,7 @@ import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { onEachDrive } from '../outcomes.js';
-import type { DriveTroubles } from './drive-troubles.js';
+import type { DriveProblems } from './drive-problems.js';
 import { healBucket } from './heal-bucket.js';
 import { healObject } from './heal-object.js';
 import type { ObjectHealOptions } from './heal-options.js';
@@ -23,7 +23,7 @@ import type { HealItem, HealOptions } from './types.js';
 export interface HealerOptions {
   readonly context: StoreContext;
   readonly quarantine: DriveQuarantine;
-  readonly troubles: DriveTroubles;
+  readonly troubles: DriveProblems;
 }
 
 export class Healer {

@@ -5,11 +5,11 @@ import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
 import { Scanner, type ScannerOptions } from '../scan/scanner.js';
 import type { SystemObjects } from '../system-objects.js';
-import { Rounds, sleep, type Schedule } from '../timers.js';
+import { PeriodicTask, sleep, type Schedule } from '../timers.js';
 import { BackgroundHeals } from './background.js';
 import type { DamageNotices } from './damage-notices.js';
 import { DriveHeals } from './drive-heals.js';
-import { DriveTroubles } from './drive-troubles.js';
+import { DriveProblems } from './drive-problems.js';
 import { Generations } from './generations.js';
 import { HealQueue } from './heal-queue.js';
 import { Healer } from './healer.js';
@@ -22,7 +22,7 @@ import type {
   BackgroundHealStatus,
   DataUsage,
   DriveHealStatus,
-  DriveTrouble,
+  DriveProblem,
   HealItem,
   HealOptions,
   HealTarget,
@@ -61,14 +61,14 @@ export class StoreHealing implements Healing {
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
   readonly #queue = new HealQueue(SET_OBJECTS_AT_ONCE);
-  readonly #troubles: DriveTroubles;
+  readonly #troubles: DriveProblems;
   readonly #healer: Healer;
   readonly #requested: RequestedHeals;
   readonly #generations: Generations;
   readonly #scanner: Scanner;
   readonly #driveHeals: DriveHeals;
   readonly #journal: Journal;
-  readonly #rounds: readonly Rounds[];
+  readonly #rounds: readonly PeriodicTask[];
   #boot: Promise<void> | undefined;
 
   /** Each part is given what was opened before it. */
@@ -84,7 +84,7 @@ export class StoreHealing implements Healing {
       });
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);
-    const troubles = (this.#troubles = new DriveTroubles(log));
+    const troubles = (this.#troubles = new DriveProblems(log));
     const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, troubles }));
     this.#requested = new RequestedHeals(healer, deployment, listBuckets);
     const noticed = (this.noticed = new BackgroundHeals({
@@ -152,8 +152,8 @@ export class StoreHealing implements Healing {
       heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
       healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
     }));
-    const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): Rounds =>
-      new Rounds(schedule, pauseMs, round, onFailure);
+    const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
+      new PeriodicTask(schedule, pauseMs, round, onFailure);
     this.#rounds = [
       rounds(JOURNAL_PAUSE_MS, async (signal) => {
         await generations.judge();
@@ -173,7 +173,7 @@ export class StoreHealing implements Healing {
     return this.#requested.heal(target, options);
   }
 
-  troubles(): DriveTrouble[] {
+  troubles(): DriveProblem[] {
     return allSets(this.#deployment).flatMap(({ drives }) =>
       drives.flatMap((drive) => (drive && this.#troubles.of(drive)) ?? []),
     );

@@ -11,8 +11,8 @@ import { withLock } from '../context.js';
 import { inOrder } from '../in-order.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { setBehind } from '../read/missed-by.js';
-import type { DriveTroubles } from './drive-troubles.js';
-import { failureWords } from './heal-items.js';
+import type { DriveProblems } from './drive-problems.js';
+import { failureReason } from './heal-items.js';
 import type { ObjectHealOptions } from './heal-options.js';
 import type { HealQueue } from './heal-queue.js';
 import { Retries } from './retries.js';
@@ -28,7 +28,7 @@ export interface JournalOptions {
   readonly queue: HealQueue;
   readonly locker: Locker;
   readonly log: Log;
-  readonly troubles: DriveTroubles;
+  readonly troubles: DriveProblems;
   /** Heals an object that the drives in `slots` missed a change of; `confirm` is called with the outcome while the object is locked. */
   readonly heal: (missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>) => Promise<void>;
   /** A drive missed more than was noted: has it healed as a whole. Resolves when that is sure to happen. */
@@ -224,7 +224,7 @@ async function bringBucket(
   set: ErasureSet,
   bucket: string,
   slots: ReadonlySet<number>,
-  troubles: DriveTroubles,
+  troubles: DriveProblems,
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
@@ -240,7 +240,7 @@ async function bringBucket(
     // Nothing in it can be read any more: its objects went with it.
     const outcome = await outcomeOf(isThere ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
     const isDone = outcome.ok || isStorageError(outcome.error, isThere ? 'volume-exists' : 'volume-not-found');
-    troubles.tried(drive, bucket, isDone ? undefined : failureWords(outcome.error));
+    troubles.tried(drive, bucket, isDone ? undefined : failureReason(outcome.error));
     if (!isDone) continue;
     if (!isThere) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
     done.push(slot);

@@ -4,12 +4,12 @@
  */
 import { framedFileSize, shardFileSize, shardSize } from '../../erasure/index.js';
 import type { FileHash, ObjectVersion, XlMeta, XlVersionEntry } from '../../format/index.js';
-import { decideFreeVersion, decideVersion, type AgreedVersion, type DriveSays } from '../quorum.js';
+import { decideFreeVersion, decideVersion, type AgreedVersion, type DriveVersions } from '../quorum.js';
 import { sameHeader } from '../same-version.js';
 import type { HealDriveState } from './types.js';
 
 /** One drive's answer about an object's xl.meta. */
-export type MetaAnswer =
+export type MetaResponse =
   | { readonly kind: 'meta'; readonly meta: XlMeta }
   /** `isProof`: false for a drive that is being healed, whose lack says nothing. */
   | { readonly kind: 'absent'; readonly isProof: boolean }
@@ -31,7 +31,7 @@ export type VersionState = {
 );
 
 /** Every version that some drive holds, newest first. */
-export function versionStates(answers: readonly MetaAnswer[]): VersionState[] {
+export function versionStates(answers: readonly MetaResponse[]): VersionState[] {
   const says = answers.map(sayOf);
   return versionIdsOf(answers).flatMap((versionId): VersionState | [] => {
     const holders = answers.map((answer) => entryOf(answer, versionId));
@@ -58,12 +58,12 @@ export function versionStates(answers: readonly MetaAnswer[]): VersionState[] {
   });
 }
 
-function sayOf(answer: MetaAnswer): DriveSays {
+function sayOf(answer: MetaResponse): DriveVersions {
   if (answer.kind === 'meta') return answer.meta.versions;
   return answer.kind === 'absent' && answer.isProof ? 'absent' : 'unknown';
 }
 
-function versionIdsOf(answers: readonly MetaAnswer[]): string[] {
+function versionIdsOf(answers: readonly MetaResponse[]): string[] {
   const newest = new Map<string, bigint>();
   for (const answer of answers) {
     if (answer.kind !== 'meta') continue;
@@ -75,11 +75,11 @@ function versionIdsOf(answers: readonly MetaAnswer[]): string[] {
   return [...newest].sort(([, a], [, b]) => (a === b ? 0 : a > b ? -1 : 1)).map(([versionId]) => versionId);
 }
 
-function entryOf(answer: MetaAnswer, versionId: string): XlVersionEntry | undefined {
+function entryOf(answer: MetaResponse, versionId: string): XlVersionEntry | undefined {
   return answer.kind === 'meta' ? answer.meta.versions.find(({ header }) => header.versionId === versionId) : undefined;
 }
 
-function metaState(answer: MetaAnswer, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {
+function metaState(answer: MetaResponse, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {
   if (held === undefined) return answer.kind === 'meta' || answer.kind === 'absent' ? 'missing' : answer.kind;
   return sameHeader(held, entry) ? 'ok' : 'outdated';
 }

@@ -21,7 +21,7 @@ import {
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { stageOver } from '../write/stage-over.js';
-import type { Remnant, StrayVersion } from './heal-options.js';
+import type { Remnant, DanglingVersion } from './heal-options.js';
 import type { HealSubject } from './survey.js';
 import type { Quarantine, QuarantinedObject } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
@@ -43,7 +43,7 @@ interface About {
   readonly reason: string;
 }
 
-type Judgement = StrayVersion['verdict'];
+type Judgement = DanglingVersion['verdict'];
 
 export class DriveQuarantine implements Quarantine {
   /** Strays -> when they were seen first, monotonic. */
@@ -52,7 +52,7 @@ export class DriveQuarantine implements Quarantine {
   constructor(private readonly context: Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'>) {}
 
   /** Judges a stray of the background's heals: it is put aside when it has been one for long enough. */
-  async judge(stray: StrayVersion): Promise<Judgement> {
+  async judge(stray: DanglingVersion): Promise<Judgement> {
     const { clock } = this.context;
     if (!isPast(stray)) return stray.verdict;
     const id = idOf(stray);
@@ -68,7 +68,7 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /** Puts a stray aside, where it is certain that it is one. The caller holds the object's lock. */
-  async put(stray: StrayVersion): Promise<Judgement> {
+  async put(stray: DanglingVersion): Promise<Judgement> {
     if (!isPast(stray)) return stray.verdict;
     const { subject, entry } = stray;
     const id = idOf(stray);
@@ -104,7 +104,7 @@ export class DriveQuarantine implements Quarantine {
   }
 
   async #moveAll(
-    { subject, holders }: Pick<StrayVersion, 'subject' | 'holders'>,
+    { subject, holders }: Pick<DanglingVersion, 'subject' | 'holders'>,
     id: string,
     about: About,
     move: (drive: Drive) => Promise<void>,
@@ -242,12 +242,12 @@ export class DriveQuarantine implements Quarantine {
 }
 
 /** True where all drives of the set are there, none is being healed, and each said for certain what it has. */
-function isPast({ isCertain, subject }: StrayVersion): boolean {
+function isPast({ isCertain, subject }: DanglingVersion): boolean {
   const { set } = subject;
   return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
 }
 
-function idOf({ subject, entry }: StrayVersion): string {
+function idOf({ subject, entry }: DanglingVersion): string {
   const { versionId, modTimeNs } = entry.header;
   return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
 }

@@ -2,7 +2,7 @@
 import { outcomeOf } from '../outcomes.js';
 import { stageOver } from '../write/stage-over.js';
 import type { VersionResult } from './heal-items.js';
-import type { StrayVersion } from './heal-options.js';
+import type { DanglingVersion } from './heal-options.js';
 
 /** The caller holds the object's lock, and knows that exactly these drives missed what happened to it. */
 export async function removeStale({
@@ -10,7 +10,7 @@ export async function removeStale({
   entry,
   holders,
   verdict,
-}: StrayVersion): Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>> {
+}: DanglingVersion): Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>> {
   const { context, set, volume, path } = subject;
   const transaction = context.random.uuid();
   const { versionId } = entry.header;

@@ -25,7 +25,7 @@ import { isDecodable } from '../read/held-stripes.js';
 import { areNumberedBySlot, identifyShards } from '../read/identify-shards.js';
 import { judgeStripes } from '../read/parity.js';
 import type { OnLostBucket } from './lost-buckets.js';
-import { versionStates, type DataState, type MetaAnswer, type VersionState } from './object-state.js';
+import { versionStates, type DataState, type MetaResponse, type VersionState } from './object-state.js';
 import { NO_PARTS, checkShard, goodShardCount, hasData, type CheckedShard } from './shard-check.js';
 import type { HealScan } from './types.js';
 
@@ -58,7 +58,7 @@ export interface SurveyedVersion {
 export type AgreedState = Extract<VersionState, { kind: 'agreed' }>;
 
 export interface Survey {
-  readonly answers: readonly MetaAnswer[];
+  readonly answers: readonly MetaResponse[];
   /** Newest first. */
   readonly versions: readonly SurveyedVersion[];
 }
@@ -75,7 +75,7 @@ export async function survey(subject: HealSubject, scan: HealScan): Promise<Surv
   return { answers, versions };
 }
 
-async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaAnswer> {
+async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
   const busy = context.lanes.underWay(drive, `${volume}/${path}`);
   if (busy !== undefined) {
@@ -100,7 +100,7 @@ async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive
 
 async function surveyVersion(
   subject: HealSubject,
-  answers: readonly MetaAnswer[],
+  answers: readonly MetaResponse[],
   state: VersionState,
   scan: HealScan,
 ): Promise<SurveyedVersion> {
@@ -118,7 +118,7 @@ async function surveyVersion(
 
 function storedOn(
   { set, volume, path }: HealSubject,
-  answers: readonly MetaAnswer[],
+  answers: readonly MetaResponse[],
   recorded: RecordedVersion,
 ): StoredVersion {
   const holders = answers.map((answer, slot) => {
@@ -132,7 +132,7 @@ function storedOn(
 /** Too few drives have this record, but others may have the same data under the record from before a copy in place. */
 async function confirmStray(
   subject: HealSubject,
-  answers: readonly MetaAnswer[],
+  answers: readonly MetaResponse[],
   state: Extract<VersionState, { kind: 'stray' }>,
 ): Promise<VersionState> {
   const { entry } = state;

@@ -128,7 +128,7 @@ export interface DriveHealStatus {
  * Why a drive does not get what it lacks. `denied`: the server may not change its files; `full`: it has no room left; `small`: it will
  * have none before it has everything; `failing`: anything else that fails again and again.
  */
-export interface DriveTrouble {
+export interface DriveProblem {
   readonly endpoint: string;
   readonly driveId: string;
   readonly kind: 'denied' | 'full' | 'small' | 'failing';
@@ -215,7 +215,7 @@ export interface Healing {
   /** Drives with a healing tracker. */
   driveHeals(): DriveHealStatus[];
   /** Drives that cannot be healed until somebody does something about it. */
-  troubles(): DriveTrouble[];
+  troubles(): DriveProblem[];
   background(): BackgroundHealStatus;
   scanner(): ScannerStatus;
   usage(): DataUsage;

@@ -3,7 +3,7 @@ import type { VersionResult } from './heal-items.js';
 import { driveState } from './object-state.js';
 import type { AgreedState, Survey, SurveyedVersion } from './survey.js';
 
-export function isWhole({ state, data, isContradictory }: SurveyedVersion, { answers }: Survey): boolean {
+export function isHealthy({ state, data, isContradictory }: SurveyedVersion, { answers }: Survey): boolean {
   return (
     state.kind === 'agreed' &&
     isContradictory !== true &&
@@ -22,7 +22,7 @@ export function judge(version: SurveyedVersion, look: Survey, size: number): Ver
   if (state.kind === 'undecided') return { outcome: 'failed', reason: state.why };
   if (state.kind === 'stray')
     return danglingOr(version, strayWhy(state.metas.filter((meta) => meta === 'ok').length, size));
-  if (isWhole(version, look)) return { outcome: 'ok', reason: '' };
+  if (isHealthy(version, look)) return { outcome: 'ok', reason: '' };
   // To rebuild from them would make a wrong shard out of right ones.
   if (version.isContradictory === true)
     return {

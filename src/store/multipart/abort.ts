@@ -1,6 +1,6 @@
 /** AbortMultipartUpload. */
 import { withLock, type StoreContext } from '../context.js';
-import { findSuccessor, isOldUpload } from './carry-on.js';
+import { findSuccessor, isOldUpload } from './resume.js';
 import { findUpload, removeUpload, uploadLock, type Upload } from './upload.js';
 
 /** Throws upload-not-found, write-quorum. */

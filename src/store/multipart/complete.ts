@@ -13,14 +13,14 @@ import { runTransaction, type DriveChange } from '../write/transaction.js';
 import type { BodyVerdict, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWhole } from './abort.js';
 import {
-  bringParts,
-  carriedOn,
+  healParts,
+  resumedUpload,
   findSuccessor,
   isCompleted,
   isOldUpload,
   partsOf,
   type ReadVersioning,
-} from './carry-on.js';
+} from './resume.js';
 import { readParts, type AgreedPart } from './part-metas.js';
 import { UPLOAD_TARGET_KEY, findUpload, notFound, removeUpload, uploadLock, type Upload } from './upload.js';
 
@@ -112,8 +112,8 @@ async function successorWith(
     chosen.map(({ info }) => info),
     old.info,
   );
-  const successor = await carriedOn(context, old, options.versioning);
-  await bringParts(
+  const successor = await resumedUpload(context, old, options.versioning);
+  await healParts(
     context,
     old,
     successor,

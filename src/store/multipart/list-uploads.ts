@@ -20,7 +20,7 @@ import {
 } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, sayOfError, type Outcome } from '../quorum.js';
+import { absenceQuorumOf, versionsOfError, type Outcome } from '../quorum.js';
 import { findVersion } from '../read/read-version.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
 import { UPLOAD_TARGET_KEY, removeUpload, successorName, uploadInfoOf } from './upload.js';
@@ -194,7 +194,7 @@ async function onAnyDrive(
     const refusal = context.lanes.refuse(drive);
     if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
     const answer = await outcomeOf(ask(drive));
-    return !answer.ok && sayOfError(answer.error) === 'absent' ? { ok: true, value: [] } : answer;
+    return !answer.ok && versionsOfError(answer.error) === 'absent' ? { ok: true, value: [] } : answer;
   });
   const enough = absenceQuorumOf(set.size);
   return decideInTime(questions, enough, SHORT_GRACE, (answers) => {

@@ -3,7 +3,7 @@ import { PART_NUMBER_MAX, StorageError } from '../../base/index.js';
 import { BodyReader } from '../write/body-reader.js';
 import type { StoreContext } from '../context.js';
 import type { Body, ObjectStore, PartInfo } from '../types.js';
-import { carriedOn, type ReadVersioning } from './carry-on.js';
+import { resumedUpload, type ReadVersioning } from './resume.js';
 import { findUpload } from './upload.js';
 import { writePart } from './write-part.js';
 
@@ -26,7 +26,7 @@ export async function putPart(
         { bucket, key, uploadId, partNumber },
       );
     }
-    const upload = await carriedOn(context, await findUpload(context, bucket, key, uploadId), options.versioning);
+    const upload = await resumedUpload(context, await findUpload(context, bucket, key, uploadId), options.versioning);
     return await writePart(context, upload, partNumber, reader, body, options);
   } finally {
     await reader.close().catch(() => undefined);

@@ -14,7 +14,7 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, mostAlike, sayOfError, type DriveSays, type Outcome } from '../quorum.js';
+import { absenceQuorumOf, mostAlike, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
 import { identityOf } from '../same-version.js';
 import { withoutUnhealed } from './missed-by.js';
 
@@ -23,7 +23,7 @@ import { withoutUnhealed } from './missed-by.js';
  * Throws read-quorum where the drives that cannot say could turn a version from unacknowledged to acknowledged, and where no quorum
  * agrees on what there is under an id.
  */
-export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEntry[] {
+export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersionEntry[] {
   const holdersMin = absenceQuorumOf(says.length);
   const acknowledgedMin = deleteQuorum(says.length);
   const unknown = says.filter((say) => say === 'unknown').length;
@@ -82,16 +82,16 @@ export function mergeVersions(says: readonly DriveSays[]): readonly XlVersionEnt
 /** Asks every drive of the set for a key's versions and merges the answers. Throws read-quorum. */
 export async function agreedVersions(set: ErasureSet, bucket: string, key: string): Promise<readonly XlVersionEntry[]> {
   const failures: unknown[] = [];
-  const questions = set.drives.map(async (drive): Promise<Outcome<DriveSays>> => {
+  const questions = set.drives.map(async (drive): Promise<Outcome<DriveVersions>> => {
     const outcome = await outcomeOf(versionsOn(drive, bucket, key));
     if (outcome.ok) return outcome;
     failures.push(outcome.error);
-    const isAbsent = sayOfError(outcome.error) === 'absent' && drive !== undefined && !set.isHealing(drive);
+    const isAbsent = versionsOfError(outcome.error) === 'absent' && drive !== undefined && !set.isHealing(drive);
     return isAbsent ? { ok: true, value: 'absent' } : outcome;
   });
   try {
     const { says, merged } = await decideInTime(questions, absenceQuorumOf(set.size), SHORT_GRACE, (answers) => {
-      const says = answers.map((answer): DriveSays => (answer?.ok === true ? answer.value : 'unknown'));
+      const says = answers.map((answer): DriveVersions => (answer?.ok === true ? answer.value : 'unknown'));
       return { says, merged: mergeVersions(says) };
     });
     const known = new Set(merged.map(identityOf));

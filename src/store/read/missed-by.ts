@@ -2,7 +2,7 @@
 import { StorageError } from '../../base/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, type DriveSays } from '../quorum.js';
+import { absenceQuorumOf, type DriveVersions } from '../quorum.js';
 
 /** Drives that were last seen to lack changes which they missed. */
 const behind = new WeakSet<Drive>();
@@ -22,10 +22,10 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
  * One that missed a change never had it.
  */
 export async function withoutUnhealed(
-  says: readonly DriveSays[],
+  says: readonly DriveVersions[],
   drives: readonly (Drive | undefined)[],
   name: ChangedName,
-): Promise<DriveSays[]> {
+): Promise<DriveVersions[]> {
   const offline = new StorageError('drive-not-found', 'The drive is offline');
   const notes = drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? drive.missedBy(name) : Promise.reject(offline)),

@@ -3,18 +3,18 @@
  * (docs/internals/reads.md).
  */
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
-import { hashOrder, withDrivesOfNow, writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import { hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { entryShardIndex, parseXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import {
   absenceQuorumOf,
   decideVersion,
-  isPassedOver,
-  sayOfError,
+  hasNewerVersion,
+  versionsOfError,
   type AgreedVersion,
   type Decision,
-  type DriveSays,
+  type DriveVersions,
   type Named,
 } from '../quorum.js';
 import { sameHeader, sameVersions } from '../same-version.js';
@@ -91,7 +91,7 @@ class Poll {
     readonly latency: Latency,
   ) {
     const { set } = query;
-    this.#asked = withDrivesOfNow(set);
+    this.#asked = withCurrentDrives(set);
     this.#drives = this.#asked.drives;
     this.#answers = new Array<Answer | undefined>(set.size).fill(undefined);
     this.#order = readingOrder(set, query.volume, query.path);
@@ -108,7 +108,7 @@ class Poll {
     for (const slot of slots) this.#ask(slot);
     await this.#answersInTime();
 
-    const says = slots.map((slot): DriveSays => this.#say(slot));
+    const says = slots.map((slot): DriveVersions => this.#say(slot));
     const first = says[0];
     if (typeof first !== 'object' || !says.every((say) => typeof say === 'object' && sameVersions(say, first)))
       return 'undecided';
@@ -184,7 +184,7 @@ class Poll {
   async #reconsider(decision: Decision): Promise<Decision> {
     const { volume, path, versionId } = this.query;
     const says = this.#answers.map((_, slot) => this.#say(slot));
-    if (!isPassedOver(says, versionId, decision)) return decision;
+    if (!hasNewerVersion(says, versionId, decision)) return decision;
     const careful = decideVersion(await withoutUnhealed(says, this.#drives, { volume, path }), versionId);
     return careful.kind === 'unknown' ? careful : decision;
   }
@@ -280,13 +280,13 @@ class Poll {
     };
   }
 
-  #say(slot: number): DriveSays {
+  #say(slot: number): DriveVersions {
     const answer = this.#answers[slot];
     if (answer === undefined) return 'unknown';
     const drive = this.#drives[slot];
     const isHealing = drive !== undefined && this.query.set.isHealing(drive);
     if (isMeta(answer)) return answer.versions.length === 0 && isHealing ? 'unknown' : answer.versions;
-    const say = answer === 'absent' ? 'absent' : sayOfError(answer.failure);
+    const say = answer === 'absent' ? 'absent' : versionsOfError(answer.failure);
     return say === 'absent' && isHealing ? 'unknown' : say;
   }
 

@@ -1,9 +1,9 @@
 /** What is left of each version of one key: which drives have a good shard, and whether there are enough of them. */
 import { isPurged, tierAloneOf, tierOf, type ObjectVersion, type XlVersionEntry } from '../../format/index.js';
-import type { MetaAnswer } from '../heal/object-state.js';
+import type { MetaResponse } from '../heal/object-state.js';
 import { checkShard, hasData, type CheckedShard } from '../heal/shard-check.js';
 import type { HealScan } from '../heal/types.js';
-import { decideVersion, heldVersions, type AgreedVersion, type DriveSays } from '../quorum.js';
+import { decideVersion, heldVersions, type AgreedVersion, type DriveVersions } from '../quorum.js';
 import { describeShards, distinctShards, isInPlace, type DriveShard } from '../read/drive-shard.js';
 import { isDecodable } from '../read/held-stripes.js';
 import { identifyShards } from '../read/identify-shards.js';
@@ -22,7 +22,7 @@ export async function judgeVersions(subject: SalvageSubject, scan: HealScan): Pr
   const { set, held } = subject;
   const says = [
     ...held.answers.map((answer, i) => sayOf(answer, set, i)),
-    ...new Array<DriveSays>(Math.max(0, set.size - set.sources.length)).fill('unknown'),
+    ...new Array<DriveVersions>(Math.max(0, set.size - set.sources.length)).fill('unknown'),
   ];
   const judged: Judged[] = [];
   for (const version of heldVersions(
@@ -62,7 +62,7 @@ interface Judged {
 
 function verdictOf(
   { held, good, needed, total, states }: Judged,
-  says: readonly DriveSays[],
+  says: readonly DriveVersions[],
   isSuperseded: boolean,
 ): SalvageVerdict {
   if (isSuperseded || isPurged(held.version.metaSys)) return 'leftover';
@@ -74,7 +74,7 @@ function verdictOf(
   return good >= total && states.every((state) => state === 'ok') ? 'whole' : 'degraded';
 }
 
-function sayOf(answer: MetaAnswer, set: SalvageSet, index: number): DriveSays {
+function sayOf(answer: MetaResponse, set: SalvageSet, index: number): DriveVersions {
   if (answer.kind === 'meta') return answer.meta.versions;
   return answer.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
 }
@@ -136,7 +136,7 @@ async function judgeShards(
   return { ...byRecords, states, good: isPiecewise ? needed : good, needed, shards };
 }
 
-function lackOf(answer: MetaAnswer | undefined, { header }: XlVersionEntry): SalvageState {
+function lackOf(answer: MetaResponse | undefined, { header }: XlVersionEntry): SalvageState {
   if (answer === undefined || answer.kind === 'absent') return 'missing';
   if (answer.kind !== 'meta') return answer.kind;
   return answer.meta.versions.some((other) => other.header.versionId === header.versionId) ? 'outdated' : 'missing';

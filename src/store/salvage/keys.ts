@@ -2,7 +2,7 @@
 import { StorageError, isStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { encodeObjectPath, parseXlMeta } from '../../format/index.js';
-import type { MetaAnswer } from '../heal/object-state.js';
+import type { MetaResponse } from '../heal/object-state.js';
 import { WalkCursor, smallestKey } from '../list/set-listing.js';
 import { outcomeOf } from '../outcomes.js';
 
@@ -11,7 +11,7 @@ export interface HeldKey {
   /** The object's folder in the volume. */
   readonly path: string;
   /** In the order of the drives. */
-  readonly answers: readonly MetaAnswer[];
+  readonly answers: readonly MetaResponse[];
 }
 
 export interface HeldKeysOptions {
@@ -21,7 +21,7 @@ export interface HeldKeysOptions {
   readonly onFailure?: (driveIndex: number, error: unknown) => void;
 }
 
-const ABSENT: MetaAnswer = { kind: 'absent', isProof: true };
+const ABSENT: MetaResponse = { kind: 'absent', isProof: true };
 
 /** Throws aborted. */
 export async function* heldKeys(
@@ -53,7 +53,7 @@ export async function* heldKeys(
       const path = encodeObjectPath(key);
       const answers = cursors.map((cursor) => answerOf(cursor, key));
       await Promise.all(
-        [...broken].map(async (index) => (answers[index] = await askDirectly(drives[index], volume, path))),
+        [...broken].map(async (index) => (answers[index] = await queryDirectly(drives[index], volume, path))),
       );
       yield { key, path, answers };
     }
@@ -62,7 +62,7 @@ export async function* heldKeys(
   }
 }
 
-function answerOf(cursor: WalkCursor, key: string): MetaAnswer {
+function answerOf(cursor: WalkCursor, key: string): MetaResponse {
   const { entry } = cursor;
   if (entry?.key !== key) return ABSENT;
   cursor.advance();
@@ -71,7 +71,7 @@ function answerOf(cursor: WalkCursor, key: string): MetaAnswer {
     : parsed(entry.meta);
 }
 
-function parsed(bytes: Uint8Array): MetaAnswer {
+function parsed(bytes: Uint8Array): MetaResponse {
   try {
     return { kind: 'meta', meta: parseXlMeta(bytes) };
   } catch (error) {
@@ -81,7 +81,7 @@ function parsed(bytes: Uint8Array): MetaAnswer {
 }
 
 /** What one drive says of an object that it is asked for by name. */
-export async function askDirectly(drive: Drive | undefined, volume: string, path: string): Promise<MetaAnswer> {
+export async function queryDirectly(drive: Drive | undefined, volume: string, path: string): Promise<MetaResponse> {
   if (drive === undefined) return { kind: 'offline', reason: 'the drive is missing' };
   const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }));
   if (outcome.ok) return parsed(outcome.value);

@@ -3,7 +3,7 @@ import { encodeObjectPath } from '../../format/index.js';
 import type { HealScan } from '../heal/types.js';
 import { inOrder } from '../in-order.js';
 import { judgeVersions } from './judge.js';
-import { askDirectly, heldKeys, type HeldKey, type HeldKeysOptions } from './keys.js';
+import { queryDirectly, heldKeys, type HeldKey, type HeldKeysOptions } from './keys.js';
 import type { SalvageSet, SalvagedVersion } from './types.js';
 
 export interface SalvagedKey {
@@ -35,7 +35,7 @@ export async function* salvagedKeys(
 /** One key, by name. */
 export async function salvagedKey(set: SalvageSet, volume: string, key: string, scan: HealScan): Promise<SalvagedKey> {
   const path = encodeObjectPath(key);
-  const answers = await Promise.all(set.sources.map(({ drive }) => askDirectly(drive, volume, path)));
+  const answers = await Promise.all(set.sources.map(({ drive }) => queryDirectly(drive, volume, path)));
   return judged(set, volume, { key, path, answers }, scan);
 }
 

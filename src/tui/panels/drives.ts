@@ -3,7 +3,7 @@ import { formatCallTime, formatPercent, formatSize, plural } from '../../view/in
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
-import { DRIVE_MARKS, HEALTH_TONES, HEALTH_WORDS } from '../drive-letters.js';
+import { DRIVE_MARKS, HEALTH_TONES, HEALTH_LABELS } from '../drive-letters.js';
 import { firstShown, type Place } from '../layout.js';
 import { endOf, fit, span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
@@ -59,7 +59,7 @@ function setRow({ set }: DriveGroup, width: number): Line {
   const total = drives.reduce((sum, { totalBytes = 0 }) => sum + totalBytes, 0);
   return [
     span(`Pool ${pool + 1} set ${set.set + 1} `, 'strong'),
-    span(HEALTH_WORDS[health], HEALTH_TONES[health]),
+    span(HEALTH_LABELS[health], HEALTH_TONES[health]),
     span(` ${online}/${size} EC:${parity}`),
     ...(width < WIDE_COLUMNS
       ? []

@@ -41,7 +41,7 @@ export function wasHealed(item: HealResultItem): boolean {
 }
 
 /** Nothing was to be done, as far as anybody knows: a dry run of MinIO says nothing about buckets. */
-export function wasWhole(item: HealResultItem): boolean {
+export function wasHealthy(item: HealResultItem): boolean {
   return item.mts?.outcome === undefined
     ? ['green', 'grey'].includes(healColour(item, before(item)))
     : item.mts.outcome === 'ok';
@@ -133,7 +133,7 @@ export class HealTally {
       this.objectsHealed += Number(isObject);
       this.bytesHealed += item.objectSize ?? 0;
     }
-    if (isObject && wasWhole(item)) this.objectsWhole++;
+    if (isObject && wasHealthy(item)) this.objectsWhole++;
     if (hasFailed(item)) this.failed++;
     if (item.mts?.outcome === 'quarantined') {
       // It is no more among the objects: no drive lacks it.

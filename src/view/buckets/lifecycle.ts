@@ -3,11 +3,11 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import {
   parseSize,
-  type Due,
+  type DueExpiration,
   type DueList,
   type Lifecycle,
   type LifecycleRule,
-  type RuleWishes,
+  type RuleOptions,
 } from '../../operations/index.js';
 import type { FlagValues } from '../cli/command.js';
 import { renderTable } from '../output/table.js';
@@ -59,7 +59,7 @@ export const ruleFlags = {
 };
 
 /** @param prefix of the place that was typed: older scripts write it there */
-export function ruleWishes(flags: FlagValues<typeof ruleFlags>, prefix: string): RuleWishes {
+export function ruleOptions(flags: FlagValues<typeof ruleFlags>, prefix: string): RuleOptions {
   const { 'expire-days': expireDays, 'expire-date': expireDate, 'expire-delete-marker': expireDeleteMarker } = flags;
   if ([expireDays, expireDate, expireDeleteMarker || undefined].filter((one) => one !== undefined).length > 1)
     throw new UsageError(
@@ -155,7 +155,7 @@ function ruleTable(title: string, more: readonly string[], rows: readonly Row[])
   ].join('\n');
 }
 
-export const dueObject = ({ key, versionId, dueAt, ruleId, takes }: Due): object => ({
+export const dueObject = ({ key, versionId, dueAt, ruleId, takes }: DueExpiration): object => ({
   status: 'success',
   key,
   versionId: versionId ?? '',

@@ -49,7 +49,7 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
         `\`${place.text}\` is a bucket.`,
         'Specify an object, or add --recursive for all objects in the bucket.',
       );
-    const { getObjectLock, versionsMeant } = await loadObjectLock();
+    const { getObjectLock, selectedVersions } = await loadObjectLock();
     if ((await getObjectLock(place.s3, place.bucket)) === undefined)
       throw new UsageError(
         `The bucket \`${place.alias}/${place.bucket}\` does not support locking.`,
@@ -57,7 +57,7 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
       );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     let count = 0;
-    for await (const version of versionsMeant(place, {
+    for await (const version of selectedVersions(place, {
       isRecursive,
       withVersions,
       versionId,

@@ -8,7 +8,7 @@ import { lastValues, lenient, spellBooleans, UsageError } from '../../base/index
 import type { Encryption } from '../../client/index.js';
 import { defaultConfigDir, Session, type Place, type PlaceUse } from '../../operations/index.js';
 import { EXIT } from './exit-codes.js';
-import { Failure, failureObject, failureSentence, parserComplaint } from './failure.js';
+import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { Output } from '../output/output.js';
 import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
 
@@ -209,7 +209,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       error.oclif === undefined
         ? error
         : new UsageError(
-            `Invalid command usage, ${lowerFirst(parserComplaint(error))}`,
+            `Invalid command usage, ${lowerFirst(parserMessage(error))}`,
             `See \`mts ${this.words} --help\`.`,
           ),
       'fatal',

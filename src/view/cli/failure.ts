@@ -87,7 +87,7 @@ function fileReason(error: unknown): string | undefined {
 }
 
 /** What oclif says of a command line, on one line and without its pointer to the help. */
-export const parserComplaint = (error: Error): string =>
+export const parserMessage = (error: Error): string =>
   error.message
     .replace(/\nSee more help with.*$/s, '')
     .replace(/\s*\n\s*(.)/g, (_all, first: string) => `: ${first.toLowerCase()}`);

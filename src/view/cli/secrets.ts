@@ -10,8 +10,8 @@ export interface Question {
   readonly message: string;
 }
 
-export const ACCESS_KEY_QUESTION: Question = { type: 'input', message: 'Enter Access Key:' };
-export const SECRET_KEY_QUESTION: Question = { type: 'password', message: 'Enter Secret Key:' };
+export const ACCESS_KEY_PROMPT: Question = { type: 'input', message: 'Enter Access Key:' };
+export const SECRET_KEY_PROMPT: Question = { type: 'password', message: 'Enter Secret Key:' };
 
 /** The answers of who sits at the terminal; without one the lines of standard input. */
 export async function ask(questions: readonly Question[]): Promise<string[]> {
@@ -39,7 +39,7 @@ export async function givenSecret(flags: FlagValues<typeof secretFlags>): Promis
   const { 'secret-key': secret, 'secret-key-file': file } = flags;
   if (file === undefined) return secret;
   if (secret !== undefined) throw new UsageError('The secret key was specified twice.', 'Omit --secret-key.');
-  const text = file === '-' ? (await ask([SECRET_KEY_QUESTION]))[0] : readSettings(file)?.split(/\r?\n/)[0];
+  const text = file === '-' ? (await ask([SECRET_KEY_PROMPT]))[0] : readSettings(file)?.split(/\r?\n/)[0];
   if (text === undefined || text === '')
     throw new UsageError(`No secret key was found in ${file === '-' ? 'standard input' : file}.`);
   return text;

@@ -1,5 +1,5 @@
 /** How `inspect` shows what one drive holds of an object. */
-import type { ObjectFacts, ObjectReport, VersionReport } from '../../offline/index.js';
+import type { ObjectSummary, ObjectReport, VersionReport } from '../../offline/index.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
@@ -50,7 +50,7 @@ async function versionText(version: VersionReport, paint: Palette): Promise<stri
   return tables.join('\n');
 }
 
-function objectRows(object: ObjectFacts, paint: Palette): [string, string][] {
+function objectRows(object: ObjectSummary, paint: Palette): [string, string][] {
   const {
     size,
     kept,
@@ -89,7 +89,7 @@ function objectRows(object: ObjectFacts, paint: Palette): [string, string][] {
   ];
 }
 
-async function partTable(parts: ObjectFacts['parts'], paint: Palette): Promise<string> {
+async function partTable(parts: ObjectSummary['parts'], paint: Palette): Promise<string> {
   const rows = parts.map(({ number, size, actualSize, fileSize, foundSize }) => {
     const found = foundSize === -1 ? 'missing' : String(foundSize ?? '');
     return [
@@ -114,7 +114,7 @@ function checksumText({
   isFullObject,
   partCount,
   parts,
-}: ObjectFacts['checksums'][number]): string {
+}: ObjectSummary['checksums'][number]): string {
   const kind =
     partCount === undefined
       ? ''

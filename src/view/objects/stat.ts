@@ -1,5 +1,5 @@
 /** How `stat` shows objects and buckets. */
-import { accessOf, type BucketFacts, type BucketPolicy, type ObjectStat } from '../../operations/index.js';
+import { accessOf, type BucketDetails, type BucketPolicy, type ObjectStat } from '../../operations/index.js';
 import { ACCESS_RULES } from '../buckets/anonymous.js';
 import { formatSize } from '../output/size.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
@@ -82,7 +82,7 @@ function accessWord(bucket: string, policy: string | undefined): string {
   }
 }
 
-const lockOf = (facts: BucketFacts): { enabled: string; mode: string; validity: string } => {
+const lockOf = (facts: BucketDetails): { enabled: string; mode: string; validity: string } => {
   const retention = facts.objectLock?.Rule?.DefaultRetention;
   const validity =
     retention?.Days !== undefined
@@ -93,7 +93,7 @@ const lockOf = (facts: BucketFacts): { enabled: string; mode: string; validity: 
   return { enabled: facts.objectLock?.ObjectLockEnabled ?? '', mode: retention?.Mode ?? '', validity };
 };
 
-export function bucketObject(name: string, facts: BucketFacts): object {
+export function bucketObject(name: string, facts: BucketDetails): object {
   const { versioning, encryption, replication, policy, location, tags, lifecycle, notification, usage } = facts;
   const { LambdaFunctionConfigurations, TopicConfigurations, QueueConfigurations } = notification;
   return {
@@ -129,7 +129,7 @@ export function bucketObject(name: string, facts: BucketFacts): object {
   };
 }
 
-export function bucketBlock(name: string, facts: BucketFacts): string {
+export function bucketBlock(name: string, facts: BucketDetails): string {
   const { versioning, encryption, replication, policy, location, tags, lifecycle, usage } = facts;
   const lock = lockOf(facts);
   const lines = [

@@ -1,5 +1,5 @@
 /** Byte counts as mc shows them. */
-import { sizeWords } from '../../base/index.js';
+import { sizeAndUnit } from '../../base/index.js';
 
 export { formatPreciseSize, formatSize } from '../../base/index.js';
 
@@ -10,5 +10,5 @@ export function formatListingSize(bytes: number): string {
 
 /** `19MiB`: for `du`. */
 export function formatTightSize(bytes: number): string {
-  return sizeWords(bytes).join('');
+  return sizeAndUnit(bytes).join('');
 }

@@ -6,7 +6,7 @@ import { encodePath } from '../../s3/index.js';
 import { OwnConnection } from './own-connection.js';
 import { ZipStream } from '../../zip/index.js';
 
-export interface ArchiveWish {
+export interface ArchiveOptions {
   readonly bucket: string;
   /** All keys begin with it; names in the archive do not. */
   readonly prefix: string;
@@ -19,7 +19,7 @@ export interface ArchiveWish {
  * @param s3 the door, which takes requests for those of whoever asks
  */
 export async function sendArchive(
-  { bucket, prefix, keys }: ArchiveWish,
+  { bucket, prefix, keys }: ArchiveOptions,
   s3: RequestHandler,
   message: IncomingMessage,
   response: ServerResponse,

@@ -5,7 +5,7 @@
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isStorageError, type Clock, type Random } from '../../base/index.js';
-import { removeDerived, type Authority, type Changes, type Vouched } from '../../iam/index.js';
+import { removeDerived, type Authority, type Changes, type ExternalIdentity } from '../../iam/index.js';
 import { clientOf } from '../../net/index.js';
 import type { Credentials } from '../../s3/index.js';
 import type { Addresses } from '../addresses.js';
@@ -61,7 +61,7 @@ export class Sessions {
   }
 
   /** For whom a source of outside users vouches. Throws outsider-refused, outsider-denied. */
-  async admit(identify: () => Promise<Vouched>): Promise<Session> {
+  async admit(identify: () => Promise<ExternalIdentity>): Promise<Session> {
     const { authority, clock } = this.options;
     await authority.ready();
     return { ...(await this.#vouched(identify)), expiresMs: clock.now() + LASTS_SECONDS * 1000 };
@@ -117,7 +117,7 @@ export class Sessions {
     return this.#vouched(() => ldap.identify({ name, password }));
   }
 
-  async #vouched(identify: () => Promise<Vouched>): Promise<Omit<Session, 'expiresMs'>> {
+  async #vouched(identify: () => Promise<ExternalIdentity>): Promise<Omit<Session, 'expiresMs'>> {
     const who = await identify();
     return { user: who.user, credentials: await this.options.authority.issueVouched(who, WISH) };
   }

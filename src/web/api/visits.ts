@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Random } from '../../base/index.js';
 import { MAIN_TARGET } from '../../config/index.js';
-import type { Authority, OpenIdSource, Visit, Vouched } from '../../iam/index.js';
+import type { Authority, OpenIdSource, AuthorizationFlow, ExternalIdentity } from '../../iam/index.js';
 import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
 import { API } from '../paths.js';
@@ -22,7 +22,7 @@ interface VisitsOptions {
   readonly addresses: Addresses;
 }
 
-export class Visits {
+export class LoginFlows {
   readonly #cookie: CookieKind;
 
   constructor(private readonly options: VisitsOptions) {
@@ -51,7 +51,7 @@ export class Visits {
   async end(
     { state, code, issuer }: { readonly state: string; readonly code: string; readonly issuer: string },
     message: IncomingMessage,
-  ): Promise<Vouched> {
+  ): Promise<ExternalIdentity> {
     const [secret = '', name = ''] = cookieOf(message, this.#cookie).split('.');
     if (secret === '' || state !== derive('state', secret))
       throw new ConsoleError('LoginRefused', 'This login has expired or was started in another browser. Log in again.');
@@ -70,7 +70,7 @@ export class Visits {
     return provider;
   }
 
-  #visit(secret: string, provider: OpenIdSource, message: IncomingMessage): Visit {
+  #visit(secret: string, provider: OpenIdSource, message: IncomingMessage): AuthorizationFlow {
     return {
       state: derive('state', secret),
       nonce: derive('nonce', secret),

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import { UsageError } from '../../../src/base/index.js';
 import { planPool, type PoolPlan } from '../../../src/cluster/identity/format-plan.js';
-import type { FormatAnswer, PoolFormat } from '../../../src/cluster/identity/pool-format.js';
+import type { FormatResponse, PoolFormat } from '../../../src/cluster/identity/pool-format.js';
 
 const id = (name: string) => `00000000-0000-4000-8000-${Buffer.from(name).toString('hex').padStart(12, '0')}`;
 const format = (setCount: number, setSize: number, deployment = 'dep'): PoolFormat => ({
@@ -14,7 +14,7 @@ const format = (setCount: number, setSize: number, deployment = 'dep'): PoolForm
   ),
   algorithm: 'SIPMOD+PARITY',
 });
-const member = (of: PoolFormat, index: number, more: object = {}): FormatAnswer => ({
+const member = (of: PoolFormat, index: number, more: object = {}): FormatResponse => ({
   kind: 'formatted',
   format: of,
   driveId: of.sets.flat()[index]!,
@@ -22,19 +22,19 @@ const member = (of: PoolFormat, index: number, more: object = {}): FormatAnswer 
   isRootDevice: false,
   ...more,
 });
-const unformatted: FormatAnswer = { kind: 'unformatted', isRootDevice: false };
-const missing: FormatAnswer = { kind: 'missing' };
-const offline: FormatAnswer = { kind: 'offline', reason: 'EIO' };
-const damaged: FormatAnswer = { kind: 'damaged', reason: 'not JSON' };
-const old: FormatAnswer = { kind: 'old', generation: 'erasure format version 1 (2016 to early 2018)', hint: 'h' };
+const unformatted: FormatResponse = { kind: 'unformatted', isRootDevice: false };
+const missing: FormatResponse = { kind: 'missing' };
+const offline: FormatResponse = { kind: 'offline', reason: 'EIO' };
+const damaged: FormatResponse = { kind: 'damaged', reason: 'not JSON' };
+const old: FormatResponse = { kind: 'old', generation: 'erasure format version 1 (2016 to early 2018)', hint: 'h' };
 
-function plan(answers: FormatAnswer[], setSize = answers.length, allowRootDrive = false): PoolPlan {
+function plan(answers: FormatResponse[], setSize = answers.length, allowRootDrive = false): PoolPlan {
   return planPool({ commandLine: '/d{...}', drives: answers.map((_, index) => `/d${index + 1}`), setSize }, answers, {
     allowRootDrive,
   });
 }
 function started(
-  answers: FormatAnswer[],
+  answers: FormatResponse[],
   setSize?: number,
   allowRootDrive?: boolean,
 ): Extract<PoolPlan, { kind: 'start' }> {
@@ -42,7 +42,7 @@ function started(
   if (result.kind !== 'start') throw new Error('not a start');
   return result;
 }
-const slots = (answers: FormatAnswer[], setSize?: number) =>
+const slots = (answers: FormatResponse[], setSize?: number) =>
   started(answers, setSize).drives.map(
     ({ place }) => place && place.setIndex * (setSize ?? answers.length) + place.slot,
   );
@@ -64,7 +64,7 @@ describe('drives without any format', () => {
   );
 
   it('are not formatted where one looks like a mount point without its mount', () => {
-    const bare: FormatAnswer = { kind: 'unformatted', isRootDevice: true };
+    const bare: FormatResponse = { kind: 'unformatted', isRootDevice: true };
     expect(() => plan([unformatted, unformatted, bare, unformatted])).toThrow('/d3 is on the root device');
     expect(plan([unformatted, unformatted, bare, unformatted], 4, true).kind).toBe('format-new');
     expect(plan([bare, bare, bare, bare]).kind).toBe('format-new');
@@ -131,7 +131,7 @@ describe('drives with a format', () => {
   });
 
   it('an emptied drive is left alone where it looks like a mount point without its mount', () => {
-    const bare: FormatAnswer = { kind: 'unformatted', isRootDevice: true };
+    const bare: FormatResponse = { kind: 'unformatted', isRootDevice: true };
     expect(started([member(four, 0), member(four, 1), bare, member(four, 3)]).drives[2]).toMatchObject({
       isToFormat: false,
       remark: expect.stringContaining('not mounted') as string,

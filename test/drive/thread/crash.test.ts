@@ -12,7 +12,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import type { StagedTransaction, VersionChange } from '../../../src/drive/index.js';
 import type { Calls, CallName, Request } from '../../../src/drive/messages.js';
-import { Parcel } from '../../../src/drive/messages.js';
+import { BatchBuffer } from '../../../src/drive/messages.js';
 import { ThreadCalls } from '../../../src/drive/thread/thread-calls.js';
 import { entryDataDir, parseXlMeta } from '../../../src/format/index.js';
 import { bytesOf, putOf, textOf } from '../../contracts/drive-samples.js';
@@ -83,7 +83,7 @@ class Process {
     volume = 'bucket',
   ): Promise<Calls['stage']['result']> {
     if (change.kind === 'remove') return this.call('stage', [transaction, volume, path, change]);
-    const parcel = new Parcel();
+    const parcel = new BatchBuffer();
     const { signature, ...header } = change.entry.header;
     const refs = {
       signature: parcel.add(signature),
@@ -100,7 +100,7 @@ class Process {
   }
   async writePart(transaction: string, dataDir: string, text: string): Promise<void> {
     const part = { writer: Math.floor(Math.random() * 1e9), transaction, dataDir, partNumber: 1 };
-    const parcel = new Parcel();
+    const parcel = new BatchBuffer();
     const ref = parcel.add(bytesOf(text));
     await this.call('writePart', [part, [ref]], parcel.seal());
     await this.call('closePart', [part]);
@@ -233,7 +233,7 @@ const scenarios: readonly Scenario[] = [
       await putParts(drive, 'old', 1n);
       await drive.writePart('part', SHARED_DIR, 'new');
       mkdirSync(join(root, '.minio.sys', UPLOAD), { recursive: true });
-      const parcel = new Parcel();
+      const parcel = new BatchBuffer();
       const meta = parcel.add(bytesOf('meta'));
       await drive.call('commitPart', ['part', UPLOAD, SHARED_DIR, 1, meta], parcel.seal());
     },

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { Removals } from '../../../src/drive/thread/files/removals.js';
 import { DriveRoot } from '../../../src/drive/thread/files/root.js';
-import { MissedNotes } from '../../../src/drive/thread/missed-changes.js';
+import { MissedChangeLog } from '../../../src/drive/thread/missed-changes.js';
 
 let folder: string;
 beforeEach(() => {
@@ -14,8 +14,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const open = (): MissedNotes => new MissedNotes(new DriveRoot(folder), new Removals(), 2);
-const noteKeys = (notes: MissedNotes, count: number): void => {
+const open = (): MissedChangeLog => new MissedChangeLog(new DriveRoot(folder), new Removals(), 2);
+const noteKeys = (notes: MissedChangeLog, count: number): void => {
   for (let i = 0; i < count; i++) notes.note([1], { volume: 'bucket', path: `key-${i}` });
 };
 

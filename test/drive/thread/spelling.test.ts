@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { Parcel, type Calls, type CallName, type Request } from '../../../src/drive/messages.js';
+import { BatchBuffer, type Calls, type CallName, type Request } from '../../../src/drive/messages.js';
 import { ThreadCalls } from '../../../src/drive/thread/thread-calls.js';
 import { parseXlMeta } from '../../../src/format/index.js';
 import { putOf, textOf } from '../../contracts/drive-samples.js';
@@ -74,7 +74,7 @@ async function call<Name extends CallName>(
 async function stage(drive: ThreadCalls, key: string): Promise<string> {
   const transaction = randomUUID();
   const { entry, inline = new Uint8Array() } = putOf({}, key);
-  const parcel = new Parcel();
+  const parcel = new BatchBuffer();
   const { signature, ...header } = entry.header;
   const refs = {
     signature: parcel.add(signature),

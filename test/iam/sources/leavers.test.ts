@@ -7,7 +7,7 @@ import { silentLog } from '../../../src/base/index.js';
 import {
   addAccessKey,
   Changes,
-  followOutsiders,
+  syncLdapUsers,
   Identities,
   removeExpired,
   type IamDocuments,
@@ -55,7 +55,7 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   }
   const groupsOf = async (accessKey: string): Promise<readonly string[] | undefined> =>
     (await changes.directory()).accessKeys.get(accessKey)?.groups.slice().sort();
-  expect(await followOutsiders(changes, ldap)).toEqual({ left: [], failures: [] });
+  expect(await syncLdapUsers(changes, ldap)).toEqual({ left: [], failures: [] });
 
   const client = new Client({ url: `ldap://127.0.0.1:${server.port}` });
   await client.bind('cn=reader,dc=example,dc=org', 'reader-secret');
@@ -68,13 +68,13 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   const withSettings = (changed: Record<string, string>): LdapSource =>
     new LdapSource((name) => changed[name] ?? server.settings[name] ?? '', []);
   const gone = 'ou=old,dc=example,dc=org';
-  await expect(followOutsiders(changes, withSettings({ user_dn_search_base_dn: gone }))).rejects.toThrow();
+  await expect(syncLdapUsers(changes, withSettings({ user_dn_search_base_dn: gone }))).rejects.toThrow();
   const withOldBases = withSettings(
     Object.fromEntries(
       ['user_dn_search_base_dn', 'group_search_base_dn'].map((name) => [name, `${gone};${server.settings[name]}`]),
     ),
   );
-  expect(await followOutsiders(changes, withOldBases)).toEqual({
+  expect(await syncLdapUsers(changes, withOldBases)).toEqual({
     left: ['uid=eve,ou=People,dc=example,dc=org'],
     failures: [],
   });
@@ -85,7 +85,7 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   expect(await groupsOf('key-of-zoe')).toEqual(['cn=readers,ou=groups,dc=example,dc=org']);
 
   await server.end();
-  await expect(followOutsiders(changes, ldap)).rejects.toThrow('is unreachable');
+  await expect(syncLdapUsers(changes, ldap)).rejects.toThrow('is unreachable');
   expect([...drives.keys()].filter((path) => path.startsWith('service-accounts/'))).toHaveLength(2);
 });
 

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { StorageError, SystemClock } from '../../../src/base/index.js';
-import { DataAnswer, PeerError, type ClusterFacts, type Peer, type PeerFault } from '../../../src/net/index.js';
+import { DataResponse, PeerError, type ClusterInfo, type Peer, type PeerFault } from '../../../src/net/index.js';
 import { decodeValue, encodeFailure } from '../../../src/net/peer/wire/values.js';
 import { one } from '../test-certificates.js';
 import { answeringNode, connectionTo, stateOf, type NodeSettings, type TestNode } from './peers.js';
@@ -75,7 +75,7 @@ for (const scheme of ['http', 'https'] as const) {
 
     it('sends data along and fills memory with what comes back', async () => {
       const there = await node(settings);
-      there.server.handle('reverse', ({ data }) => new DataAnswer(null, Uint8Array.from(data).reverse()));
+      there.server.handle('reverse', ({ data }) => new DataResponse(null, Uint8Array.from(data).reverse()));
       const peer = await connected(there);
       for (const size of [1, 1000, 300_000, 5_000_000]) {
         const data = new Uint8Array(size).map((_, index) => index * 7);
@@ -137,7 +137,7 @@ describe('a call', () => {
 
   it('does not wait behind data', async () => {
     const there = await node();
-    there.server.handle('data', () => new DataAnswer(null, new Uint8Array(32_000_000)));
+    there.server.handle('data', () => new DataResponse(null, new Uint8Array(32_000_000)));
     there.server.handle('small', () => 'here');
     const peer = await connected(there);
     const into = new Uint8Array(32_000_000);
@@ -270,7 +270,7 @@ describe('a connection', () => {
   });
 
   it('is refused where the facts of the cluster differ, by either side', async () => {
-    const facts = (own: string, isStrict: boolean): ClusterFacts => ({
+    const facts = (own: string, isStrict: boolean): ClusterInfo => ({
       own: () => own,
       check: (name, theirs) =>
         theirs === own || !isStrict ? undefined : `${name} says ${String(theirs)}, expected ${own}`,

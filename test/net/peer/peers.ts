@@ -6,7 +6,7 @@ import {
   listen,
   PeerServer,
   type Certificate,
-  type ClusterFacts,
+  type ClusterInfo,
   type Listener,
   type Peer,
   type PeerTimeouts,
@@ -18,7 +18,7 @@ export interface NodeSettings {
   readonly formerSecret?: string;
   readonly certificate?: Certificate;
   readonly clock?: Clock;
-  readonly facts?: ClusterFacts;
+  readonly facts?: ClusterInfo;
   readonly timeouts?: Partial<PeerTimeouts>;
 }
 

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientSize, isCompressed } from '../../../src/content/index.js';
 import { readForm } from '../../../src/s3/form/reader.js';
-import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../door-fixture.js';
+import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
 
 let door: DoorFixture;
 beforeAll(async () => {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { writeZip } from '../../../src/zip/index.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request, type RawAnswer } from '../requester.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 
 onEachStore((backend) => {
   it('lists and reads the files in a zip archive', async () => {

@@ -14,7 +14,7 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoor, openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoor, openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 

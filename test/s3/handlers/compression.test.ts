@@ -20,7 +20,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseKmsKeys, transformations, type CompressionRules } from '../../../src/content/index.js';
 import type { ObjectStore } from '../../../src/store/index.js';
-import { onEachStore, openDoorOn, type DoorFixture } from '../door-fixture.js';
+import { onEachStore, openDoorOn, type DoorFixture } from '../api-fixture.js';
 
 const MIB = 1024 * 1024;
 const Bucket = 'texts';

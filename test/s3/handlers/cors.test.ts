@@ -1,7 +1,7 @@
 import { GetBucketCorsCommand, PutBucketCorsCommand, type CORSRule } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ObjectStore } from '../../../src/store/index.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 import { request, type RawAnswer } from '../requester.js';
 
 const Bucket = 'site';

@@ -20,7 +20,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isTransformed, parseKmsKeys } from '../../../src/content/index.js';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 
 const kms = parseKmsKeys({ secret: `a-key:${Buffer.alloc(32, 7).toString('base64')}` });
 const HELLO = '"5d41402abc4b2a76b9719d911017c592"';

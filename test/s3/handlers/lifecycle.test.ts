@@ -11,7 +11,7 @@ import {
 import { expect, it } from 'vitest';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 
 const Bucket = 'expiring';
 

@@ -14,7 +14,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { OWNER_ID } from '../../../src/s3/handlers/listing-entries.js';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 import { presign } from '../requester.js';
 
 let door: DoorFixture;

@@ -16,7 +16,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { crc } from '../../../src/hash/index.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 

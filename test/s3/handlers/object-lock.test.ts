@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Directory } from '../../../src/iam/index.js';
 import type { MemoryStore } from '../../doubles/memory-store.js';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 const Bucket = 'locked';

@@ -15,7 +15,7 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoorOn, onEachStore, type DoorFixture } from '../door-fixture.js';
+import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { md5, request } from '../requester.js';
 

@@ -17,7 +17,7 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 let door: DoorFixture;

@@ -1,7 +1,7 @@
 /** A bucket with a quota. */
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import { openDoorOn } from '../door-fixture.js';
+import { openDoorOn } from '../api-fixture.js';
 
 it('takes as much as it may hold', async () => {
   const door = await openDoorOn('drives');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { crc } from '../../../src/hash/index.js';
 import { StorageError } from '../../../src/base/index.js';
-import { openDoor, override, type DoorFixture } from '../door-fixture.js';
+import { openDoor, override, type DoorFixture } from '../api-fixture.js';
 import { encodeChunks, exchange, md5, rawRequest, request, sha256, sign, type ChunkPlan } from '../requester.js';
 
 let door: DoorFixture;

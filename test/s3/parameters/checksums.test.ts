@@ -6,7 +6,7 @@ import {
   checksumText,
   storedChecksum,
   type ObjectChecksum,
-} from '../../../src/s3/answer/object-checksum.js';
+} from '../../../src/s3/response/object-checksum.js';
 import type { ObjectInfo } from '../../../src/store/index.js';
 import { ALGORITHMS, CHECKSUM_NAMES, computeChecksum, joinChecksums } from '../../../src/s3/parameters/checksums.js';
 

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { askedEncryption, customerKey, refuseEncryptionOnRead } from '../../../src/s3/parameters/encryption.js';
+import { requestedEncryption, customerKey, refuseEncryptionOnRead } from '../../../src/s3/parameters/encryption.js';
 import { parseTarget } from '../../../src/s3/request/query.js';
 
 const KEY = Buffer.alloc(32, 9);
@@ -62,16 +62,16 @@ describe('encryption of a new object', () => {
   const SSE = 'x-amz-server-side-encryption';
 
   it('is what its headers say', () => {
-    expect(askedEncryption(requestWith({}))).toBeUndefined();
+    expect(requestedEncryption(requestWith({}))).toBeUndefined();
     for (const name of ['AES256', 'aes256'])
-      expect(askedEncryption(requestWith({ [SSE]: name }))).toEqual({ kind: 'SSE-S3' });
+      expect(requestedEncryption(requestWith({ [SSE]: name }))).toEqual({ kind: 'SSE-S3' });
     const kms = { [SSE]: 'aws:kms', [`${SSE}-aws-kms-key-id`]: 'arn:aws:kms:k', [`${SSE}-context`]: 'eyJhIjoiYiJ9' };
-    expect(askedEncryption(requestWith(kms))).toEqual({
+    expect(requestedEncryption(requestWith(kms))).toEqual({
       kind: 'SSE-KMS',
       keyName: 'arn:aws:kms:k',
       context: { a: 'b' },
     });
-    expect(askedEncryption(requestWith(named(GOOD)))).toMatchObject({ kind: 'SSE-C', key: KEY });
+    expect(requestedEncryption(requestWith(named(GOOD)))).toMatchObject({ kind: 'SSE-C', key: KEY });
   });
 
   it('is refused where they contradict each other, and so are keys for a source that is not there', () => {
@@ -80,10 +80,12 @@ describe('encryption of a new object', () => {
       { [SSE]: '' },
       { [SSE]: 'aws:kms', [`${SSE}-context`]: 'W10=' },
     ])
-      expect(() => askedEncryption(requestWith(headers))).toThrow(expect.objectContaining({ code: 'InvalidArgument' }));
+      expect(() => requestedEncryption(requestWith(headers))).toThrow(
+        expect.objectContaining({ code: 'InvalidArgument' }),
+      );
     const source = named(GOOD, 'x-amz-copy-source-server-side-encryption-customer-');
-    expect(() => askedEncryption(requestWith(source))).toThrow(expect.objectContaining({ code: 'InvalidRequest' }));
-    expect(askedEncryption(requestWith({ ...source, 'x-amz-copy-source': 'a/b' }))).toBeUndefined();
+    expect(() => requestedEncryption(requestWith(source))).toThrow(expect.objectContaining({ code: 'InvalidRequest' }));
+    expect(requestedEncryption(requestWith({ ...source, 'x-amz-copy-source': 'a/b' }))).toBeUndefined();
   });
 
   it('is no parameter of a read', () => {

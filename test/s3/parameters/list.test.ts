@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 let door: DoorFixture;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bucketOfHost } from '../../../src/s3/request/virtual-host.js';
-import { openDoor, type DoorFixture } from '../door-fixture.js';
+import { openDoor, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 let door: DoorFixture;

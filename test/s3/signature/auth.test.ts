@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../door-fixture.js';
+import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
 import { presign, rawRequest, request, sign, type RequestSpec } from '../requester.js';
 
 let door: DoorFixture;

@@ -6,7 +6,7 @@ import { silentLog } from '../../../src/base/index.js';
 import { createStore, type Store } from '../../../src/store/index.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
 import { healObject } from '../../../src/store/heal/heal-object.js';
-import { DriveTroubles } from '../../../src/store/heal/drive-troubles.js';
+import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
 import { HealQueue } from '../../../src/store/heal/heal-queue.js';
 import { Journal } from '../../../src/store/heal/journal.js';
 import { removeStale } from '../../../src/store/heal/remove-stale.js';
@@ -180,7 +180,7 @@ describe('what a drive missed', () => {
       life.naughty[2]!.pretend(undefined);
       const { deployment, locker } = life.context;
       const journal = new Journal({
-        troubles: new DriveTroubles(silentLog),
+        troubles: new DriveProblems(silentLog),
         deployment,
         locker,
         log: silentLog,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { LocalLocker } from '../../../src/cluster/index.js';
 import { StorageError, silentLog } from '../../../src/base/index.js';
-import { DriveTroubles } from '../../../src/store/heal/drive-troubles.js';
+import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
 import { HealQueue } from '../../../src/store/heal/heal-queue.js';
 import { Journal } from '../../../src/store/heal/journal.js';
 import { Retries } from '../../../src/store/heal/retries.js';
@@ -49,7 +49,7 @@ describe('the journal', () => {
     const tried = new Map<string, number[]>();
     let round = 0;
     const journal = new Journal({
-      troubles: new DriveTroubles(silentLog),
+      troubles: new DriveProblems(silentLog),
       deployment: life.context.deployment,
       queue: new HealQueue(4),
       locker: new LocalLocker(),

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { settingsOf } from '../../../src/bucket/index.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
 import { statObject } from '../../../src/store/read/get.js';
-import { partsAfter } from '../../../src/store/multipart/carry-on.js';
+import { partsAfter } from '../../../src/store/multipart/resume.js';
 import { choose, completeUpload } from '../../../src/store/multipart/complete.js';
 import { abortUpload } from '../../../src/store/multipart/abort.js';
 import { expireUploads, listUploads } from '../../../src/store/multipart/list-uploads.js';

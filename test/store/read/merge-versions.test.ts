@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { StorageError } from '../../../src/base/index.js';
 import type { XlVersionEntry } from '../../../src/format/index.js';
 import { mergeVersions } from '../../../src/store/read/merge-versions.js';
-import type { DriveSays } from '../../../src/store/quorum.js';
+import type { DriveVersions } from '../../../src/store/quorum.js';
 
 function entry(versionId: string, modTime: number, dataShards = 2, parityShards = 2): XlVersionEntry {
   return {
@@ -97,7 +97,7 @@ describe('merging what drives say of a key', () => {
           if (isRemoval) truth.delete(versionId);
           else truth.set(versionId, i + 1);
         });
-        const says = drives.map((drive): DriveSays => {
+        const says = drives.map((drive): DriveVersions => {
           const list = [...drive.values()].sort((a, b) => Number(b.header.modTimeNs - a.header.modTimeNs));
           return list.length === 0 ? 'absent' : list;
         });

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { isStorageError, StorageError, type StorageErrorCode } from '../../../base/index.js';
-import { contextText, type DataKey, type KeyFaults, type Kms, type KmsContext, type KmsCounts } from '../kms.js';
-import { KesServers, messageOf, type KesAnswer, type KesServersOptions } from './servers.js';
+import { contextText, type DataKey, type KeyErrors, type Kms, type KmsContext, type KmsCounts } from '../kms.js';
+import { KesServers, messageOf, type KesResponse, type KesServersOptions } from './servers.js';
 
 export interface KesSettings extends KesServersOptions {
   /** Of the key that seals where none is named. */
@@ -68,7 +68,7 @@ export class KesKms implements Kms {
     return valueOf<'names', readonly string[] | null>(answer).names ?? [];
   }
 
-  async check(keyName: string): Promise<KeyFaults> {
+  async check(keyName: string): Promise<KeyErrors> {
     const context = { mts: 'check' };
     let made: DataKey | undefined;
     try {
@@ -100,7 +100,7 @@ export class KesKms implements Kms {
     keyName: string,
     question: object | undefined,
     ifWrong: StorageErrorCode,
-  ): Promise<KesAnswer> {
+  ): Promise<KesResponse> {
     // A path like these would lead to another call.
     const answer = /^\.*$/.test(keyName)
       ? { status: 400, text: '{"message":"the key name is missing"}' }
@@ -109,7 +109,7 @@ export class KesKms implements Kms {
     throw await this.#refusal(answer, verb, keyName, ifWrong);
   }
 
-  async #refusal(answer: KesAnswer, verb: string, keyName: string, ifWrong: StorageErrorCode): Promise<StorageError> {
+  async #refusal(answer: KesResponse, verb: string, keyName: string, ifWrong: StorageErrorCode): Promise<StorageError> {
     const message = messageOf(answer);
     if (answer.status === 403)
       return new StorageError(
@@ -128,7 +128,7 @@ export class KesKms implements Kms {
   }
 }
 
-function valueOf<Name extends string, Value>({ text }: KesAnswer): Readonly<Record<Name, Value>> {
+function valueOf<Name extends string, Value>({ text }: KesResponse): Readonly<Record<Name, Value>> {
   try {
     return JSON.parse(text) as Readonly<Record<Name, Value>>;
   } catch (cause) {

@@ -15,7 +15,7 @@ export interface KesServersOptions {
   readonly authorityPath: string | undefined;
 }
 
-export interface KesAnswer {
+export interface KesResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -76,7 +76,7 @@ export class KesServers {
   }
 
   /** Throws kms-away where no server answers, at once where that is known. */
-  async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<KesAnswer> {
+  async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
       const answer = server.fault ?? (await this.#send(server, method, path, body, ANSWER_MS));
@@ -122,7 +122,7 @@ export class KesServers {
     server.isWatched = false;
   }
 
-  #look(server: Server): Promise<KesAnswer | string> {
+  #look(server: Server): Promise<KesResponse | string> {
     return this.#send(server, 'GET', '/v1/status', undefined, CONNECT_MS);
   }
 
@@ -134,7 +134,7 @@ export class KesServers {
     body: object | undefined,
     limitMs: number,
     isRepeated = false,
-  ): Promise<KesAnswer | string> {
+  ): Promise<KesResponse | string> {
     try {
       const { agent } = await this.#connected();
       const { origin, pathname } = new URL(url + path);
@@ -192,14 +192,14 @@ async function authoritiesAt(path: string): Promise<readonly string[]> {
   );
 }
 
-function faultOf(answer: KesAnswer): string | undefined {
+function faultOf(answer: KesResponse): string | undefined {
   // Who may not ask for it is answered all the same.
   if (answer.status >= 500) return messageOf(answer);
   return answer.text.includes('"keystore_unreachable":true') ? 'its key store is unreachable' : undefined;
 }
 
 /** In the server's own words. */
-export function messageOf({ status, text }: KesAnswer): string {
+export function messageOf({ status, text }: KesResponse): string {
   try {
     const { message, error } = JSON.parse(text) as { readonly message?: string; readonly error?: string };
     return error ?? message ?? `status ${status}`;

@@ -6,7 +6,7 @@ import { readdirSync, statSync } from 'node:fs';
 
 import { compareKeys } from '../../../base/index.js';
 import type { WalkOptions } from '../../drive.js';
-import { ObjectNotes, type NotesBudget } from './object-notes.js';
+import { ObjectCache, type CacheBudget } from './object-notes.js';
 import { hasSettled } from './settled.js';
 
 /** How MinIO stores a key that ends in `/`. */
@@ -27,7 +27,7 @@ export interface SortedNames {
   /** True where `<` of strings is their order: no half pairs, which UTF-16 puts before U+E000 to U+FFFF. */
   readonly isPlain: boolean;
   /** What was read of the objects with these names; only where the names are remembered. */
-  readonly notes?: (detail: WalkOptions['detail']) => ObjectNotes;
+  readonly notes?: (detail: WalkOptions['detail']) => ObjectCache;
 }
 
 interface Remembered {
@@ -35,7 +35,7 @@ interface Remembered {
   readonly stamp: string | undefined;
   readonly sorted: SortedNames;
   readonly bytes: number;
-  readonly notes: Map<WalkOptions['detail'], ObjectNotes>;
+  readonly notes: Map<WalkOptions['detail'], ObjectCache>;
 }
 
 function bytesOf(names: readonly string[]): number {
@@ -45,7 +45,7 @@ function bytesOf(names: readonly string[]): number {
 export class FolderNames {
   /** The one that was used last is at the end. */
   readonly #remembered = new Map<string, Remembered>();
-  readonly #budget: NotesBudget = { left: NOTES_BYTES_MAX };
+  readonly #budget: CacheBudget = { left: NOTES_BYTES_MAX };
   #bytes = 0;
 
   /**
@@ -92,13 +92,13 @@ export class FolderNames {
       this.#bytes -= freed;
       notes.forEach((one) => one.forget());
     }
-    const notes = before?.notes ?? new Map<WalkOptions['detail'], ObjectNotes>();
+    const notes = before?.notes ?? new Map<WalkOptions['detail'], ObjectCache>();
     for (const one of notes.values()) one.move(before?.sorted.keyParts ?? [], sorted.keyParts);
     const withNotes: SortedNames = {
       ...sorted,
       notes: (detail) => {
         let found = notes.get(detail);
-        if (found === undefined) notes.set(detail, (found = new ObjectNotes(sorted.names.length, this.#budget)));
+        if (found === undefined) notes.set(detail, (found = new ObjectCache(sorted.names.length, this.#budget)));
         return found;
       },
     };

@@ -11,11 +11,11 @@ const META_BYTES_MAX = 1024;
 const FIRST_BYTES = 4096;
 
 /** Bytes that notes may still take. */
-export interface NotesBudget {
+export interface CacheBudget {
   left: number;
 }
 
-export class ObjectNotes {
+export class ObjectCache {
   /** Where the note of an object begins, by its place among the names of its parent folder; -1 where there is none. */
   #offsets: Int32Array;
   #bytes = Buffer.alloc(0);
@@ -23,7 +23,7 @@ export class ObjectNotes {
 
   constructor(
     count: number,
-    private readonly budget: NotesBudget,
+    private readonly budget: CacheBudget,
   ) {
     this.#offsets = new Int32Array(count).fill(-1);
   }

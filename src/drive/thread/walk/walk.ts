@@ -22,7 +22,7 @@ import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from '../transactions/version-change.js';
 import { leadsToKey } from './first-key.js';
 import { DIRECTORY_SUFFIX, firstFrom, isPlain, sortNames, type FolderNames, type SortedNames } from './folder-names.js';
-import type { ObjectNotes } from './object-notes.js';
+import type { ObjectCache } from './object-notes.js';
 
 /** Holds the index of nearly every object; the rest is read when it says so. */
 export const INDEX_PIECE_BYTES = 4096;
@@ -47,7 +47,7 @@ interface Frame {
   readonly keyPrefix: string;
   readonly children: SortedNames;
   /** What is known of the objects among them, where that may be told. */
-  readonly notes: ObjectNotes | undefined;
+  readonly notes: ObjectCache | undefined;
   readonly isBefore: (a: string, b: string) => boolean;
   next: number;
   /** Where the names of the prefix end. */

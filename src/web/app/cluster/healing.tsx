@@ -13,9 +13,9 @@ import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import type { ClusterNow } from './state.js';
+import type { ClusterSnapshot } from './state.js';
 
-export function Healing({ now }: { readonly now: Loaded<ClusterNow> }): JSX.Element {
+export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
   const { value, error } = now;
   if (value === undefined) return error === undefined ? <Waiting /> : <Problem error={error} />;
   const drives = value.state.sets.flatMap((set) => set.drives).filter(({ healing }) => healing !== undefined);

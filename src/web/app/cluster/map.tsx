@@ -8,9 +8,9 @@ import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { healthWords, verdictOf, wordsOf, type ClusterNow } from './state.js';
+import { healthWords, verdictOf, wordsOf, type ClusterSnapshot } from './state.js';
 
-export function ClusterMap({ now }: { readonly now: Loaded<ClusterNow> }): JSX.Element {
+export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
   const { value, error, reload } = now;
   if (value === undefined)
     return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;

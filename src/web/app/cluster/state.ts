@@ -11,14 +11,14 @@ import { CallError } from '../base/http.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 
-export interface ClusterNow {
+export interface ClusterSnapshot {
   readonly state: ClusterState;
   readonly info: ServerInfo;
   /** Why the heal status is missing from `state`, if the user may see it. */
   readonly problem: Error | undefined;
 }
 
-export async function clusterNow(signal: AbortSignal): Promise<ClusterNow> {
+export async function clusterNow(signal: AbortSignal): Promise<ClusterSnapshot> {
   const [info, storage, heal] = await Promise.all([
     ask<ServerInfo>('info', {}, signal),
     ask<StorageInfo>('storageinfo', {}, signal).catch(asValue),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import type { WalkOptions } from '../../../../src/drive/index.js';
-import { ThreadCalls, type WalkAnswer } from '../../../../src/drive/thread/thread-calls.js';
+import { ThreadCalls, type WalkResponse } from '../../../../src/drive/thread/thread-calls.js';
 import { briefOf, encodeVersion, readBrief, serializeXlMeta } from '../../../../src/format/index.js';
 import { putOf } from '../../../contracts/drive-samples.js';
 
@@ -27,14 +27,14 @@ describe('what a walk remembers of objects', () => {
   const walk = (detail: WalkOptions['detail']): Map<string, Uint8Array> => {
     const told = new Map<string, Uint8Array>();
     const options = { prefix: '', from: '', recursive: true, detail, expected: 1000 };
-    let { batch } = calls.answer([1, 'openWalk', [1, 'bucket', options]], []) as WalkAnswer;
+    let { batch } = calls.answer([1, 'openWalk', [1, 'bucket', options]], []) as WalkResponse;
     for (;;) {
       let at = 0;
       if (batch.sizes.length > 0)
         for (const [i, key] of batch.keys.split('\0').entries())
           told.set(key, batch.metas.subarray(at, (at += batch.sizes[i] ?? 0)));
       if (batch.isLast) return told;
-      ({ batch } = calls.answer([1, 'nextWalk', [1]], []) as WalkAnswer);
+      ({ batch } = calls.answer([1, 'nextWalk', [1]], []) as WalkResponse);
     }
   };
   /** Sizes by key. */

@@ -1,0 +1,296 @@
+/**
+ * The admin door: everything below `/minio/admin/`, `/minio/kms/` and `/minio/v2/metrics/`. A request's life: route, signature, call,
+ * answer; failures are JSON here.
+ */
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { isStorageError } from '../base/index.js';
+import { auditRecord } from '../events/index.js';
+import { clientOf } from '../net/index.js';
+import { createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
+import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
+import { AdminError, describeError } from './errors.js';
+import { checkMetricsToken } from './prometheus/token.js';
+import { METRIC_KINDS, metricsText } from './prometheus/metrics.js';
+import { ADMIN_CALLS, KMS_CALLS, routeCall } from './routes.js';
+
+export interface AdminHandlerOptions {
+  readonly room: AdminContext;
+  /** MINIO_PROMETHEUS_AUTH_TYPE is `public`: metrics without a token. */
+  readonly arePublicMetrics: boolean;
+  readonly serverName: string;
+  /** Aborted when the server closes: streams end then. */
+  readonly closing: AbortSignal;
+}
+
+const ADMIN = '/minio/admin/';
+const KMS = '/minio/kms/';
+/** What calls are below, and whose actions they need. */
+const VERSIONS = [
+  { start: `${ADMIN}v3/`, rows: ADMIN_CALLS, family: 'admin' },
+  { start: `${KMS}v1/`, rows: KMS_CALLS, family: 'kms' },
+] as const;
+const METRICS = '/minio/v2/metrics/';
+/** Smaller answers gain nothing from being compressed. */
+const GZIP_SIZE_MIN = 1024;
+/** What a slow listener may have waiting before it loses events. */
+const STREAM_BUFFER_MAX = 4 * 1024 * 1024;
+/** What is left of a refused body is thrown away up to this long. */
+const LINGER_MS = 1000;
+
+/** True where a path belongs to this door. */
+export function isAdminPath(url: string): boolean {
+  return [ADMIN, KMS, METRICS].some((start) => url.startsWith(start));
+}
+
+/** `isUnsealed`: bodies with secrets go as they are, both ways, for one who has no key of his own to seal them with. */
+export type AdminHandler = (
+  message: IncomingMessage,
+  response: ServerResponse,
+  how?: { readonly isUnsealed: boolean },
+) => void;
+
+export function createAdminHandler(options: AdminHandlerOptions): AdminHandler {
+  const door = new AdminDoor(options);
+  return (message, response, { isUnsealed } = { isUnsealed: false }) => void door.answer(message, response, isUnsealed);
+}
+
+class AdminDoor {
+  readonly #options: AdminHandlerOptions;
+  readonly #authenticate: ReturnType<typeof createAuthenticator>;
+  readonly #hostId: string;
+
+  constructor(options: AdminHandlerOptions) {
+    this.#options = options;
+    this.#authenticate = createAuthenticator(options.room.authority, options.room.clock);
+    this.#hostId = Buffer.from(options.room.random.bytes(32)).toString('hex');
+  }
+
+  /** Never rejects. */
+  async answer(message: IncomingMessage, response: ServerResponse, isUnsealed: boolean): Promise<void> {
+    const { room } = this.#options;
+    message.on('error', ignore);
+    response.on('error', ignore);
+    const startedMs = room.clock.monotonicMs();
+    let name = 'Unknown';
+    let failure: unknown;
+    try {
+      const { name: found, run } = this.#route(message, response, isUnsealed);
+      name = found;
+      await this.#send(message, response, await run());
+    } catch (error) {
+      failure = error;
+      this.#fail(message, response, error);
+    }
+    const durationMs = room.clock.monotonicMs() - startedMs;
+    if (room.tracer.wants('request')) this.#record(name, message, response, durationMs, failure);
+    if (!room.tracer.wants('internal')) return;
+    const path = (message.url ?? '').split('?')[0] ?? '';
+    room.tracer.publish({
+      kind: 'internal',
+      name: `admin.${name}`,
+      startedMs: room.clock.now() - durationMs,
+      durationMs,
+      path,
+      ...(failure instanceof Error && { error: failure.message }),
+    });
+  }
+
+  #record(
+    name: string,
+    message: IncomingMessage,
+    response: ServerResponse,
+    durationMs: number,
+    failure: unknown,
+  ): void {
+    const { clock, tracer } = this.#options.room;
+    const startedMs = clock.now() - durationMs;
+    const record = auditRecord({
+      name,
+      id: String(response.getHeader('x-amz-request-id') ?? ''),
+      url: message.url ?? '',
+      headers: message.headers,
+      address: clientOf(message).address,
+      status: response.statusCode,
+      answerHeaders: {},
+      receivedBytes: Number(message.headers['content-length'] ?? 0),
+      sentBytes: 0,
+      startedMs,
+      durationMs,
+      firstByteMs: undefined,
+      error: failure instanceof Error ? failure.message : undefined,
+    });
+    tracer.publish({ kind: 'request', name, startedMs, durationMs, path: '', record });
+  }
+
+  #route(
+    message: IncomingMessage,
+    response: ServerResponse,
+    isUnsealed: boolean,
+  ): { readonly name: string; readonly run: () => Promise<AdminResponse> } {
+    const target = parseTarget(message.url ?? '/');
+    const path = decodeComponent(target.rawPath, false);
+    const method = message.method ?? '';
+    if (path.startsWith(METRICS))
+      return { name: 'Prometheus', run: () => this.#metrics(message, path.slice(METRICS.length)) };
+    const version = VERSIONS.find(({ start }) => path.startsWith(start));
+    const route = version && routeCall(version.rows, method, path.slice(version.start.length));
+    if (version === undefined || route === undefined) throw unknownCall(path.replace(/^\/minio\/(?:admin|kms)\//, ''));
+    const { name, needs, isAboutKey, call } = route.row;
+    return {
+      name,
+      run: async () => {
+        const signed = await this.#authenticate(message, response);
+        const { room } = this.#options;
+        // Policies about keys name them where others name buckets.
+        const key = isAboutKey === true ? target.query.get('key-id') || room.kms?.defaultKey : undefined;
+        const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, details } = {}) => {
+          const decisions = actions.map((action) =>
+            signed.decide(`${version.family}:${action}`, { details, ...(key !== undefined && { bucket: key }) }),
+          );
+          const isGranted = unlessDenied ? !decisions.includes('denied') : decisions.includes('allowed');
+          if (!isGranted) throw new S3Error('AccessDenied');
+        };
+        if (needs.length > 0) demand(needs);
+        const request: AdminRequest = {
+          message,
+          method,
+          rest: route.rest,
+          query: target.query,
+          who: signed.who,
+          secretKey: isUnsealed ? undefined : signed.secretKey,
+          demand,
+          demandForKeysOf: (user, action) => {
+            if (user !== signed.who.user || !signed.mayManageOwnKeys(`admin:${action}`)) demand([action]);
+          },
+          may: (action, bucket) => signed.decide(action, { bucket }) === 'allowed',
+          signal: hangUpSignal(response, this.#options.closing),
+          body: (sizeMax) => signed.body.readAll(sizeMax),
+        };
+        return call(room, request);
+      },
+    };
+  }
+
+  async #metrics(message: IncomingMessage, name: string): Promise<AdminResponse> {
+    const { room, arePublicMetrics } = this.#options;
+    const kind = METRIC_KINDS.find((candidate) => candidate === name);
+    if (kind === undefined) throw unknownCall(name);
+    if (message.method !== 'GET') throw new S3Error('MethodNotAllowed');
+    if (!arePublicMetrics) await checkMetricsToken(message, room.authority, room.clock);
+    return {
+      bytes: Buffer.from(await metricsText(room, kind)),
+      contentType: 'text/plain; version=0.0.4; charset=utf-8',
+    };
+  }
+
+  async #send(message: IncomingMessage, response: ServerResponse, answer: AdminResponse): Promise<void> {
+    if ('stream' in answer) {
+      response.writeHead(200, {
+        ...this.#headers(),
+        'Content-Type': answer.contentType,
+        'Cache-Control': 'no-cache',
+        'X-Accel-Buffering': 'no',
+      });
+      response.flushHeaders();
+      const write = (text: string): boolean => {
+        if (response.destroyed || response.writableLength > STREAM_BUFFER_MAX) return false;
+        response.write(text);
+        return true;
+      };
+      await answer.stream(write, hangUpSignal(response, this.#options.closing));
+      response.end();
+      return;
+    }
+    if ('empty' in answer) {
+      response.writeHead(answer.empty, { ...this.#headers(), ...answer.headers, 'Content-Length': '0' });
+      response.end();
+      return;
+    }
+    const isJson = 'json' in answer;
+    const bytes = isJson ? Buffer.from(JSON.stringify(answer.json)) : answer.bytes;
+    const isSmall =
+      bytes.length < GZIP_SIZE_MIN ||
+      !/\bgzip\b/.test(String(message.headers['accept-encoding'] ?? '')) ||
+      (!isJson && answer.contentType === 'application/octet-stream');
+    const body = isSmall ? bytes : await promisify(gzip)(bytes);
+    response.writeHead(200, {
+      ...this.#headers(),
+      'Content-Type': isJson ? 'application/json' : answer.contentType,
+      ...(!isSmall && { 'Content-Encoding': 'gzip' }),
+      'Content-Length': String(body.length),
+    });
+    response.end(body, () => {
+      if (isJson) answer.afterwards?.();
+    });
+  }
+
+  #fail(message: IncomingMessage, response: ServerResponse, error: unknown): void {
+    const { room } = this.#options;
+    if (response.headersSent || response.destroyed) {
+      response.destroy();
+      return;
+    }
+    const { code, status, text } = describeError(error);
+    if (status >= 500 && status !== 501)
+      room.log.error(`admin call ${message.method ?? ''} ${message.url ?? ''} failed: ${code}`, {
+        cause: isStorageError(error) ? error.message : error instanceof Error ? error.stack : error,
+      });
+    const resource = (message.url ?? '').split('?')[0] ?? '';
+    const isUnknown = code === 'XMinioAdminVersionMismatch';
+    const headers = this.#headers();
+    const body = Buffer.from(
+      JSON.stringify({
+        Code: code,
+        Message: text,
+        Resource: resource,
+        RequestId: isUnknown ? '' : headers['X-Amz-Request-Id'],
+        HostId: isUnknown ? '' : this.#hostId,
+      }),
+    );
+    response.writeHead(status, {
+      ...headers,
+      'Content-Type': 'application/json',
+      'Content-Length': String(body.length),
+      ...(!message.complete && { Connection: 'close' }),
+    });
+    response.end(body);
+    // The client may still be sending: it sees the answer only when somebody reads on.
+    message.resume();
+    if (!message.complete) setTimeout(() => message.destroy(), LINGER_MS).unref();
+  }
+
+  #headers(): Record<string, string> {
+    return {
+      Server: this.#options.serverName,
+      'X-Amz-Request-Id': Buffer.from(this.#options.room.random.bytes(8)).toString('hex').toUpperCase(),
+      'X-Amz-Id-2': this.#hostId,
+      Vary: 'Origin,Accept-Encoding',
+      'X-Content-Type-Options': 'nosniff',
+    };
+  }
+}
+
+function unknownCall(path: string): AdminError {
+  const call = path.replace(/^v[13]\//, '').slice(0, 100);
+  return new AdminError(
+    'XMinioAdminVersionMismatch',
+    'This server does not support the admin call ' +
+      `"${call}"${call === path ? '; only API version v3 is supported' : ''}.`,
+  );
+}
+
+function hangUpSignal(response: ServerResponse, closing: AbortSignal): AbortSignal {
+  const abort = new AbortController();
+  const stop = (): void => {
+    if (!response.writableFinished) abort.abort(new Error('the client disconnected'));
+  };
+  if (response.destroyed) stop();
+  else response.once('close', stop);
+  return AbortSignal.any([abort.signal, closing]);
+}
+
+function ignore(): void {
+  // Heard so that it does not end the process.
+}

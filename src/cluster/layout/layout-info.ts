@@ -1,0 +1,48 @@
+/** What the nodes of a cluster must have been told alike: the drives, in the same order. */
+import type { ClusterLayout } from './endpoints.js';
+
+interface PoolFacts {
+  readonly commandLine: string;
+  readonly drives: readonly string[];
+  readonly setSize: number;
+}
+
+/** What a node says of its arguments. */
+export function layoutInfo(layout: ClusterLayout): readonly PoolFacts[] {
+  return layout.pools.map(({ commandLine, drives, setSize }) => ({
+    commandLine,
+    drives: drives.map(({ node, path }) => `${node?.name ?? ''}${path}`),
+    setSize,
+  }));
+}
+
+/** How another node's arguments differ from ours: a sentence for the logs of both, so it names both. undefined where they are the same. */
+export function layoutDifference(layout: ClusterLayout, node: string, facts: unknown): string | undefined {
+  const own = layoutInfo(layout);
+  const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;
+  const others = Array.isArray(facts) ? (facts as Partial<PoolFacts>[]) : [];
+  if (others.length !== own.length)
+    return `node ${node} was started with ${count(others.length, 'pool')}, ${us} with ${count(own.length, 'pool')}; start all nodes with the same arguments`;
+  for (const [index, pool] of own.entries()) {
+    const other = others[index];
+    const drives = Array.isArray(other?.drives) ? other.drives : [];
+    const which = own.length === 1 ? '' : ` for pool ${index + 1}`;
+    if (drives.length !== pool.drives.length)
+      return `node ${node} was started with ${count(drives.length, 'drive')}${which}, ${us} with ${count(pool.drives.length, 'drive')}; start all nodes with the same arguments`;
+    const position = pool.drives.findIndex((drive, slot) => drive !== drives[slot]);
+    if (position >= 0) {
+      return `node ${node} has ${String(drives[position])} as drive ${position + 1}${which}, ${us} has ${pool.drives[position] ?? ''}; start all nodes with the same arguments in the same order`;
+    }
+    if (other?.setSize !== pool.setSize) {
+      return (
+        `node ${node} uses erasure sets of ${String(other?.setSize)} drives${which}, ${us} uses ${pool.setSize}; ` +
+        'set MINIO_ERASURE_SET_DRIVE_COUNT to the same value on all nodes'
+      );
+    }
+  }
+  return undefined;
+}
+
+function count(number: number, noun: string): string {
+  return `${number} ${noun}${number === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,72 @@
+/** Where it is said what happened, and found out who wants to hear it. */
+import type { Clock, Tracer } from '../base/index.js';
+import { targetsOf, type NotificationRule } from '../bucket/index.js';
+import type { EventTargets } from './event-targets.js';
+import {
+  eventRecord,
+  type EventSource,
+  type EventRecord,
+  type BucketEvent,
+  type ObjectContent,
+  type ServerPlace,
+} from './record.js';
+
+interface EventDeskOptions {
+  readonly targets: Pick<EventTargets, 'names' | 'tell'>;
+  /** Of a bucket; none where it is gone. */
+  readonly rulesOf: (bucket: string) => Promise<readonly NotificationRule[]>;
+  readonly place: ServerPlace;
+  /** Carries events to who listens here. */
+  readonly tracer: Tracer;
+  /** Hears of the events of other nodes until the signal is aborted. */
+  readonly followOthers: (listener: (record: EventRecord) => void, signal: AbortSignal) => void;
+  /** Aborted when the server closes: who listens is sent away. */
+  readonly closing: AbortSignal;
+  readonly clock: Clock;
+}
+
+export class EventDispatcher {
+  constructor(private readonly options: EventDeskOptions) {}
+
+  /** Targets that rules of buckets may name: `primary:webhook`. */
+  get targets(): readonly string[] {
+    return this.options.targets.names;
+  }
+
+  /** Nobody could hear of anything: most servers have no targets. */
+  get isIdle(): boolean {
+    return this.targets.length === 0 && !this.#isFollowed;
+  }
+
+  get closing(): AbortSignal {
+    return this.options.closing;
+  }
+
+  /**
+   * Resolves when the event outlives this process.
+   *
+   * @param content what there is to say of an object that is there; asked for only where somebody hears it
+   */
+  async tell(happening: BucketEvent, cause: EventSource, content?: () => Promise<ObjectContent>): Promise<void> {
+    const { tracer, place, clock, rulesOf, targets } = this.options;
+    const { bucket, key, name } = happening;
+    const told = this.targets.length === 0 ? [] : targetsOf(await rulesOf(bucket), name, key);
+    if (told.length === 0 && !this.#isFollowed) return;
+    const nowMs = clock.now();
+    const record = eventRecord(happening, cause, place, nowMs, await content?.());
+    if (this.#isFollowed)
+      tracer.publish({ kind: 'event', name, startedMs: nowMs, durationMs: 0, path: `${bucket}/${key}`, record });
+    if (told.length > 0) await targets.tell(told, record);
+  }
+
+  /** Hears of the events of all nodes, as they happen, until the signal is aborted. */
+  follow(listener: (record: EventRecord) => void, signal: AbortSignal): void {
+    const stop = this.options.tracer.listen(['event'], ({ record }) => listener(record as EventRecord));
+    signal.addEventListener('abort', stop, { once: true });
+    this.options.followOthers(listener, signal);
+  }
+
+  get #isFollowed(): boolean {
+    return this.options.tracer.wants('event');
+  }
+}

@@ -1,0 +1,11 @@
+import { keyName } from './condition-keys.js';
+
+/**
+ * The values of a condition key, by its name without the namespace (`prefix` for `s3:prefix`). Called only for policies
+ * with conditions or variables.
+ */
+export type ConditionValues = (name: string) => readonly string[] | undefined;
+
+export function conditionValueOf(facts: ConditionValues, key: string): readonly string[] {
+  return facts(keyName(key)) ?? [];
+}

@@ -1,0 +1,36 @@
+/** What drives of a stopped server lack, as far as the others tell without a look at each object: changes that were noted, folders of buckets. */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { DriveView } from '../../operations/index.js';
+import { isBucketName } from '../../store/index.js';
+
+/** The drives of one set, each with what it lacks. */
+export async function withMissingObjects(drives: readonly DriveView[]): Promise<DriveView[]> {
+  const buckets = await Promise.all(
+    drives.map(async ({ path }) => new Set((await namesIn(path)).filter((name) => isBucketName(name)))),
+  );
+  const names = new Set(buckets.flatMap((own) => [...own]));
+  return Promise.all(
+    drives.map(async (drive, index): Promise<DriveView> => {
+      if (drive.state !== 'online') return drive;
+      const lost = [...names].find(
+        (name) =>
+          buckets[index]?.has(name) === false && buckets.filter((own) => own.has(name)).length >= drives.length / 2,
+      );
+      const notes = await Promise.all(
+        drives.map(({ path }) => namesIn(join(path, '.minio.sys/mts/missed', String(drive.slot)))),
+      );
+      const missedChanges = Math.max(...notes.map(({ length }) => length));
+      if (lost === undefined && missedChanges === 0) return drive;
+      const what = lost === undefined ? `${missedChanges} writes` : `the directory of bucket ${lost}`;
+      return {
+        ...drive,
+        missedChanges,
+        isHindered: true,
+        remark: `missing ${what}: healing starts when the server runs`,
+      };
+    }),
+  );
+}
+
+const namesIn = (folder: string): Promise<string[]> => readdir(folder).catch(() => []);

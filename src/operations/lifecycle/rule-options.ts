@@ -1,0 +1,92 @@
+/** A rule as flags ask for it: what they leave out stays as it is. */
+import { randomBytes } from 'node:crypto';
+import type { LifecycleRule } from '../../bucket/index.js';
+
+export interface RuleOptions {
+  readonly isEnabled?: boolean | undefined;
+  readonly prefix?: string | undefined;
+  /** `key=value&key2=value2` */
+  readonly tags?: string | undefined;
+  readonly sizeAbove?: number | undefined;
+  readonly sizeBelow?: number | undefined;
+  readonly expireDays?: number | undefined;
+  readonly expireDate?: Date | undefined;
+  readonly expireDeleteMarker?: boolean | undefined;
+  readonly expireAllVersions?: boolean | undefined;
+  readonly noncurrentDays?: number | undefined;
+  readonly noncurrentNewer?: number | undefined;
+  readonly transitionDays?: number | undefined;
+  readonly transitionTier?: string | undefined;
+  readonly noncurrentTransitionDays?: number | undefined;
+  readonly noncurrentTransitionTier?: string | undefined;
+}
+
+/** Ids of twenty letters and digits, as mc makes them. */
+export const newRule = (wishes: RuleOptions): LifecycleRule =>
+  changedRule(
+    {
+      id: [...randomBytes(20)].map((byte) => (byte % 32).toString(32)).join(''),
+      isEnabled: true,
+      filter: { tags: [] },
+      isOldForm: false,
+      transitions: [],
+      noncurrentTransitions: [],
+    },
+    wishes,
+  );
+
+export function changedRule(rule: LifecycleRule, wishes: RuleOptions): LifecycleRule {
+  const { filter, noncurrent } = rule;
+  const { prefix = filter.prefix, tags, sizeAbove = filter.sizeAbove, sizeBelow = filter.sizeBelow } = wishes;
+  const { noncurrentDays = noncurrent?.days, noncurrentNewer = noncurrent?.newerVersions } = wishes;
+  const isFiltered = tags !== undefined || sizeAbove !== undefined || sizeBelow !== undefined;
+  return {
+    ...rule,
+    isEnabled: wishes.isEnabled ?? rule.isEnabled,
+    isOldForm: rule.isOldForm && !isFiltered,
+    filter: {
+      prefix: prefix === '' ? undefined : prefix,
+      tags: tags === undefined ? filter.tags : tagsIn(tags),
+      sizeAbove: sizeAbove === 0 ? undefined : sizeAbove,
+      sizeBelow: sizeBelow === 0 ? undefined : sizeBelow,
+    },
+    expiration: expirationOf(rule.expiration, wishes),
+    noncurrent:
+      noncurrentDays === undefined && noncurrentNewer === undefined
+        ? undefined
+        : { days: noncurrentDays, newerVersions: noncurrentNewer },
+    transitions: transitionsOf(rule.transitions, wishes.transitionDays, wishes.transitionTier),
+    noncurrentTransitions: transitionsOf(
+      rule.noncurrentTransitions,
+      wishes.noncurrentTransitionDays,
+      wishes.noncurrentTransitionTier,
+    ),
+  };
+}
+
+/** Days, a date and delete markers exclude each other: the one that is asked for takes the place of the others. */
+function expirationOf(before: LifecycleRule['expiration'], wishes: RuleOptions): LifecycleRule['expiration'] {
+  const { expireDays: days, expireDate, expireDeleteMarker, expireAllVersions } = wishes;
+  const allVersions = (expireAllVersions ?? before?.allVersions) || undefined;
+  if (days === undefined && expireDate === undefined && expireDeleteMarker === undefined)
+    return before === undefined && allVersions === undefined ? undefined : { ...before, allVersions };
+  return { days, dateMs: expireDate?.getTime(), deleteMarker: expireDeleteMarker, allVersions };
+}
+
+function transitionsOf<T extends LifecycleRule['transitions'][number]>(
+  [first, ...others]: readonly T[],
+  days: number | undefined,
+  tier: string | undefined,
+): readonly (T | { readonly days: number | undefined; readonly tier: string })[] {
+  if (days === undefined && tier === undefined) return first === undefined ? [] : [first, ...others];
+  return [{ ...first, days: days ?? first?.days, tier: tier?.toUpperCase() ?? first?.tier ?? '' }, ...others];
+}
+
+const tagsIn = (text: string): LifecycleRule['filter']['tags'] =>
+  text
+    .split('&')
+    .filter((tag) => tag !== '')
+    .map((tag) => {
+      const [, key = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(tag) ?? [];
+      return [key, value];
+    });

@@ -1,0 +1,415 @@
+/**
+ * A request's whole life: id, signature, operation, handler, answer. Handlers give values back; only this file and
+ * `send.ts` touch the response.
+ */
+import { createHash } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { isStorageError, type Clock, type Log, type Random, type Tracer } from '../base/index.js';
+import type { EventName } from '../bucket/index.js';
+import type { CompressionRules, Kms } from '../content/index.js';
+import type { EventSource, EventDispatcher } from '../events/index.js';
+import type { Authority, PolicyListener, Requester } from '../iam/index.js';
+import { clientOf } from '../net/index.js';
+import type { ObjectStore } from '../store/index.js';
+import { AccessLog } from './access-log/access-log.js';
+import { Access, requirePermissions, neededFor, OWNER, type Permission } from './access/access.js';
+import { bucketCorsHeaders, corsHeaders, corsRulesOf, isPreflight, preflight } from './response/cors.js';
+import { errorResponse } from './response/error-response.js';
+import { publishEvent } from './response/events.js';
+import type { EventSubject, S3Context, S3Request, S3Response } from './handler.js';
+import { ClientDisconnected, send } from './response/send.js';
+import { S3Error, reasonsOf, toS3Error } from './errors.js';
+import { Exchange } from './exchange.js';
+import { readForm } from './form/reader.js';
+import { acceptForm, isForm } from './form/upload.js';
+import { handlers } from './handlers/index.js';
+import { postObject } from './handlers/post-object.js';
+import { checkBucketName, trimKey, checkKey } from './parameters/values.js';
+import { formParameters } from './parameters/write.js';
+import { payloadKind, RequestBody, type UploadBody } from './request/body.js';
+import { refuseRepeatedHeaders, restoreHoistedHeaders } from './request/headers.js';
+import { parseTarget, Query, type RequestTarget } from './request/query.js';
+import { header, type Identity, type MessageHead, type RawRequest } from './request/request.js';
+import { bucketOfHost } from './request/virtual-host.js';
+import { route } from './router.js';
+import { authenticate, isAnonymous, sessionToken } from './signature/auth.js';
+import { identityLookup, lookForSigner } from './signature/signer.js';
+import { SigningKeys } from './signature/sigv4/signing-key.js';
+import type { AuthContext, Verified } from './signature/sigv4/verify.js';
+import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
+import type { Traffic } from './traffic.js';
+
+interface S3HandlerOptions {
+  readonly store: ObjectStore;
+  readonly kms?: Kms | undefined;
+  /** Encrypts new objects also where nobody asks for it: MINIO_KMS_AUTO_ENCRYPTION. */
+  readonly encryptsAll?: boolean | undefined;
+  /** Which new objects are compressed, as it counts now. Default: none. */
+  readonly compression?: (() => CompressionRules | undefined) | undefined;
+  /** Whom handlers tell what happened. Default: nobody. */
+  readonly events?: EventDispatcher | undefined;
+  /** Tells who asks, and what he may do. */
+  readonly authority: Authority;
+  readonly onPolicy?: PolicyListener | undefined;
+  /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
+  readonly region: string;
+  /** Hosts below these are buckets: MINIO_DOMAIN. */
+  readonly domains?: readonly string[] | undefined;
+  /** The web console has the same origin as objects that a browser shows: what runs in those must not have it. */
+  readonly isBesideConsole?: boolean | undefined;
+  /** Origins whose pages may read answers, with `*` for any letters: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
+  readonly origins?: (() => readonly string[]) | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  /** The Server header, e.g. `mts/0.1.0`. */
+  readonly serverName: string;
+  /** Counts what is served. */
+  readonly traffic: Traffic;
+  /** Hears of every request while somebody listens. */
+  readonly tracer: Tracer;
+  /** Is given what there is to do when all requests are answered and the store is still open. */
+  readonly defer: (close: () => Promise<void>) => void;
+}
+
+/**
+ * The S3 door. Listen with it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` is told to
+ * go on only when its signature was found good and its body is wanted.
+ */
+export function createS3Handler(
+  options: S3HandlerOptions,
+): (message: IncomingMessage, response: ServerResponse) => void {
+  const door = new Door(options);
+  return (message, response) => void door.answer(message, response);
+}
+
+/** A page from a bucket may do what it does elsewhere, but for its origin. */
+const WITHOUT_ORIGIN =
+  'sandbox allow-downloads allow-forms allow-modals allow-popups allow-popups-to-escape-sandbox allow-presentation allow-scripts allow-top-navigation-by-user-activation';
+
+/**
+ * What is left of a refused upload is read up to this much, so that the client sees the answer and not a reset connection: many
+ * listen only after the last byte. Clients send parts of 5 to 16 MiB.
+ */
+const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
+const DRAIN_MS_MAX = 5000;
+
+const NO_TARGET: RequestTarget = {
+  rawPath: '/',
+  rawQuery: '',
+  hostBucket: '',
+  bucket: '',
+  key: '',
+  query: Query.EMPTY,
+};
+
+class Door {
+  readonly #options: S3HandlerOptions;
+  readonly #context: S3Context;
+  readonly #keys = new SigningKeys();
+  readonly #access: Access;
+  readonly #accessLog: AccessLog;
+  readonly #hostId: string;
+  readonly #idPrefix: string;
+  #requestCount = 0;
+
+  constructor(options: S3HandlerOptions) {
+    this.#options = options;
+    const { store, kms, encryptsAll = false, compression = () => undefined, events, clock, region } = options;
+    this.#context = { store, kms, encryptsAll, compression, events, clock, region, onPolicy: options.onPolicy };
+    this.#access = new Access(options.authority, options.store, options.clock);
+    this.#accessLog = new AccessLog(this.#context, options);
+    options.defer(() => this.#accessLog.close());
+    this.#hostId = createHash('sha256').update(options.random.bytes(16)).digest('hex');
+    this.#idPrefix = Buffer.from(options.random.bytes(4)).toString('hex').toUpperCase();
+  }
+
+  /** Never rejects. */
+  async answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { clock, traffic, tracer } = this.#options;
+    const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs());
+    // An error of the connection is seen where it matters: by the body's reader or by the writer.
+    message.on('error', ignore);
+    response.on('error', ignore);
+    let request: RawRequest = { message, method: message.method ?? '', target: NO_TARGET };
+    try {
+      if (message.method === 'OPTIONS' && !isPreflight(message)) {
+        if (message.url !== '/' && message.url !== '*')
+          throw new S3Error(
+            'BadRequest',
+            'A CORS preflight (OPTIONS) request requires the Origin and Access-Control-Request-Method headers.',
+          );
+        // A balancer looks whether somebody answers.
+        await this.#send(exchange, { status: 200 });
+        return;
+      }
+      request = {
+        ...request,
+        target: parseTarget(message.url ?? '/', bucketOfHost(message.headers.host, this.#options.domains ?? [])),
+      };
+      if (message.headers.origin !== undefined)
+        exchange.corsRules = await corsRulesOf(this.#context.store, request.target.bucket);
+      const answer = isPreflight(message)
+        ? preflight(message, exchange.corsRules)
+        : await this.#handle(request, exchange);
+      await this.#send(exchange, answer);
+    } catch (error) {
+      await this.#fail(request, exchange, error);
+    } finally {
+      exchange.end(request.target, clock, traffic, tracer);
+      this.#accessLog.note(exchange, request.target);
+    }
+  }
+
+  #handle(raw: RawRequest, exchange: Exchange): Promise<S3Response> | S3Response {
+    const { target } = raw;
+    const { message, response } = exchange;
+    refuseRepeatedHeaders(raw);
+    if (isForm(raw)) return this.#receiveForm(raw, exchange);
+    if (isStsRequest(raw)) return this.#receiveSts(raw, exchange);
+    let verified: Verified | undefined;
+    try {
+      verified = isAnonymous(raw) ? undefined : authenticate(raw, this.#authContext());
+    } catch (error) {
+      return lookForSigner(error, this.#options.authority).then(() => this.#handle(raw, exchange));
+    }
+    restoreHoistedHeaders(raw);
+    const operation = route(raw.method, target, message.headers);
+    exchange.begin(operation, this.#options.traffic);
+    if (target.bucket !== '') checkBucketName(target.bucket);
+    const who = this.#requesterOf(raw, verified?.identity);
+    exchange.requester = who;
+    const permission = this.#access.of(raw, operation, who);
+    const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
+    const body = new RequestBody(message, response, payload);
+    const request = new DoorRequest(raw, body, permission, response, this.#teller(raw, who, exchange));
+    const answer =
+      permission === OWNER
+        ? handlers[operation](this.#context, request)
+        : requirePermissions(permission, neededFor(raw, operation)).then(() =>
+            handlers[operation](this.#context, request),
+          );
+    return answer instanceof Promise ? answer.catch((error: unknown) => this.#explain(error, target.bucket)) : answer;
+  }
+
+  /** `identity` is undefined for a request that nobody signed. */
+  #requesterOf(raw: RawRequest, identity: Identity | undefined): Requester | undefined {
+    const token = sessionToken(raw);
+    if (identity !== undefined) return this.#options.authority.requester(identity.accessKey, token);
+    if (raw.target.bucket === '' || token !== '') throw new S3Error('AccessDenied');
+    return undefined;
+  }
+
+  #teller({ target }: RawRequest, who: Requester | undefined, exchange: Exchange): Teller | undefined {
+    const context = this.#context;
+    const { events } = context;
+    if (events === undefined || events.isIdle) return undefined;
+    const { message, requestId } = exchange;
+    const cause: EventSource = {
+      principal: who?.user ?? '',
+      address: clientOf(message).reportedAddress,
+      userAgent: message.headers['user-agent'] ?? '',
+      range: message.headers.range,
+      requestId,
+      hostId: this.#hostId,
+    };
+    return (name, about) => publishEvent(context, events, { bucket: target.bucket, name, about }, cause);
+  }
+
+  async #receiveSts(raw: RawRequest, { message, response }: Exchange): Promise<S3Response> {
+    const body = await new RequestBody(message, response, { kind: 'unsigned' }).readAll(STS_BODY_BYTES_MAX);
+    return handleSts(raw, body, this.#authContext(), this.#options);
+  }
+
+  /** Who sends a form stands in its fields: they are read first. */
+  async #receiveForm(raw: RawRequest, exchange: Exchange): Promise<S3Response> {
+    const { message, response } = exchange;
+    checkBucketName(raw.target.bucket);
+    const form = await readForm(
+      new RequestBody(message, response, { kind: 'unsigned' }),
+      header(raw, 'content-type') ?? '',
+    );
+    try {
+      const upload = await acceptForm(raw, form, this.#authContext());
+      exchange.begin('PostObject', this.#options.traffic);
+      const who = this.#requesterOf(upload.raw, upload.identity);
+      exchange.requester = who;
+      const permission = this.#access.of(upload.raw, 'PostObject', who);
+      await requirePermissions(permission, neededFor(upload.raw, 'PostObject'));
+      const teller = this.#teller(upload.raw, who, exchange);
+      const request = new DoorRequest(upload.raw, upload.body, permission, response, teller);
+      checkKey(request.key);
+      return await postObject(this.#context, request, formParameters(request));
+    } catch (error) {
+      return await this.#explain(error, raw.target.bucket);
+    } finally {
+      await form.close();
+    }
+  }
+
+  /** The store looks for objects without looking at their bucket first: where nothing was found, it may be the bucket that is missing. */
+  async #explain(error: unknown, bucket: string): Promise<never> {
+    if (isStorageError(error, 'object-not-found', 'version-not-found', 'upload-not-found', 'read-quorum')) {
+      const name = error.bucket ?? bucket;
+      // A list of all buckets, and what servers keep for themselves, are in no bucket of a client's.
+      if (name === '' || name.startsWith('.')) throw error;
+      await this.#context.store.bucketSettings(name).catch((settingsError: unknown) => {
+        throw isStorageError(settingsError, 'bucket-not-found') ? settingsError : error;
+      });
+    }
+    throw error;
+  }
+
+  #authContext(): AuthContext {
+    const { clock, region, authority } = this.#options;
+    return { nowMs: clock.now(), region, keys: this.#keys, lookup: identityLookup(authority) };
+  }
+
+  async #fail(request: RawRequest, exchange: Exchange, error: unknown): Promise<void> {
+    exchange.error = error;
+    if (error instanceof ClientDisconnected) return;
+    const { response, requestId } = exchange;
+    const s3Error = toS3Error(error);
+    exchange.error = s3Error;
+    const { bucket, key, rawPath } = request.target;
+    if (s3Error.status >= 500 && s3Error.status !== 501) {
+      const { cause: error } = s3Error;
+      // What can happen says itself what it is; of the rest it matters where it came from.
+      const cause =
+        error instanceof Error ? (s3Error.code !== 'InternalError' && reasonsOf(error)) || error.stack : error;
+      this.#options.log.error(`${request.method} ${rawPath} failed: ${s3Error.code}`, {
+        requestId,
+        bucket,
+        key,
+        cause,
+      });
+    }
+    if (response.headersSent || response.destroyed) {
+      // The status is gone: only a broken connection tells the client that the body is not whole.
+      response.destroy();
+      return;
+    }
+    const context = { method: request.method, bucket, key, resource: rawPath, requestId, hostId: this.#hostId };
+    try {
+      await this.#send(exchange, errorResponse(s3Error, context));
+    } catch (failure) {
+      if (!(failure instanceof ClientDisconnected))
+        this.#options.log.error('sending an error response failed', { requestId, cause: failure });
+      response.destroy();
+    }
+  }
+
+  async #send(exchange: Exchange, answer: S3Response): Promise<void> {
+    const { message, response, requestId } = exchange;
+    const headers: Record<string, string> = {
+      Server: this.#options.serverName,
+      'x-amz-request-id': requestId,
+      'x-amz-id-2': this.#hostId,
+      Vary: 'Origin',
+      'X-Content-Type-Options': 'nosniff',
+      ...answer.headers,
+    };
+    if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
+    else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
+    // No browser opens a page with a signature in its headers; its viewer of PDF files, which have no origin, works in no sandbox.
+    if (
+      this.#options.isBesideConsole === true &&
+      message.headers.authorization === undefined &&
+      headers['Content-Type'] !== 'application/pdf'
+    )
+      headers['Content-Security-Policy'] = WITHOUT_ORIGIN;
+    const hasUnread = hasUnreadBody(message);
+    if (hasUnread) headers['Connection'] = 'close';
+    const { clock } = this.#options;
+    const sent = await send(response, answer, headers, { isLast: !hasUnread, monotonicMs: () => clock.monotonicMs() });
+    exchange.answered(answer, headers, sent);
+    if (!hasUnread) return;
+    await drain(message);
+    response.end();
+  }
+
+  #nextId(): string {
+    this.#requestCount = (this.#requestCount + 1) % 0x1_0000_0000;
+    return this.#idPrefix + this.#requestCount.toString(16).toUpperCase().padStart(8, '0');
+  }
+}
+
+type Teller = (name: EventName, about: EventSubject) => Promise<void>;
+
+/** A request as handlers see it, and those who read its parameters. Its signal exists only once somebody asks for it. */
+class DoorRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
+  readonly message: MessageHead;
+  readonly method: string;
+  readonly target: RequestTarget;
+  readonly bucket: string;
+  readonly key: string;
+  #abort: AbortController | undefined;
+
+  constructor(
+    raw: RawRequest,
+    readonly body: B,
+    readonly permission: Permission,
+    readonly response: ServerResponse,
+    private readonly teller: Teller | undefined,
+  ) {
+    this.message = raw.message;
+    this.method = raw.method;
+    this.target = raw.target;
+    this.bucket = raw.target.bucket;
+    this.key = trimKey(raw.target.key);
+  }
+
+  tell(name: EventName, about: EventSubject): Promise<void> | undefined {
+    return this.teller?.(name, about);
+  }
+
+  get signal(): AbortSignal {
+    if (!this.#abort) {
+      const abort = new AbortController();
+      this.#abort = abort;
+      const onClose = (): void => {
+        if (!this.response.writableFinished) abort.abort(new S3Error('IncompleteBody', 'The client disconnected.'));
+      };
+      if (this.response.destroyed) onClose();
+      else this.response.once('close', onClose);
+    }
+    return this.#abort.signal;
+  }
+}
+
+function ignore(): void {
+  // Heard so that it does not end the process.
+}
+
+function hasUnreadBody(message: IncomingMessage): boolean {
+  if (message.complete || message.readableEnded) return false;
+  const length = message.headers['content-length'];
+  return (length !== undefined && length !== '0') || message.headers['transfer-encoding'] !== undefined;
+}
+
+/** Reads on, throwing away, until the body ends, the client hangs up, or a limit is reached. */
+function drain(message: IncomingMessage): Promise<void> {
+  // A client that still waits for "100 Continue" sends nothing.
+  if (message.headers.expect !== undefined && message.readableFlowing === null) return Promise.resolve();
+  return new Promise((resolve) => {
+    let drained = 0;
+    const timer = setTimeout(done, DRAIN_MS_MAX);
+    function done(): void {
+      clearTimeout(timer);
+      message.off('data', onData);
+      message.off('end', done);
+      message.off('close', done);
+      resolve();
+    }
+    function onData(chunk: Buffer): void {
+      drained += chunk.length;
+      if (drained > DRAIN_BYTES_MAX) done();
+    }
+    // A reader that the store never asked for the body would pause the socket as soon as it has enough.
+    message.removeAllListeners('data');
+    message.on('data', onData);
+    message.on('end', done);
+    message.on('close', done);
+    message.resume();
+  });
+}

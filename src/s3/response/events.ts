@@ -1,0 +1,30 @@
+/** What a request did, for those who want to hear of it. */
+import type { EventName } from '../../bucket/index.js';
+import { clientSize } from '../../content/index.js';
+import type { EventSource, EventDispatcher, ObjectContent } from '../../events/index.js';
+import { NULL_VERSION_ID } from '../../format/index.js';
+import type { ObjectInfo } from '../../store/index.js';
+import type { EventSubject, S3Context } from '../handler.js';
+import { etagOf, TAGGING_KEY } from '../parameters/metadata.js';
+import { listed } from './presented.js';
+
+export function publishEvent(
+  context: S3Context,
+  desk: EventDispatcher,
+  { bucket, name, about }: { readonly bucket: string; readonly name: EventName; readonly about: EventSubject },
+  cause: EventSource,
+): Promise<void> {
+  const { key, versionId } = about;
+  const happening = { name, bucket, key, versionId: versionId === NULL_VERSION_ID ? undefined : versionId };
+  if (!('kind' in about)) return desk.tell(happening, cause);
+  return desk.tell({ ...happening, modTimeNs: about.modTimeNs }, cause, () => contentOf(context, bucket, about));
+}
+
+/** Kept with the metadata that its client gave. */
+const UNTOLD: ReadonlySet<string> = new Set(['etag', TAGGING_KEY.toLowerCase()]);
+
+async function contentOf(context: S3Context, bucket: string, info: ObjectInfo): Promise<ObjectContent> {
+  const seen = await listed(context, bucket, info);
+  const metadata = new Map([...info.metaUser].filter(([name]) => !UNTOLD.has(name.toLowerCase())));
+  return { size: clientSize(info), etag: etagOf(seen), metadata };
+}

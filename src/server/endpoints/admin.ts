@@ -1,0 +1,149 @@
+/** The admin door of a server, and what it can do to the server. */
+import type { Clock, Random, Tracer } from '../../base/index.js';
+import {
+  clusterDeadLetters,
+  createAdminHandler,
+  HealSequences,
+  localReport,
+  peerNodes,
+  serveAdmin,
+  soleNode,
+  type AdminHandler,
+  type AdminContext,
+  type RecentLog,
+  type NodeReport,
+  type Nodes,
+  type WorkerReport,
+} from '../../admin/index.js';
+import { allSets, type Locker, type OpenedDeployment } from '../../cluster/index.js';
+import type { Kms } from '../../content/index.js';
+import type { EventTargets, LogTargets } from '../../events/index.js';
+import type { Authority, Changes } from '../../iam/index.js';
+import type { Peer, PeerService } from '../../net/index.js';
+import type { Traffic } from '../../s3/index.js';
+import type { Store } from '../../store/index.js';
+import type { SettingsDocument } from '../node/settings-document.js';
+import type { SystemDocuments } from '../node/system-documents.js';
+import { standingWarnings } from '../upkeep/unsupported.js';
+import type { FreezeGate } from './gate.js';
+
+interface AdminOptions {
+  /** `host:port` of this server. */
+  readonly endpoint: string;
+  readonly opened: OpenedDeployment;
+  readonly store: Store;
+  readonly kms: Kms | undefined;
+  readonly targets: EventTargets;
+  readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
+  readonly locker: Locker;
+  readonly authority: Authority;
+  readonly changes: Changes;
+  readonly adoptRoot: AdminContext['adoptRoot'];
+  readonly documents: SystemDocuments;
+  readonly settings: SettingsDocument;
+  readonly authorities: readonly string[];
+  readonly region: string;
+  readonly version: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: RecentLog;
+  readonly tracer: Tracer;
+  readonly traffic: Traffic;
+  readonly workers: () => Promise<readonly WorkerReport[]>;
+  readonly gate: FreezeGate;
+  /** undefined where this server is alone. */
+  readonly cluster?: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
+  readonly onRestart: () => void;
+  readonly onStop: () => void;
+}
+
+export interface OpenAdmin {
+  readonly handler: AdminHandler;
+  readonly nodes: Nodes;
+  /** Aborted when streams end. */
+  readonly closing: AbortSignal;
+  /** Ends streams, so that their connections do not hold up the listener's closing. */
+  endStreams(): void;
+  /** Stops heals that clients started. */
+  close(): Promise<void>;
+}
+
+export function openAdmin(options: AdminOptions): OpenAdmin {
+  const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
+  const startedMs = clock.now();
+  const facts = {
+    endpoint,
+    version,
+    startedMs,
+    clock,
+    environment,
+    statuses: () => opened.statuses(),
+    traffic: options.traffic,
+    kms: options.kms,
+    eventTargets: options.targets,
+    recordTargets: options.records,
+    workers: options.workers,
+    healing: store.healing,
+  };
+  const report = (): Promise<NodeReport> => localReport(facts);
+  const { healing } = store;
+  // A drive that is alone has no others that it could be healed from.
+  const sequences = allSets(opened.deployment).some((set) => set.size > 1)
+    ? new HealSequences({ healing, clock, random, log })
+    : undefined;
+  const closing = new AbortController();
+  const service = {
+    restart: options.onRestart,
+    stop: options.onStop,
+    freeze: () => gate.shut(),
+    unfreeze: () => gate.open(),
+  };
+  const { cluster } = options;
+  if (cluster !== undefined) serveAdmin({ service: cluster.service, report, control: service, sequences, tracer, log });
+  const nodes =
+    cluster === undefined
+      ? soleNode(endpoint, report)
+      : peerNodes({ self: endpoint, report, peers: cluster.peers, statuses: facts.statuses, now: () => clock.now() });
+  const handler = createAdminHandler({
+    room: {
+      nodes,
+      deployment: opened.deployment,
+      locker: options.locker,
+      store,
+      kms: options.kms,
+      events: { targets: options.targets.names },
+      deadLetters: clusterDeadLetters(endpoint, cluster, () => [
+        ...options.targets.deadLetterSources,
+        ...options.records.deadLetterSources,
+      ]),
+      healing,
+      authority: options.authority,
+      changes: options.changes,
+      adoptRoot: options.adoptRoot,
+      warnings: () => standingWarnings(options.documents, opened.deployment.id),
+      settings: options.settings,
+      environment,
+      authorities: options.authorities,
+      sequences,
+      statuses: () => opened.statuses(),
+      service,
+      log,
+      tracer,
+      clock,
+      random,
+      version,
+      region,
+    },
+    arePublicMetrics: environment['MINIO_PROMETHEUS_AUTH_TYPE'] === 'public',
+    serverName: `mts/${version}`,
+    closing: closing.signal,
+  });
+  return {
+    handler,
+    nodes,
+    closing: closing.signal,
+    endStreams: () => closing.abort(new Error('the server is shutting down')),
+    close: async () => sequences?.close(),
+  };
+}

@@ -1,0 +1,64 @@
+/** The web console: at the server's own address, or at one that it has for itself. */
+import type { Clock, Log, Random } from '../../base/index.js';
+import type { Authority, Changes } from '../../iam/index.js';
+import { listen, parseListenAddress, type Certificate, type RequestHandler } from '../../net/index.js';
+import { ConsoleHandler, type PublicUrls } from '../../web/index.js';
+import type { Closing } from '../closing.js';
+import { VERSION } from '../version.js';
+import type { OpenAdmin } from './admin.js';
+
+export interface ConsoleSettings extends PublicUrls {
+  /** MINIO_CONSOLE_ADDRESS; empty where it is that of the server. */
+  readonly address: string;
+  readonly certificate: Certificate | undefined;
+  readonly trustedProxies: readonly string[] | undefined;
+  readonly region: string;
+  readonly s3: RequestHandler;
+  readonly s3Port: number;
+  readonly admin: OpenAdmin;
+  readonly authority: Authority;
+  readonly changes: Changes;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+interface OpenConsole {
+  /** What browsers get at the server's own address. */
+  readonly answer: RequestHandler;
+  readonly port: number;
+  setCertificate(certificate: Certificate): void;
+}
+
+/** How long requests in flight may take when the server closes. */
+const CLOSE_MS = 1000;
+
+/** Throws a UsageError where its address cannot be had. */
+export async function openConsole(settings: ConsoleSettings, services: Closing): Promise<OpenConsole> {
+  const { address, certificate, trustedProxies, admin, s3Port } = settings;
+  const isSecure = certificate !== undefined;
+  const door = new ConsoleHandler({
+    ...settings,
+    admin: (message, response) => admin.handler(message, response, { isUnsealed: true }),
+    version: VERSION,
+    isSecure,
+    ...(address === '' && { s3Port: undefined }),
+  });
+  if (address === '') return { answer: door.answer, port: s3Port, setCertificate: () => undefined };
+  const listener = await listen({
+    address: parseListenAddress(address),
+    certificate,
+    trustedProxies,
+    handler: door.answer,
+  });
+  services.defer(() => listener.close(CLOSE_MS));
+  return {
+    answer: ({ headers }, response) => {
+      const host = (headers.host ?? '').replace(/(:\d+)?$/, `:${listener.port}`);
+      const location = settings.consoleUrl?.href ?? `${listener.scheme}://${host}/`;
+      response.writeHead(307, { Location: location, 'Content-Length': '0' }).end();
+    },
+    port: listener.port,
+    setCertificate: (renewed) => listener.setCertificate(renewed),
+  };
+}

@@ -1,0 +1,32 @@
+/** Where S3 requests wait while the service is frozen. */
+export class FreezeGate {
+  #waiting: (() => void)[] | undefined;
+  #tell: (isShut: boolean) => void = () => undefined;
+
+  get isOpen(): boolean {
+    return this.#waiting === undefined;
+  }
+
+  /** Tells somebody whenever it is shut or opened. */
+  onChange(tell: (isShut: boolean) => void): void {
+    this.#tell = tell;
+  }
+
+  shut(): void {
+    this.#waiting ??= [];
+    this.#tell(true);
+  }
+
+  open(): void {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = undefined;
+    for (const go of waiting) go();
+    this.#tell(false);
+  }
+
+  /** Calls back when the gate is open. */
+  pass(go: () => void): void {
+    if (this.#waiting === undefined) go();
+    else this.#waiting.push(go);
+  }
+}

@@ -1,0 +1,58 @@
+/** Who answers a request that comes to the node's own process: health probes at once, the others when the server has started. */
+import { isAdminPath } from '../../admin/index.js';
+import type { Deployment } from '../../cluster/index.js';
+import type { Listener, RequestHandler } from '../../net/index.js';
+import { isForConsole } from '../../web/index.js';
+import type { OpenAdmin } from './admin.js';
+import { FreezeGate } from './gate.js';
+import { handleHealth, type HealthOptions } from './health.js';
+import { StartupHandler } from './starting.js';
+
+interface Doors {
+  /** What health probes ask about. */
+  readonly deployment: Deployment;
+  /** True while nobody has chosen a storage class. */
+  readonly hasDefaultClasses: () => boolean;
+  readonly s3: RequestHandler;
+  readonly admin: OpenAdmin;
+  /** undefined where browsers get none. */
+  readonly web: RequestHandler | undefined;
+}
+
+export class RequestRouter {
+  /** Shut by operators who freeze the service. */
+  readonly gate = new FreezeGate();
+  readonly #starting = new StartupHandler();
+  #health: HealthOptions = { deployment: undefined, hasDefaultClasses: () => true };
+  #admin: OpenAdmin | undefined;
+  #listener: Listener | undefined;
+
+  readonly answer: RequestHandler = (request, response) => {
+    if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
+  };
+
+  open({ deployment, hasDefaultClasses, s3, admin, web }: Doors): void {
+    const { gate } = this;
+    this.#health = { deployment, hasDefaultClasses };
+    this.#admin = admin;
+    this.#starting.open((request, response) => {
+      if (isAdminPath(request.url ?? '')) admin.handler(request, response);
+      else if (web !== undefined && isForConsole(request)) web(request, response);
+      else if (gate.isOpen) s3(request, response);
+      else gate.pass(() => s3(request, response));
+    });
+  }
+
+  /** Where its requests come from. */
+  follow(listener: Listener): void {
+    this.#listener = listener;
+  }
+
+  /** Finishes requests in flight, for at most `limitMs`. Repeating it with a shorter limit hurries it. */
+  async close(limitMs: number): Promise<void> {
+    this.#starting.giveUp();
+    this.#admin?.endStreams();
+    this.gate.open();
+    await this.#listener?.close(limitMs);
+  }
+}

@@ -1,0 +1,67 @@
+/** The S3 door, the same in the node's process and in its request workers. */
+import type { Clock, Log, Random, Tracer } from '../../base/index.js';
+import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
+import type { EventDispatcher } from '../../events/index.js';
+import { sourceIpWarning, type Authority } from '../../iam/index.js';
+import type { RequestHandler } from '../../net/index.js';
+import { createS3Handler, type Traffic } from '../../s3/index.js';
+import type { Store } from '../../store/index.js';
+import type { IdentitySettings } from '../node/identities.js';
+import type { ServedSettings } from '../node/served-settings.js';
+import { compressionIn, originsIn, regionIn } from '../settings/index.js';
+import { SERVER_NAME } from '../version.js';
+
+export interface S3Settings extends IdentitySettings {
+  /** New objects, also where nobody asks for it. */
+  readonly encryptsAll: boolean;
+  /** Their subdomains are buckets. */
+  readonly domains: readonly string[];
+  readonly hasConsole: boolean;
+  /** The console has no port of its own. */
+  readonly isBesideConsole: boolean;
+}
+
+interface Tools {
+  readonly served: ServedSettings;
+  readonly store: Store;
+  readonly kms: Kms | undefined;
+  readonly authority: Authority;
+  readonly events: EventDispatcher;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly tracer: Tracer;
+  readonly traffic: Traffic;
+  readonly defer: (close: () => Promise<void>) => void;
+}
+
+export function openS3(
+  { encryptsAll, domains, isBesideConsole, trustedProxies }: S3Settings,
+  { served, ...tools }: Tools,
+): RequestHandler {
+  let compression: CompressionRules | undefined;
+  served.follow((latest) => {
+    const wasEnabled = compression !== undefined;
+    compression = compressionIn(latest);
+    if (compression !== undefined && !wasEnabled) void warnWithoutCompressor(tools.log);
+  });
+  return createS3Handler({
+    region: regionIn(served.atStart),
+    encryptsAll,
+    compression: () => compression,
+    domains,
+    origins: () => originsIn(served.latest),
+    isBesideConsole,
+    onPolicy: trustedProxies === undefined ? sourceIpWarning(tools.log) : undefined,
+    serverName: SERVER_NAME,
+    ...tools,
+  });
+}
+
+async function warnWithoutCompressor(log: Log): Promise<void> {
+  if ((await loadSnappy()) !== undefined) return;
+  log.warn(
+    'compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed; ' +
+      'reinstall mts without --omit=optional',
+  );
+}

@@ -1,0 +1,114 @@
+/** What the drives of a MinIO ask for and mts does not do, said once when the server is up. */
+import type { Log } from '../../base/index.js';
+import { notificationRules, UNSUPPORTED_RULES, unsupportedRules, type BucketSettings } from '../../bucket/index.js';
+import type { PolicyListener } from '../../iam/index.js';
+import { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from '../../format/index.js';
+import type { Store } from '../../store/index.js';
+import type { SystemDocuments } from '../node/system-documents.js';
+import { SETTINGS_PATH } from '../node/settings-document.js';
+import { TIERS_PATH } from '../node/tiers.js';
+import { unsupportedSettings } from './stored-settings.js';
+
+/** Buckets that a line for people names. */
+const NAMED_MAX = 5;
+/** Buckets whose settings are read at once. */
+const READ_AT_ONCE = 16;
+
+/** Lists that stand for what is kept beside buckets. */
+const KEPT = [
+  [
+    TIERS_PATH,
+    'tiers: objects are not transitioned, and the remote data of deleted objects remains until MinIO serves the ' +
+      'drives',
+  ],
+] as const;
+
+const UNHEARD = 'bucket notifications for targets that are not configured: the events are not delivered';
+
+type Asked = Pick<Store, 'listBuckets' | 'bucketSettings'>;
+
+interface UnservedOptions {
+  readonly isWhole: boolean;
+  readonly targets: { readonly names: readonly string[] };
+  readonly onPolicy?: PolicyListener | undefined;
+  readonly deployment: { readonly id: string };
+}
+
+/** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
+export async function logUnsupportedRules(
+  store: Asked,
+  documents: SystemDocuments,
+  log: Log,
+  { isWhole, targets, onPolicy, deployment }: UnservedOptions,
+): Promise<void> {
+  try {
+    for (const warning of await standingWarnings(documents, deployment.id)) log.warn(warning);
+    const asking = await bucketsByRule(store, targets.names, onPolicy);
+    for (const meaning of [...UNSUPPORTED_RULES.map((rule) => rule.meaning), UNHEARD]) {
+      const buckets = asking.get(meaning) ?? [];
+      if (buckets.length === 0) continue;
+      const named = isWhole ? buckets : buckets.slice(0, NAMED_MAX);
+      const more = buckets.length - named.length;
+      log.warn(
+        `not supported: ${meaning}. Buckets: ` +
+          `${named.join(', ')}${more > 0 ? ` and ${more} more (--json lists all)` : ''}`,
+      );
+    }
+    for (const [prefix, meaning] of KEPT) {
+      if (await hasAny(documents, prefix)) log.warn(`not supported: the drives have ${meaning}`);
+    }
+    for (const sentence of await settingsOf(documents))
+      log.warn(`configured on the drives but not supported: ${sentence}`);
+  } catch (error) {
+    log.warn('checking the drives for unsupported features failed', {
+      reason: error instanceof Error ? error.message : String(error),
+    });
+  }
+}
+
+/** Warnings that stay true for as long as the server runs, for its log and for `mts cluster status`. Throws read-quorum. */
+export async function standingWarnings(documents: SystemDocuments, deploymentId: string): Promise<string[]> {
+  const document = await documents.read(SITE_REPLICATION_PATH);
+  const peerSites = document && decodePeerSites(document, deploymentId);
+  return peerSites === undefined ? [] : [siteReplicationWarning(peerSites)];
+}
+
+async function settingsOf(documents: SystemDocuments): Promise<readonly string[]> {
+  const document = await documents.read(SETTINGS_PATH);
+  if (document !== undefined) return unsupportedSettings(document);
+  return (await hasAny(documents, SETTINGS_PATH))
+    ? [
+        'settings that are encrypted with another key and could not be checked: start with the credentials that ' +
+          'MinIO used',
+      ]
+    : [];
+}
+
+async function hasAny(documents: SystemDocuments, prefix: string): Promise<boolean> {
+  for await (const _ of documents.list(prefix)) return true;
+  return false;
+}
+
+async function bucketsByRule(
+  store: Asked,
+  targets: readonly string[],
+  onPolicy: PolicyListener | undefined,
+): Promise<Map<string, string[]>> {
+  const asking = new Map<string, string[]>();
+  const names = (await store.listBuckets()).map(({ name }) => name);
+  for (let at = 0; at < names.length; at += READ_AT_ONCE) {
+    const some = names.slice(at, at + READ_AT_ONCE);
+    const settings = await Promise.all(some.map((name) => store.bucketSettings(name).catch(() => undefined)));
+    for (const [index, name] of some.entries()) {
+      onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'));
+      for (const meaning of missedIn(settings[index] ?? { documents: new Map() }, targets))
+        asking.set(meaning, [...(asking.get(meaning) ?? []), name]);
+    }
+  }
+  return asking;
+}
+
+function missedIn(settings: Pick<BucketSettings, 'documents'>, targets: readonly string[]): readonly string[] {
+  const isUnheard = notificationRules(settings).some(({ target }) => !targets.includes(target));
+  return [...unsupportedRules(settings).map(({ meaning }) => meaning), ...(isUnheard ? [UNHEARD] : [])];
+}

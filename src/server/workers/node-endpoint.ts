@@ -1,0 +1,71 @@
+/**
+ * Where request workers find their node's process: a socket in a folder that only this user can enter. What comes is a worker's own
+ * connection, with the calls that nodes make of each other; a request for the node itself; or the connection of another node, which a
+ * worker passes on.
+ */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { createServer, type Server } from 'node:http';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import type { Clock, Log } from '../../base/index.js';
+import { LOCAL_CHANNEL, PeerServer, type RequestHandler } from '../../net/index.js';
+import type { NodeAddress } from './messages.js';
+import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
+
+/** How workers name it. */
+export const NODE_NAME = 'node';
+
+interface NodeDoorOptions {
+  /** For requests that no worker answers. */
+  readonly handler: RequestHandler;
+  /** For other nodes; undefined where this one is alone. */
+  readonly peers: PeerServer | undefined;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export class NodeEndpoint {
+  /** What workers may call. */
+  readonly service: PeerServer;
+  readonly #server: Server;
+
+  private constructor(
+    readonly address: NodeAddress,
+    { handler, peers, clock, log }: NodeDoorOptions,
+  ) {
+    this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
+    // Workers have held clients to their limits.
+    this.#server = createServer(
+      { requestTimeout: 0, headersTimeout: 0, maxHeaderSize: 64 * 1024 },
+      (request, response) => {
+        acceptRelayed(request);
+        handler(request, response);
+      },
+    );
+    this.#server.on('upgrade', (request, socket, early) => {
+      const channel = request.headers[CHANNEL_HEADER];
+      if (channel === undefined) this.service.upgrade(request, socket, early, LOCAL_CHANNEL);
+      else if (peers === undefined) socket.destroy();
+      else peers.upgrade(request, socket, early, String(channel));
+    });
+  }
+
+  static async open(options: NodeDoorOptions): Promise<NodeEndpoint> {
+    const folder = await mkdtemp(join(tmpdir(), 'mts-node-'));
+    const door = new NodeEndpoint({ socketPath: join(folder, 'socket'), key: randomBytes(32) }, options);
+    await new Promise<void>((resolve, reject) => {
+      door.#server.once('error', reject).listen(door.address.socketPath, resolve);
+    });
+    return door;
+  }
+
+  async close(): Promise<void> {
+    this.service.close();
+    const closed = new Promise((resolve) => this.#server.close(resolve));
+    this.#server.closeAllConnections();
+    await closed;
+    await rm(dirname(this.address.socketPath), { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * Uploads that a release before 2021 began, carried on in today's form: whole part files with one hash, or 10 MiB blocks, are read, verified
+ * and written anew into an upload of today beside the old one. The old one stays as it is until the object is complete, so nothing is lost
+ * by a crash in between. Its client goes on with the id it knows.
+ */
+import type { Versioning } from '../../bucket/index.js';
+import { PART_NUMBER_MAX, StorageError, isStorageError } from '../../base/index.js';
+import { LEGACY_DATA_DIR, SYSTEM_VOLUME, entryDataDir, uploadsFolder, type ObjectVersion } from '../../format/index.js';
+import { BodyReader } from '../write/body-reader.js';
+import { withLock, type StoreContext } from '../context.js';
+import { storedVersionOf } from '../read/identify-shards.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
+import { StripeReader } from '../read/stripe-reader.js';
+import type { Body, PartInfo } from '../types.js';
+import { readParts, type AgreedPart, type PartRange } from './part-metas.js';
+import { beginUpload, successorName, uploadInfoOf, uploadLock, type Upload } from './upload.js';
+import { writePart } from './write-part.js';
+
+/** Gives the versioning of the upload's bucket: releases before 2021 had none, so their uploads do not say what they become. */
+export type ReadVersioning = () => Promise<Versioning>;
+
+/** True for an upload whose parts are in a form that is not written any more. */
+export function isOldUpload({ version }: Pick<Upload, 'version'>): boolean {
+  return version.dataDir === LEGACY_DATA_DIR;
+}
+
+/** The upload that takes what comes from now on: itself unless it is an old one. Throws read-quorum, write-quorum. */
+export async function resumedUpload(
+  context: StoreContext,
+  upload: Upload,
+  versioning: ReadVersioning,
+): Promise<Upload> {
+  if (!isOldUpload(upload)) return upload;
+  return withLock(context, uploadLock(upload), async () => {
+    const found = await findSuccessor(context, upload);
+    if (found !== undefined) return found;
+    const { ref, set, info } = upload;
+    const version = await beginUpload(
+      context,
+      { ref, set, folder: successorFolder(upload), dataDir: info.uploadId },
+      { versioning: await versioning(), metaUser: info.metaUser, metaSys: info.metaSys },
+    );
+    return { ref, set, folder: successorFolder(upload), version, info: uploadInfoOf(ref.key, info.uploadId, version) };
+  });
+}
+
+/** Parts by number: those of an old upload, and those that were sent or written anew since. Throws read-quorum. */
+export async function partsOf(
+  context: StoreContext,
+  upload: Upload,
+  range?: PartRange,
+): Promise<Map<number, AgreedPart>> {
+  const own = await readParts(context, upload, range);
+  const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
+  return successor === undefined ? own : new Map([...own, ...(await readParts(context, successor, range))]);
+}
+
+/** Numbers are nearly always without gaps, so that one step of these gives a page. */
+const STEP_MIN = 1000;
+
+/** Parts after a number, in order: more than `limit` where there are more. The records of those before and far behind are not read. */
+export async function partsAfter(
+  context: StoreContext,
+  upload: Upload,
+  { after, limit }: { readonly after: number; readonly limit: number },
+): Promise<PartInfo[]> {
+  const step = Math.max(Math.min(limit, PART_NUMBER_MAX) + 1, STEP_MIN);
+  const found: PartInfo[] = [];
+  for (let first = after + 1; first <= PART_NUMBER_MAX && found.length <= limit; first += step) {
+    const parts = await partsOf(context, upload, { first, last: first + step - 1 });
+    found.push(...[...parts.values()].map(({ info }) => info).sort((a, b) => a.number - b.number));
+  }
+  return found;
+}
+
+/** The upload of today that goes on for an old one, where there is one. Throws read-quorum. */
+export async function findSuccessor(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
+  const { ref, set, info } = upload;
+  const found = await findFolder(context, upload, successorFolder(upload));
+  if (found?.version.kind !== 'object') return undefined;
+  return {
+    ref,
+    set,
+    folder: successorFolder(upload),
+    version: found.version,
+    info: uploadInfoOf(ref.key, info.uploadId, found.version),
+  };
+}
+
+/**
+ * True where the object already has what the upload became: a crash, or drives that were away, left the upload behind. To complete it
+ * again would write into the data of the object. Throws read-quorum.
+ */
+export async function isCompleted(context: StoreContext, { ref, set, version }: Upload): Promise<boolean> {
+  const { bucket, key, path } = ref;
+  const found = await findVersion(
+    { set, bucket, key, versionId: undefined, volume: bucket, path, inline: false, askAll: true },
+    context.metaLatency,
+  );
+  return found?.metas.some((meta) => meta?.versions.some((entry) => entryDataDir(entry) === version.dataDir)) === true;
+}
+
+/**
+ * Writes these parts of an old upload into its successor, unless they are there. Each is verified by its bitrot hashes and its ETag.
+ * Throws part-invalid where one is lost, read-quorum, write-quorum.
+ */
+export async function healParts(
+  context: StoreContext,
+  old: Upload,
+  successor: Upload,
+  numbers: readonly number[],
+): Promise<void> {
+  const present = await readParts(context, successor);
+  const wanted = numbers.filter((number) => !present.has(number));
+  // How its part files are to be checked only each drive itself can tell.
+  const found = await findFolder(context, old, old.folder, true);
+  if (found?.version.kind !== 'object') return;
+  const whole: ObjectVersion = { ...found.version, size: found.version.parts.reduce((sum, { size }) => sum + size, 0) };
+  let start = 0;
+  for (const part of whole.parts) {
+    if (wanted.includes(part.number)) await bringPart(context, { old, successor, found, whole }, { ...part, start });
+    start += part.size;
+  }
+}
+
+interface Bringing {
+  readonly old: Upload;
+  readonly successor: Upload;
+  readonly found: FoundVersion;
+  readonly whole: ObjectVersion;
+}
+
+async function bringPart(
+  context: StoreContext,
+  { old, successor, found, whole }: Bringing,
+  part: ObjectVersion['parts'][number] & { readonly start: number },
+): Promise<void> {
+  const { ref } = old;
+  const reader = new StripeReader(await storedVersionOf(found, whole, SYSTEM_VOLUME, old.folder), context.dataLatency);
+  const stream = part.size === 0 ? [] : reader.read({ start: part.start, length: part.size }, undefined);
+  const body: Body = { size: part.size, stream: asyncOf(stream), digests: ['md5'] };
+  const bodyReader = new BodyReader(body, ref, undefined);
+  const etag = part.etag ?? '';
+  try {
+    await writePart(context, successor, part.number, bodyReader, body, {
+      judge: (digests) => {
+        if (Buffer.from(digests.get('md5') ?? []).toString('hex') !== etag)
+          throw new StorageError('checksum-mismatch', 'the data read does not match the ETag');
+        return { etag };
+      },
+      // What was sent meanwhile is newer.
+      isWanted: async () => !(await readParts(context, successor)).has(part.number),
+    });
+  } catch (error) {
+    // A drive that is away may have it.
+    const isLost =
+      old.set.drives.every((drive) => drive?.state === 'online') &&
+      isStorageError(error, 'read-quorum', 'checksum-mismatch');
+    if (!isLost) throw error;
+    const details = { ...ref, uploadId: old.info.uploadId, partNumber: part.number, cause: error };
+    throw new StorageError(
+      'part-invalid',
+      `Part ${part.number} of the upload of ${ref.key} is lost: too few drives have intact data. Upload the ` +
+        'part again',
+      details,
+    );
+  } finally {
+    reader.close();
+    await bodyReader.close().catch(() => undefined);
+  }
+}
+
+function findFolder(
+  context: StoreContext,
+  { ref, set }: Upload,
+  folder: string,
+  askAll = false,
+): Promise<FoundVersion | undefined> {
+  const { bucket, key } = ref;
+  return findVersion(
+    { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false, askAll },
+    context.metaLatency,
+  );
+}
+
+/** Named after the old upload, which began at a time that its record does not keep: it says 0. */
+function successorFolder({ ref, info }: Upload): string {
+  return `${uploadsFolder(ref.bucket, ref.path)}/${successorName(info.uploadId)}`;
+}
+
+async function* asyncOf(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  yield* chunks;
+}

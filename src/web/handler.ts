@@ -1,0 +1,318 @@
+/**
+ * The console's request handler. It signs each request of a session and passes it to the S3 or admin handler, which
+ * authorizes it like that of any client. It implements only sessions, presigned URLs and zip downloads itself.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
+import { isStorageError, type Clock, type Log, type Random } from '../base/index.js';
+import type { Authority, Changes, Requester, Sources } from '../iam/index.js';
+import { LISTENER_LIMITS, type RequestHandler } from '../net/index.js';
+import {
+  createAuthenticator,
+  encodePath,
+  OwnRequests,
+  parseQuery,
+  reasonOf,
+  toS3Error,
+  type Credentials,
+  type S3Error,
+} from '../s3/index.js';
+import { Addresses, type AddressOptions } from './addresses.js';
+import { sendArchive } from './api/archive.js';
+import { refuseOtherPages } from './api/own-pages.js';
+import { policyForS3, SANDBOX } from './api/sandbox.js';
+import { Sessions, type Session } from './api/sessions.js';
+import { LoginFlows } from './api/visits.js';
+import { ConsoleError } from './errors.js';
+import { Files } from './files.js';
+import { API, RETURN } from './paths.js';
+
+export interface ConsoleOptions extends AddressOptions {
+  readonly s3: RequestHandler;
+  /** Takes bodies as they are, and gives them so: a browser has no key to seal them with. */
+  readonly admin: RequestHandler;
+  readonly authority: Authority;
+  readonly changes: Changes;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly region: string;
+  readonly version: string;
+}
+
+/** What views need. A page shows what somebody may do; the doors see to it. */
+const ASKED = [
+  's3:CreateBucket',
+  'admin:ServerInfo',
+  'admin:Heal',
+  'admin:ServerTrace',
+  'admin:ConsoleLog',
+  'admin:ListUsers',
+  'admin:ListGroups',
+  'admin:ListUserPolicies',
+  'admin:CreateUser',
+  'admin:CreatePolicy',
+  'admin:ConfigUpdate',
+  'admin:SetBucketQuota',
+] as const;
+
+const OF_OUTSIDERS = ['outsider-refused', 'outsider-denied'] as const;
+
+const BUCKET = /^[\w.:-]+$/;
+const JSON_LENGTH_MAX = 64 * 1024;
+/** Ten thousand long names. */
+const FORM_LENGTH_MAX = 12 * 1024 * 1024;
+const ARCHIVE_FILES_MAX = 10_000;
+const LINK_SECONDS_MAX = 7 * 24 * 3600;
+
+export class ConsoleHandler {
+  readonly #options: ConsoleOptions;
+  readonly #sessions: Sessions;
+  readonly #visits: LoginFlows;
+  readonly #own: OwnRequests;
+  readonly #addresses: Addresses;
+  readonly #files: Files;
+  readonly #authenticate: ReturnType<typeof createAuthenticator>;
+
+  constructor(options: ConsoleOptions) {
+    const { authority, clock, region } = options;
+    this.#options = options;
+    const addresses = new Addresses(options);
+    this.#addresses = addresses;
+    this.#files = new Files(addresses.root);
+    this.#sessions = new Sessions({ ...options, addresses });
+    this.#visits = new LoginFlows({ ...options, addresses });
+    this.#own = new OwnRequests(region);
+    this.#authenticate = createAuthenticator(authority, clock);
+  }
+
+  readonly answer: RequestHandler = (message, response) => {
+    message.on('error', ignore);
+    response.on('error', ignore);
+    this.#answer(message, response).catch((error: unknown) => this.#fail(message, response, error));
+  };
+
+  async #answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const url = message.url ?? '';
+    const path = this.#addresses.below(url);
+    if (path?.startsWith(API) === true) return this.#call(path.slice(API.length), message, response);
+    message.resume();
+    if (message.method !== 'GET' && message.method !== 'HEAD') throw new ConsoleError('CallUnknown');
+    // The page completes an OpenID login, so that it can show the provider's errors.
+    if (url.startsWith(`${RETURN}?`)) return redirect(response, this.#addresses.root + url.slice(RETURN.length));
+    if (path === undefined) return redirect(response, this.#addresses.home);
+    return this.#files.send(path.split('?')[0] ?? '', message, response);
+  }
+
+  async #call(path: string, message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const [name = ''] = path.split(/[/?]/, 1);
+    refuseOtherPages(message, this.#addresses, name === 'archive');
+    response.setHeader('Cache-Control', 'no-store');
+    response.setHeader('X-Content-Type-Options', 'nosniff');
+    response.setHeader('Content-Security-Policy', SANDBOX);
+    const rest = path.slice(name.length);
+    switch (`${message.method} ${name}`) {
+      case 'POST session':
+        return this.#logIn(message, response);
+      case 'GET session':
+        return this.#describe(await this.#sessions.of(message), message, response);
+      case 'DELETE session':
+        return this.#logOut(message, response);
+      case 'GET providers':
+        await this.#options.authority.ready();
+        return send(response, 200, this.#visits.providers());
+      case 'POST visit':
+        return this.#beginVisit(message, response);
+      case 'POST return':
+        return this.#endVisit(message, response);
+      case 'POST link':
+        return this.#link(message, response);
+      case 'POST archive':
+        return this.#archive(message, response);
+    }
+    const { credentials } = await this.#sessions.of(message);
+    if (name === 'admin') {
+      message.url = `/minio/admin/v3${rest}`;
+      this.#sign(message, credentials);
+      this.#options.admin(message, response);
+    } else if (name === 's3') {
+      message.url = rest === '' ? '/' : rest;
+      response.setHeader('Content-Security-Policy', policyForS3(message.url));
+      this.#sign(message, credentials);
+      this.#options.s3(message, response);
+    } else throw new ConsoleError('CallUnknown');
+  }
+
+  #sign(message: IncomingMessage, credentials: Credentials): void {
+    this.#own.sign(message, credentials, this.#options.clock.now());
+  }
+
+  async #logIn(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { accessKey, secretKey } = await readMembers(message);
+    if (typeof accessKey !== 'string' || typeof secretKey !== 'string') throw new ConsoleError('CallMalformed');
+    await this.#open(await this.#sessions.logIn(accessKey, secretKey, message), message, response);
+  }
+
+  async #beginVisit(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { provider } = await readMembers(message);
+    if (typeof provider !== 'string') throw new ConsoleError('CallMalformed');
+    await this.#options.authority.ready();
+    const { url, cookie } = await this.#visits.begin(provider, message);
+    response.setHeader('Set-Cookie', cookie);
+    send(response, 200, { url });
+  }
+
+  async #endVisit(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { state, code, issuer = '' } = await readMembers(message);
+    if (typeof state !== 'string' || typeof code !== 'string' || typeof issuer !== 'string')
+      throw new ConsoleError('CallMalformed');
+    const session = await this.#sessions.admit(() => this.#visits.end({ state, code, issuer }, message));
+    response.appendHeader('Set-Cookie', this.#visits.forget(message));
+    await this.#open(session, message, response);
+  }
+
+  async #open(session: Session, message: IncomingMessage, response: ServerResponse): Promise<void> {
+    response.appendHeader('Set-Cookie', await this.#sessions.cookie(message, session));
+    await this.#describe(session, message, response);
+  }
+
+  async #logOut(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const session = await this.#sessions.of(message);
+    response.setHeader('Set-Cookie', await this.#sessions.cookie(message));
+    await this.#sessions.logOut(session);
+    send(response, 200, {});
+  }
+
+  async #describe(session: Session, message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { user, expiresMs, credentials } = session;
+    this.#sign(message, credentials);
+    const signed = await this.#authenticate(message, response);
+    send(response, 200, {
+      user,
+      name: nameOf(signed.who, this.#options.authority.sources()),
+      isRoot: signed.who.isRoot,
+      expires: new Date(expiresMs).toISOString(),
+      version: this.#options.version,
+      may: ASKED.filter((action) => signed.decide(action) === 'allowed'),
+    });
+  }
+
+  /** A presigned URL. It is signed with the user's long-term credentials, if any, so that it outlasts the session. */
+  async #link(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { authority, clock } = this.#options;
+    const session = await this.#sessions.of(message);
+    const { bucket, key, versionId, seconds } = await readMembers(message);
+    if (typeof bucket !== 'string' || !BUCKET.test(bucket) || typeof key !== 'string' || typeof seconds !== 'number')
+      throw new ConsoleError('CallMalformed');
+    if (!(Number.isInteger(seconds) && seconds > 0 && seconds <= LINK_SECONDS_MAX))
+      throw new ConsoleError('CallMalformed', 'A presigned URL is valid for at most 7 days.');
+    const endpoint = new URL(this.#addresses.s3Origin(message));
+    // The cookie of a revoked session still decrypts, and must not yield a signature of the user.
+    this.#sign(message, session.credentials);
+    await this.#authenticate(message, response);
+    const secretKey = await authority.findSecret(session.user);
+    const credentials =
+      secretKey === undefined ? session.credentials : { accessKey: session.user, secretKey, sessionToken: '' };
+    message.headers.host = endpoint.host;
+    const version = typeof versionId === 'string' ? `?versionId=${encodeURIComponent(versionId)}` : '';
+    const path = `/${bucket}/${encodePath(key)}${version}`;
+    const link = this.#own.link(message, path, credentials, { nowMs: clock.now(), seconds });
+    if (`GET ${link} HTTP/1.1`.length > LISTENER_LIMITS.requestLineSize)
+      throw new ConsoleError(
+        'CallMalformed',
+        'The session token has too many claims to fit in a URL. Use `mts share download` with an access key.',
+      );
+    send(response, 200, {
+      url: endpoint.origin + link,
+      // Credentials of the session end with it.
+      expires: new Date(
+        Math.min(clock.now() + seconds * 1000, secretKey === undefined ? session.expiresMs : Infinity),
+      ).toISOString(),
+    });
+  }
+
+  async #archive(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { credentials } = await this.#sessions.of(message);
+    const form = parseQuery(await readBody(message, FORM_LENGTH_MAX));
+    const [bucket = '', prefix = ''] = [form.get('bucket'), form.get('prefix')];
+    const keys = form.pairs.flatMap(([name, key]) => (name === 'key' && key.startsWith(prefix) ? [key] : []));
+    if (!BUCKET.test(bucket) || keys.length === 0) throw new ConsoleError('CallMalformed');
+    if (keys.length > ARCHIVE_FILES_MAX)
+      throw new ConsoleError(
+        'CallMalformed',
+        `A zip download is limited to ${ARCHIVE_FILES_MAX} objects. Use \`mts cp -r\` instead.`,
+      );
+    const s3: RequestHandler = (request, answer) => {
+      this.#sign(request, credentials);
+      this.#options.s3(request, answer);
+    };
+    await sendArchive({ bucket, prefix, keys }, s3, message, response);
+  }
+
+  #fail(message: IncomingMessage, response: ServerResponse, error: unknown): void {
+    if (response.headersSent || response.destroyed) {
+      response.destroy();
+      return;
+    }
+    if (isStorageError(error, ...OF_OUTSIDERS))
+      this.#options.log.warn(`console login failed: ${error.message}`, {
+        reason: reasonOf(error.cause),
+      });
+    const known = toKnown(error);
+    if (known.status >= 500 && known.status !== 501)
+      this.#options.log.error(`console request ${message.method} ${(message.url ?? '').split('?')[0]} failed`, {
+        cause: error instanceof Error ? (error.stack ?? error.message) : error,
+      });
+    const text = isStorageError(error) ? error.message : known.message;
+    if (!message.complete) response.setHeader('Connection', 'close');
+    send(response, known.status, { Code: known.code, Message: text });
+    message.resume();
+  }
+}
+
+function toKnown(error: unknown): ConsoleError | S3Error {
+  if (error instanceof ConsoleError) return error;
+  return isStorageError(error, ...OF_OUTSIDERS) ? new ConsoleError('LoginRefused') : toS3Error(error);
+}
+
+/** What people call somebody whose user name his source has made. */
+function nameOf({ user, claims }: Requester, { providerOf }: Sources): string {
+  const role = claims['roleArn'];
+  const nameClaim = providerOf(typeof role === 'string' ? role : '')?.nameClaim ?? '';
+  const names = [nameClaim, 'ldapUsername', 'preferred_username', 'email'].map((claim) => claims[claim]);
+  return names.find((name) => typeof name === 'string') ?? user;
+}
+
+function redirect(response: ServerResponse, location: string): void {
+  response.writeHead(307, { Location: location, 'Content-Length': '0', 'Cache-Control': 'no-cache' }).end();
+}
+
+function send(response: ServerResponse, status: number, value: object): void {
+  const body = Buffer.from(JSON.stringify(value));
+  response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': String(body.length) });
+  response.end(body);
+}
+
+/** Throws CallMalformed. */
+async function readMembers(message: IncomingMessage): Promise<Readonly<Record<string, unknown>>> {
+  const text = await readBody(message, JSON_LENGTH_MAX);
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>;
+  } catch {
+    // Said below.
+  }
+  throw new ConsoleError('CallMalformed');
+}
+
+/** Throws CallMalformed where it is longer, or does not say how long it is. */
+async function readBody(message: IncomingMessage, lengthMax: number): Promise<string> {
+  const length = Number(message.headers['content-length'] ?? Number.NaN);
+  if (!(length <= lengthMax))
+    throw new ConsoleError('CallMalformed', `The request body needs a Content-Length of at most ${lengthMax} bytes.`);
+  return readText(message);
+}
+
+function ignore(): void {
+  // Heard so that it does not end the process.
+}

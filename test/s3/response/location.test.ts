@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { objectLocation } from '../../../src/s3/response/location.js';
+import { parseTarget } from '../../../src/s3/request/query.js';
+import type { MessageHead } from '../../../src/s3/request/request.js';
+
+it.each([
+  [{}, 'http'],
+  [{ 'x-forwarded-proto': 'https' }, 'https'],
+  [{ 'x-forwarded-proto': 'HTTPS, http' }, 'https'],
+  [{ 'x-forwarded-scheme': 'https' }, 'https'],
+  [{ forwarded: 'for=192.0.2.7;host=s3.example.com;proto=https, for=192.0.2.8;proto=http' }, 'https'],
+  [{ 'x-forwarded-proto': 'javascript' }, 'http'],
+])('is what the client called, behind a proxy that serves TLS too: %j', (told, scheme) => {
+  const message = {
+    headers: { host: 's3.example.com', ...told },
+    rawHeaders: [],
+    socket: {},
+  } as unknown as MessageHead;
+  expect(objectLocation({ message, method: 'PUT', target: parseTarget('/photos/a%20b') })).toBe(
+    `${scheme}://s3.example.com/photos/a%20b`,
+  );
+});

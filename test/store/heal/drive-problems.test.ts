@@ -1,0 +1,139 @@
+import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+
+import type { ErasureSet } from '../../../src/cluster/index.js';
+import type { Drive, DriveInfo } from '../../../src/drive/index.js';
+import { fullTooSoon, capacityOf, tooSmall } from '../../../src/store/heal/drive-capacity.js';
+import { BUCKET, Life, content } from '../life.js';
+import { filesBelow } from './damage.js';
+import { healingOf, notes, until, wanting } from './healing-life.js';
+
+const MiB = 1024 * 1024;
+
+function driveOf(endpoint: string, info: Partial<DriveInfo>): Drive {
+  const space = { usedBytes: 0, freeBytes: 0, totalInodes: 0, freeInodes: 0, ...info };
+  return { endpoint, state: 'online', info: () => Promise.resolve(space) } as unknown as Drive;
+}
+
+const setOf = (drives: readonly Drive[]): ErasureSet =>
+  ({ drives, size: drives.length, isHealing: (drive: Drive) => drive === drives[0] }) as unknown as ErasureSet;
+
+describe('the room that a drive needs', () => {
+  const words = async (own: Partial<DriveInfo>, other: Partial<DriveInfo>): Promise<string | undefined> => {
+    const drives = [driveOf('/new', own), driveOf('/a', other), driveOf('/b', { ...other, usedBytes: 900 * MiB })];
+    const room = await capacityOf(setOf(drives), drives[0]!);
+    return tooSmall(drives[0]!, room!);
+  };
+
+  it('is what the others of its set hold, however large they are', async () => {
+    expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 300 * MiB, freeBytes: 1 })).toBe(
+      'drive /new is too small for its set: it has 100 MiB and needs 300 MiB to match the other drives; replace it with a larger drive',
+    );
+    expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 30 * MiB, freeBytes: 9000 * MiB })).toBeUndefined();
+  });
+
+  it('counts files, too, where a file system has a number of them', async () => {
+    const other = { totalInodes: 9000, freeInodes: 4000 };
+    expect(await words({ totalInodes: 1000, freeInodes: 900 }, other)).toMatch(/1000 inodes and needs 5000/);
+    expect(await words({}, other)).toBeUndefined();
+  });
+
+  it('may have been taken by something else', async () => {
+    const drives = [driveOf('/new', { usedBytes: 500 * MiB }), driveOf('/a', { usedBytes: 300 * MiB })];
+    const room = await capacityOf(setOf(drives), drives[0]!);
+    expect(fullTooSoon(drives[0]!, room!)).toMatch(/it has 500 MiB, .* hold 300 MiB; delete unrelated files from it/);
+  });
+});
+
+describe('a drive that cannot be healed', () => {
+  it('is not healed for ever where it is full: that is said once, and it goes on when there is room', async () => {
+    await using life = await Life.begin(4);
+    for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(300_000, i));
+    await life.idle();
+    rmSync(join(life.paths[1]!, BUCKET), { recursive: true });
+    life.naughty[1]!.misbehave('stage', { fail: 'drive-full' });
+    const healing = healingOf(life);
+    healing.start();
+    await until(() => healing.troubles()[0]?.kind === 'full');
+    await until(() => (healing.driveHeals()[0]?.retryAttempts ?? 0) >= 2);
+    expect(healing.driveHeals()[0]).toMatchObject({ isFinished: false, itemsHealed: 0, itemsFailed: 0 });
+    expect(life.warnings.filter((warning) => /ran out of space|too small/.test(warning))).toHaveLength(1);
+    life.naughty[1]!.behave();
+    await until(() => healing.troubles().length === 0);
+    expect(healing.driveHeals()).toMatchObject([{ isFinished: true, itemsHealed: 5 }]);
+    await healing.close();
+    expect(await wanting(healing)).toEqual([]);
+  });
+
+  it('is named with the reason where its files belong to somebody else, until they do not', async () => {
+    await using life = await Life.begin(4);
+    life.naughty[2]!.misbehave('stage', { fail: 'file-access-denied' });
+    for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(3000, i));
+    await life.idle();
+    const healing = healingOf(life);
+    healing.start();
+    await until(() => healing.troubles().length > 0);
+    expect(healing.troubles()).toMatchObject([{ endpoint: life.paths[2], kind: 'denied' }]);
+    expect(life.warnings.filter((warning) => warning.includes('cannot be healed'))).toHaveLength(1);
+    life.naughty[2]!.behave();
+    await until(async () => (await notes(life)) === 0);
+    await until(() => healing.troubles().length === 0);
+    await healing.close();
+  });
+});
+
+describe('a drive from which the folder of a bucket was taken', () => {
+  it('does not count as whole until it has all of it again, though nothing was written or read', async () => {
+    await using life = await Life.begin(4);
+    for (let i = 0; i < 20; i++) await life.put(`key-${i}`, content(3000, i));
+    await life.idle();
+    const healing = healingOf(life);
+    healing.start();
+    await until(() => healing.scanner().cycle > 0 && !healing.scanner().isRunning);
+    const folder = join(life.paths[3]!, BUCKET);
+    const before = filesBelow(folder);
+    const away = join(mkdtempSync(`${life.paths[3]!}-away-`), BUCKET);
+    renameSync(folder, away);
+    const [set] = life.context.deployment.pools[0]!.sets;
+    await until(() => set!.isHealing(set!.drives[3]!));
+    await until(() => !set!.isHealing(set!.drives[3]!));
+    await healing.close();
+    expect([...filesBelow(folder).keys()]).toEqual([...before.keys()]);
+    rmSync(join(away, '..'), { recursive: true });
+  });
+
+  it('is noticed as well where the folder is there and what was in it is not', async () => {
+    await using life = await Life.begin(4);
+    for (let i = 0; i < 150; i++) await life.put(`key-${i}`, content(100, i));
+    await life.idle();
+    const healing = healingOf(life);
+    healing.start();
+    await until(() => healing.scanner().cycle > 0 && !healing.scanner().isRunning);
+    const folder = join(life.paths[3]!, BUCKET);
+    const before = filesBelow(folder);
+    for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
+    const [set] = life.context.deployment.pools[0]!.sets;
+    await until(() => set!.isHealing(set!.drives[3]!));
+    await until(() => !set!.isHealing(set!.drives[3]!));
+    await healing.close();
+    expect([...filesBelow(folder).keys()]).toEqual([...before.keys()]);
+  });
+
+  it('is told from one that was away when the bucket was made', async () => {
+    await using life = await Life.begin(4);
+    await life.put('key', content(3000));
+    await life.idle();
+    rmSync(join(life.paths[3]!, BUCKET), { recursive: true });
+    await life.drives[0]!.noteMissed([3], { volume: BUCKET, path: '' });
+    const healing = healingOf(life);
+    const items = healing.heal(
+      { bucket: BUCKET },
+      { recursive: false, isDryRun: false, scan: 'normal', remove: false },
+    );
+    for await (const { outcome } of items) expect(outcome).toBe('healed');
+    const [set] = life.context.deployment.pools[0]!.sets;
+    expect(set!.isHealing(set!.drives[3]!)).toBe(false);
+    await healing.close();
+  });
+});
