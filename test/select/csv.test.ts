@@ -81,6 +81,11 @@ describe('syntax', () => {
     );
   });
 
+  it('quotes output fields only as needed, however the input quotes them', async () => {
+    const content = '"a,b",c\n"a",c\n "a,b",c\nc,"a,b" \n5" disk,"a,b"\n';
+    expect(await query(ALL, content, { input: NO_HEADER })).toBe('"a,b",c\na,c\n"a,b",c\nc,"a,b"\n"5"" disk","a,b"\n');
+  });
+
   it('agrees with csv-parse on input and output, wherever the chunks end', async () => {
     const field = fc.string({ unit: fc.constantFrom('a', 'é', '😀', ',', '"', '\n', '\r\n', ' '), maxLength: 5 });
     const rows = fc.array(fc.tuple(field, field), { minLength: 1, maxLength: 8 });

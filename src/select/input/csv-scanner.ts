@@ -125,9 +125,26 @@ export class CsvScanner {
     });
   }
 
-  /** The byte string of a record that consists only of fields and delimiters. */
+  /** The byte string of a record that has no padding, no escapes, and quotes only where they are needed. */
   plainText(): string | undefined {
-    return this.#hasQuotes || this.isPadded ? undefined : this.window.validated(this.start, this.#end);
+    if (this.isPadded || (this.#hasQuotes && !this.#isMinimallyQuoted())) return undefined;
+    return this.window.validated(this.start, this.#end);
+  }
+
+  #isMinimallyQuoted(): boolean {
+    const quote = this.#quote;
+    let at = this.start;
+    for (let index = 0; index < this.#count; index++) {
+      const start = this.#fields[3 * index] as number;
+      const end = this.#fields[3 * index + 1] as number;
+      const kind = this.#fields[3 * index + 2];
+      const margin = kind === PLAIN ? 0 : quote.length;
+      if (kind === ESCAPED || start !== at + margin) return false;
+      if (kind === PLAIN ? this.window.text.slice(start, end).includes(quote) : this.#fieldEnd(start, end) === end)
+        return false;
+      at = end + margin + this.#fieldDelimiter.length;
+    }
+    return at === this.#end + this.#fieldDelimiter.length;
   }
 
   #unescaped(text: string, kind: number | undefined): string {
