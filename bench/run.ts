@@ -5,6 +5,7 @@
 import { run as benchBigFolder } from './big-folder.js';
 import { run as benchCluster } from './cluster.js';
 import { run as benchEncrypted } from './encrypted.js';
+import { run as benchEvents } from './events.js';
 import { run as benchHeal, type HealRate } from './heal.js';
 import { run as benchKernel } from './kernel.js';
 import { run as benchMd5 } from './md5.js';
@@ -91,4 +92,6 @@ if (wants('heal')) {
     console.log([name.padEnd(20) + cell('mts', mts), ...beside].join('  |  '));
   });
 }
+// Only on request: it needs the services of `npm run test:rest`.
+if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (wants('start-up')) benchStartUp();
