@@ -15,6 +15,8 @@ const BACKOFF_MS = 250;
 const BACKOFF_MS_MAX = 3000;
 /** The interval between retry rounds while the target is online. */
 const RETRY_MS = 500;
+/** A probe that takes longer no longer holds back the next event: the receiver may hang on this event alone. */
+const PROBE_MS = 1000;
 const REJECTIONS_MAX = 5;
 const AMBIGUOUS_REJECTIONS_MAX = 10;
 /** Also keeps a failing log target from feeding on the messages about its own failures. */
@@ -65,6 +67,8 @@ export class Delivery<E extends QueueRecord> {
   #mustPause = false;
   /** After a connection failure, events are sent one at a time until one is accepted. This isolates a bad event. */
   #isProbing = false;
+  /** Set while the latest probe holds back other events. */
+  #probeTimer: NodeJS.Timeout | undefined;
   #attempts = 0;
   /** The number of the latest attempt that succeeded. */
   #acceptedAt = 0;
@@ -117,6 +121,7 @@ export class Delivery<E extends QueueRecord> {
   async close(): Promise<void> {
     this.#closing.abort();
     clearTimeout(this.#retryTimer);
+    clearTimeout(this.#probeTimer);
     this.#wake?.();
     await withLimit(this.#done, CLOSE_MS_MAX);
     await withLimit(Promise.all([...this.#connections].map((open) => this.#disconnect(open))), CLOSE_MS_MAX);
@@ -132,7 +137,8 @@ export class Delivery<E extends QueueRecord> {
     const { signal } = this.#closing;
     while (!signal.aborted) {
       const mayRetry = this.#retrying < RETRY_CONCURRENCY;
-      const isBusy = this.#running.size >= CONCURRENCY || (this.#isProbing && (this.#connection?.active ?? 0) > 0);
+      const awaitsProbe = this.#isProbing && this.#probeTimer !== undefined && (this.#connection?.active ?? 0) > 0;
+      const isBusy = this.#running.size >= CONCURRENCY || awaitsProbe;
       const canSend = !isBusy && this.#lanes.hasNext(mayRetry);
       if (this.#mustPause) {
         await pause(this.#backOff(), signal);
@@ -170,6 +176,7 @@ export class Delivery<E extends QueueRecord> {
     connection.active++;
     const lane = await this.#lanes.next(mayRetry);
     if (lane === undefined) return release();
+    if (this.#isProbing) this.#timeProbe();
     const isRetry = lane.failedAt !== undefined;
     if (isRetry) this.#retrying++;
     const work = this.#attempt(lane, connection).then(() => {
@@ -179,6 +186,14 @@ export class Delivery<E extends QueueRecord> {
       this.#wake?.();
     });
     this.#running.add(work);
+  }
+
+  #timeProbe(): void {
+    clearTimeout(this.#probeTimer);
+    this.#probeTimer = setTimeout(() => {
+      this.#probeTimer = undefined;
+      this.#wake?.();
+    }, PROBE_MS).unref();
   }
 
   /** Never rejects. */

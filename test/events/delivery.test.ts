@@ -28,6 +28,7 @@ async function start(failureOf: (record: string) => Error | undefined, limit = 1
   const send = async ({ record }: QueueRecord): Promise<void> => {
     seen.attempts++;
     await new Promise((resolve) => setTimeout(resolve, 5));
+    if (record.startsWith('hangs')) await new Promise(() => undefined);
     const failure = failureOf(record);
     if (failure !== undefined) throw failure;
     seen.delivered.push(record);
@@ -63,6 +64,13 @@ it.each(Object.entries(FAILURES))('failing events do not hold up other objects (
   const { seen, add } = await start((record) => (record.startsWith('bad') ? failure : undefined));
   await add([...records(20, 'bad'), 'good:1'], 3 * MINUTE);
   expect(seen.delivered).toEqual(['good:1']);
+});
+
+it('does not wait for an event that hangs right after an outage', async () => {
+  const { seen, add } = await start((record) => (record === 'bad:1' ? FAILURES.outage : undefined));
+  await add(['bad:1'], 100);
+  await add(['hangs:1', ...records(20, 'good')], 10_000);
+  expect(seen.delivered).toHaveLength(20);
 });
 
 it('counts an ambiguous failure only while other events are accepted', async () => {

@@ -86,6 +86,14 @@ it('reports a redirect loop', async () => {
   await expect(send()).rejects.toThrow(/redirects more than 10 times/);
 });
 
+it.each<[string, Handler]>([
+  ['a redirect loop', (_, response) => response.writeHead(307, { location: '/in' })],
+  ['a response that is not HTTP', ({ socket }) => socket.end('oops\r\n\r\n')],
+])('treats %s as a failure that one event can cause', async (_, handle) => {
+  const { send } = await connect(handle);
+  await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
+});
+
 it('classifies failures', async () => {
   let status = 0;
   const { send } = await connect((request, response) =>

@@ -106,6 +106,9 @@ function probe(dispatcher: Dispatcher, { origin }: URL): Promise<void> {
 /** The receiver hung or closed the connection after the request was sent. */
 const NO_RESPONSE: readonly unknown[] = ['UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'];
 
+/** The cause may be the endpoint or this event. */
+const ambiguous = (message: string): Error => new RejectedError(message, { isAmbiguous: true });
+
 function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, string>>): Request {
   return async ({ origin, pathname, search }, authorization, body) => {
     const response = await dispatcher
@@ -123,8 +126,10 @@ function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, stri
         ...(body === undefined ? { method: 'GET' } : { method: 'POST', body }),
       })
       .catch((error: unknown) => {
-        if (!NO_RESPONSE.includes((error as NodeJS.ErrnoException).code)) throw error;
-        throw new RejectedError(`the endpoint did not respond (${reasonOf(error)})`, { isAmbiguous: true });
+        const { code, name } = error as NodeJS.ErrnoException;
+        if (NO_RESPONSE.includes(code)) throw ambiguous(`the endpoint did not respond (${reasonOf(error)})`);
+        if (name !== 'HTTPParserError' && code !== 'UND_ERR_HEADERS_OVERFLOW') throw error;
+        throw ambiguous(`the endpoint sent an invalid response (${reasonOf(error)})`);
       });
     await response.body.dump().catch(() => undefined);
     const { location } = response.headers;
@@ -148,14 +153,14 @@ async function post(request: Request, endpoint: URL, credentials: string | undef
     const { status, location } = response;
     if (![301, 302, 303, 307, 308].includes(status) || location === undefined) return status;
     const next = URL.parse(location, url.href);
-    if (next === null || !isHttp(next)) throw new Error('the endpoint redirects to a location that is not an HTTP URL');
+    if (next === null || !isHttp(next)) throw ambiguous('the endpoint redirects to a location that is not an HTTP URL');
     mayBeResultPage = status === 301 || status === 302;
     if (status === 303 || (mayBeResultPage && next.href === url.href)) body = undefined;
     authorization = mayForwardCredentials(endpoint, next) ? authorization : undefined;
     authorization ??= basicAuthorization(next);
     url = next;
   }
-  throw new Error(`the endpoint redirects more than ${REDIRECTS_MAX} times: check \`endpoint\``);
+  throw ambiguous(`the endpoint redirects more than ${REDIRECTS_MAX} times: check \`endpoint\``);
 }
 
 /** Only to the same host or its subdomains, and never from HTTPS to HTTP. */
