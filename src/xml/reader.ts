@@ -35,9 +35,9 @@ export interface XmlLimits {
 }
 
 /** Parses a request body or a stored document. Throws document-malformed. */
-export function parseXml(bytes: Uint8Array): XmlElement {
-  refuseHuge(bytes);
-  return parseXmlText(decodeUtf8(bytes), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength: TEXT_LENGTH_MAX });
+export function parseXml(bytes: Uint8Array, textLength = TEXT_LENGTH_MAX): XmlElement {
+  refuseHuge(bytes, textLength);
+  return parseXmlText(decodeUtf8(bytes), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength });
 }
 
 /** Throws document-malformed. */
@@ -86,7 +86,7 @@ class TreeBuilder {
     const current = this.#open.at(-1);
     if (!current) return;
     current.text += piece;
-    if (current.text.length > this.limits.textLength) throw tooLong();
+    if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
   }
 
   root(): XmlElement {
@@ -96,12 +96,12 @@ class TreeBuilder {
 }
 
 /** Looks from tag to tag, which takes no time: the parser goes through every character. */
-function refuseHuge(bytes: Uint8Array): void {
+function refuseHuge(bytes: Uint8Array, textLength: number): void {
   let count = 0;
   for (let start = 0; start < bytes.length;) {
     const found = bytes.indexOf(LESS_THAN, start + 1);
     const next = found < 0 ? bytes.length : found;
-    if (next - start > TEXT_LENGTH_MAX) throw tooLong();
+    if (next - start > textLength) throw tooLong(textLength);
     // An element has two tags.
     if (++count > 2 * ELEMENTS_MAX + 2) throw tooMany();
     start = next;
@@ -112,8 +112,8 @@ function tooMany(): StorageError {
   return malformed('The document has too many elements.');
 }
 
-function tooLong(): StorageError {
-  return malformed(`A name or value is longer than ${TEXT_LENGTH_MAX} bytes.`);
+function tooLong(limit: number): StorageError {
+  return malformed(`A name or value is longer than ${limit} bytes.`);
 }
 
 /** The only child of that name, undefined where there is none. Throws document-malformed where there are several. */

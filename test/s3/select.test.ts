@@ -61,6 +61,11 @@ it('streams records, then statistics and the end', async () => {
   expect(all.events).toContain('Progress');
 });
 
+it('accepts an expression that is much longer than other XML values', async () => {
+  const ids = Array.from({ length: 40_000 }, (_, n) => 19_999 + n).join();
+  expect((await select(`SELECT name FROM S3Object WHERE id IN (${ids}) AND id > 0`)).rows).toBe('name 19999\n');
+});
+
 it('splits a long row between characters', async () => {
   const { rows, events } = await select('SELECT a, a FROM S3Object', { Key: 'wide.csv' });
   expect(rows === `${WIDE},${WIDE}\n`).toBe(true);

@@ -1,10 +1,11 @@
 /** The request document of SelectObjectContent. */
 import type { Compression, CsvSyntax, Input, Output, ScanRange, SelectRequest } from '../../select/index.js';
-import { child, childText, malformed, parseRoot, type XmlElement } from '../../xml/index.js';
+import { child, childText, malformed, parseXml, type XmlElement } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 
 /** Of a delimiter, a quote or a comment prefix. */
 const SYNTAX_LENGTH_MAX = 16;
+const EXPRESSION_BYTES_MAX = 1024 * 1024;
 
 export interface SelectDocument {
   readonly reportsProgress: boolean;
@@ -13,7 +14,8 @@ export interface SelectDocument {
 }
 
 export function parseSelectDocument(bytes: Uint8Array): SelectDocument {
-  const root = parseRoot(bytes, 'SelectObjectContentRequest', 'SelectRequest');
+  const root = parseXml(bytes, EXPRESSION_BYTES_MAX);
+  if (root.name !== 'SelectObjectContentRequest' && root.name !== 'SelectRequest') throw malformed();
   const expression = childText(root, 'Expression') ?? '';
   if (expression === '' || childText(root, 'ExpressionType')?.trim().toUpperCase() !== 'SQL')
     throw new S3Error('InvalidArgument', 'The request needs an Expression, and ExpressionType must be SQL.');
