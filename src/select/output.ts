@@ -39,7 +39,7 @@ function jsonFormatter(recordDelimiter: string): RowFormatter {
   return (names, values) => {
     const isSame =
       names === lastNames || (names.length === lastNames.length && names.every((name, i) => name === lastNames[i]));
-    if (!isSame) [lastNames, keys] = [names, uniqueNames(names).map((name) => `${JSON.stringify(name)}:`)];
+    if (!isSame) [lastNames, keys] = [names, uniqueNames(names).map((name) => `${toJson(name)}:`)];
     let row = '';
     for (let i = 0; i < values.length; i++) {
       if (values[i] === undefined) continue;

@@ -38,7 +38,7 @@ export class JsonParser {
   knowsLines = true;
   #valueCount = 0;
 
-  constructor(private readonly window: TextWindow) {}
+  constructor(private readonly window: Pick<TextWindow, 'bytes' | 'text' | 'isLast' | 'decode'>) {}
 
   /** Skips whitespace and returns the next byte, or END at the end of the object. */
   peek(): number {
@@ -162,6 +162,7 @@ export class JsonParser {
     }
     if (this.at === bytes.length && !isLast) throw NEEDS_INPUT;
     if (!isKept) return undefined;
+    reserveText(this.at - start);
     const literal = text.slice(start, this.at);
     const exact = literal.length > 18 && LONG_FRACTION.test(literal) ? Decimal.parse(literal) : undefined;
     return exact ?? parseNumber(literal) ?? invalidData(`The number ${quoted(literal)} is out of range`);
@@ -195,6 +196,16 @@ export class JsonParser {
     const found = this.at >= bytes.length ? 'the end of the object' : rest === '' ? 'a line break' : quoted(rest);
     return invalidData(`Invalid JSON${this.#place()}: expected ${expected} but found ${found}`);
   }
+}
+
+/** Parses one complete value that is already in memory. */
+export function parseJsonValue(bytes: Buffer): Value {
+  reserveText(bytes.length);
+  const decode = (start: number, end: number): string => bytes.toString('utf8', start, end);
+  const parser = new JsonParser({ bytes, text: bytes.toString('latin1'), isLast: true, decode });
+  if (decode(0, 3) === '\ufeff') parser.at = 3;
+  const value = parser.value(undefined);
+  return parser.peek() === END ? value : invalidData('Invalid JSON: more text follows the value');
 }
 
 const isDigit = (byte: number | undefined): boolean => byte !== undefined && byte >= ZERO && byte <= ZERO + 9;

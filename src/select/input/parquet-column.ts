@@ -54,7 +54,7 @@ export class LeafColumn {
     schemaPath: SchemaTree[],
     private readonly budget: PageBudget,
   ) {
-    const { element, convert: convertValue, isBinary } = leafTypeOf(schemaPath.at(-1) as SchemaTree);
+    const { element, convert: convertValue, isBinary } = leafTypeOf(schemaPath);
     const { type, codec, path_in_schema: pathInSchema } = metadata;
     this.#reader = readerOf(bytes);
     this.#entriesLeft = Number(metadata.num_values);

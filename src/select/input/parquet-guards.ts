@@ -78,7 +78,7 @@ export function checkThrift({ view, offset }: ByteReader): void {
     }
   };
   skip(THRIFT.STRUCT, 0);
-  reserve(valueCount * THRIFT_VALUE_BYTES);
+  reserve(valueCount * THRIFT_VALUE_BYTES + 2 * (Math.min(reader.offset, view.byteLength) - offset));
 }
 
 /** The levels at the start of a version 2 page are never compressed. */

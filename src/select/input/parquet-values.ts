@@ -2,13 +2,18 @@
 import { isUtf8 } from 'node:buffer';
 import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
-import { reserveText } from '../memory.js';
+import { reserve, reserveText } from '../memory.js';
 import { Decimal } from '../values/decimal.js';
 import { float, integer } from '../values/numbers.js';
 import { DAY_SECONDS, Timestamp } from '../values/timestamp.js';
-import { WholeFloat, type Value } from '../values/value.js';
+import { isStruct, WholeFloat, type Value } from '../values/value.js';
+import { parseJsonValue } from './json-parser.js';
+import { checkVariantMetadata, checkVariantValue } from './parquet-variant.js';
 
 const DECIMAL_BYTES_MAX = 256;
+const UUID_BYTES = 16;
+/** Heap for each byte of a geometry, and for each item of a list or struct that is converted. */
+const [GEOMETRY_BYTES, ITEM_BYTES] = [32, 64];
 const UNITS_PER_SECOND = { MILLIS: 1000n, MICROS: 1_000_000n, NANOS: 1_000_000_000n } as const;
 
 export const PARSERS: ParquetParsers = {
@@ -18,11 +23,20 @@ export const PARSERS: ParquetParsers = {
   timestampFromNanoseconds: (count) => Timestamp.fromEpoch(count, UNITS_PER_SECOND.NANOS),
   dateFromDays: (days) => new Timestamp(days * DAY_SECONDS, '', 0, 'DATE'),
   stringFromBytes: textOrBase64,
-  jsonFromBytes: (bytes): unknown => {
-    reserveText(bytes.length);
-    return DEFAULT_PARSERS.jsonFromBytes(bytes);
+  // JSON.parse would round 64-bit integers, and it cannot be stopped at the heap limit.
+  jsonFromBytes: (bytes) => parseJsonValue(asBuffer(bytes)),
+  geometryFromBytes: geometry,
+  geographyFromBytes: geometry,
+  uuidFromBytes: (bytes) => {
+    if (bytes.length !== UUID_BYTES) throw new Error(`a UUID is not ${UUID_BYTES} bytes long`);
+    return DEFAULT_PARSERS.uuidFromBytes(bytes) as unknown;
   },
 };
+
+function geometry(bytes: Uint8Array): unknown {
+  reserve(bytes.length * GEOMETRY_BYTES);
+  return DEFAULT_PARSERS.geometryFromBytes(bytes);
+}
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
@@ -44,8 +58,19 @@ export interface LeafType {
   readonly isBinary?: boolean;
 }
 
-export function leafTypeOf({ element }: SchemaTree): LeafType {
+/** @param schemaPath from the root to the leaf */
+export function leafTypeOf(schemaPath: readonly SchemaTree[]): LeafType {
+  const { element } = schemaPath.at(-1) as SchemaTree;
   const { converted_type: converted, logical_type: logical, ...physical } = element;
+  const isInVariant = schemaPath.some((node) => node.element.logical_type?.type === 'VARIANT');
+  if (isInVariant && (element.name === 'metadata' || element.name === 'value')) {
+    const check = element.name === 'metadata' ? checkVariantMetadata : checkVariantValue;
+    const convert = (value: unknown): unknown => {
+      if (value instanceof Uint8Array) check(asBuffer(value));
+      return value;
+    };
+    return { element, convert };
+  }
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
     const scale = logical?.type === 'DECIMAL' ? logical.scale : (element.scale ?? 0);
     return { element: physical, convert: (value) => new Decimal(unscaled(value), -scale), isBinary: true };
@@ -76,7 +101,11 @@ export function toValue(decoded: unknown): Value {
   if (typeof decoded === 'number') return Number.isSafeInteger(decoded) ? decoded : float(decoded);
   if (typeof decoded !== 'object' || decoded === null) return (decoded ?? null) as Value;
   if (decoded instanceof Timestamp || decoded instanceof Decimal || decoded instanceof WholeFloat) return decoded;
-  if (Array.isArray(decoded)) return decoded.map(toValue);
+  if (isStruct(decoded as Value)) return decoded as Value;
+  if (Array.isArray(decoded)) {
+    reserve(decoded.length * ITEM_BYTES);
+    return decoded.map(toValue);
+  }
   if (decoded instanceof Uint8Array) {
     reserveText(decoded.length);
     return asBuffer(decoded).toString('base64');

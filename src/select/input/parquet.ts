@@ -1,8 +1,10 @@
 /** Reads Parquet one row group at a time. Only the columns that the query uses are fetched, each of them once. */
 import { parquetMetadata, parquetSchema, type ColumnMetaData, type RowGroup, type SchemaTree } from 'hyparquet';
+import { markGeoColumns } from 'hyparquet/src/geoparquet.js';
 import { getTreePath } from 'hyparquet/src/schema.js';
 import { invalidData, SelectError } from '../errors.js';
 import { inMib, PARQUET_FOOTER_BYTES_MAX, PARQUET_ROW_GROUP_BYTES_MAX } from '../limits.js';
+import { reserve } from '../memory.js';
 import type { ScanRange, Source } from '../request.js';
 import type { Query } from '../sql/expression.js';
 import { recordsGetter } from '../values/paths.js';
@@ -17,6 +19,9 @@ const TRAILER_BYTES = 8;
 const PAGE_HEADER_BYTES = 100;
 /** `next` pauses after this many rows, so that a large row group does not hold back results. */
 const BATCH_ROWS = 8192;
+/** Heap for each character of the GeoParquet metadata, which hyparquet reads with JSON.parse. */
+const GEO_METADATA_BYTES = 64;
+const REASON_LENGTH_MAX = 500;
 
 export class ParquetReader extends ValueRecords implements RecordReader {
   /** Bytes fetched so far. */
@@ -51,7 +56,10 @@ export class ParquetReader extends ValueRecords implements RecordReader {
     const projection = from.length > 0 ? projectionOfSteps([from[0]]) : projectionOf(this.query);
     guarded(() => {
       checkThrift(readerOf(new Uint8Array(footer)));
-      const metadata = parquetMetadata(footer);
+      const metadata = parquetMetadata(footer, { geoparquet: false });
+      const geo = metadata.key_value_metadata?.find(({ key }) => key === 'geo')?.value ?? '';
+      reserve(geo.length * GEO_METADATA_BYTES);
+      markGeoColumns(metadata.schema, metadata.key_value_metadata);
       this.#schema = parquetSchema(metadata);
       normalizeCollections(this.#schema);
       if (/^parquet-mr(?:$| version 1\.[0-2]\.)/.test(metadata.created_by ?? ''))
@@ -201,6 +209,6 @@ function guarded<T>(work: () => T): T {
     return work();
   } catch (error) {
     if (error instanceof SelectError || !(error instanceof Error)) throw error;
-    return invalidData(`Invalid Parquet file: ${error.message.replace(/^parquet /, '')}`);
+    return invalidData(`Invalid Parquet file: ${error.message.slice(0, REASON_LENGTH_MAX).replace(/^parquet /, '')}`);
   }
 }
