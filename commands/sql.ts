@@ -78,6 +78,8 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     if (place.kind === 'local')
       throw new UsageError(`\`${target}\` is a local path.`, 'Queries run on a server: give ALIAS/BUCKET/KEY.');
     if (!this.flags.recursive) {
+      if (place.key === '')
+        throw new UsageError(`\`${target}\` is not an object.`, 'Give ALIAS/BUCKET/KEY, or add --recursive.');
       yield place;
       return;
     }

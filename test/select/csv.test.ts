@@ -37,6 +37,7 @@ describe('files as people save them', () => {
       'SELECT totl FROM S3Object',
       /"totl"\. The header on line 1 has "id", "city", "total"\. Did you mean "total"/,
     ],
+    ['id,name\n1,Ann\n', 'SELECT id FROM S3Object WHERE name = "Ann"', /value on line 2; write text in single quotes/],
     [TABLE, 'SELECT "CITY" FROM S3Object', /Unknown column "CITY"/],
     ['a,A\n1,2\n', 'SELECT COUNT(*) FROM S3Object WHERE b = 1', /Unknown column "b"/],
     ['ab,AB\n1,2\n', 'SELECT Ab FROM S3Object', /matches "ab" and "AB"/],

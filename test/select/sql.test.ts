@@ -59,6 +59,7 @@ describe('values', () => {
     ['COALESCE(MISSING, NULL, 2)', '2'],
     ['NULLIF(MISSING, NULL)', 'null'],
     ['NULLIF(1, NULL)', '1'],
+    ["NULLIF(1, '1')", '1'],
     ["CASE s.i WHEN 1 THEN 'one' WHEN 7 THEN 'seven' END", '"seven"'],
     ['CASE WHEN s.n THEN 1 / 0 ELSE 2 END', '2'],
     ["SUBSTRING('123456789', -4, 10)", '"12345"'],

@@ -85,6 +85,10 @@ export function unknownColumn(
   const later = rest.find(({ fields }) => fields.some((field) => field.trim().toLowerCase() === lowerName));
   const lowerNames = names.slice(0, 1000).map((each) => shortened(each).toLowerCase());
   const similar = names[lowerNames.indexOf(closest(shortened(lowerName), lowerNames) ?? '\0')];
-  const hint = problem ?? (first && later ? titleMessage(first, later) : similar && `Did you mean ${quoted(similar)}?`);
+  // A header has no numbers.
+  const laterHint = later?.fields.some(isNumber)
+    ? `It is a value on line ${later.line}; write text in single quotes.`
+    : first && later && titleMessage(first, later);
+  const hint = problem ?? laterHint ?? (similar && `Did you mean ${quoted(similar)}?`);
   return `Unknown column ${quoted(name)}. The header on line ${first?.line ?? 1} has ${listed}${more}.${hint ? ` ${hint}` : ''}`;
 }

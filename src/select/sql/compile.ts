@@ -1,5 +1,5 @@
 /** Compiles expressions to closures that read the current record. Each node is compiled and evaluated once. */
-import { calculate, toNumeric, type ArithmeticOperator } from '../values/numbers.js';
+import { calculate, isNumeric, toNumeric, type ArithmeticOperator } from '../values/numbers.js';
 import { isAbsent, type Value } from '../values/value.js';
 import { createAggregate } from './aggregates.js';
 import type { Expression, Path } from './expression.js';
@@ -102,9 +102,13 @@ function compileOperation(operation: Operation, operands: readonly Operand[]): E
       };
     case 'nullif': {
       const comparison = comparisonOf(first, second);
+      // As in the S3 Select reference, NULLIF(1, '1') is 1. Only the text of a field can stand for a number.
+      const isStrict = first.isConstant && second.isConstant;
       return () => {
         const value = first.evaluate() ?? null;
-        return comparison(value, second.evaluate(), false) === 0 ? null : value;
+        const other = second.evaluate();
+        if (isStrict && isNumeric(value) !== isNumeric(other)) return value;
+        return comparison(value, other, false) === 0 ? null : value;
       };
     }
     case 'call': {
