@@ -170,7 +170,7 @@ describe('encrypted and compressed objects', () => {
 
 it('keys that cannot be read are refused without being shown', () => {
   for (const text of ['', 'bucket', 'bucket=', 'bucket=c2hvcnQ=', `${'ab'.repeat(32)}`])
-    expect(() => contentKeys({ customer: [text] }), text).toThrow(/BUCKET\/PREFIX=KEY|cannot be read/);
+    expect(() => contentKeys({ customer: [text] }), text).toThrow(/^invalid SSE-C key$/);
   const keysFor = contentKeys({
     customer: [`b/=${'11'.repeat(32)}`, `b/deep=er=${Buffer.alloc(32, 0x22).toString('base64')}`],
   });

@@ -25,5 +25,5 @@ it.each<[string, () => Promise<unknown>]>([
 });
 
 it('a download does not follow a backslash out of its directory', () => {
-  expect(refusalOf('..\\secret', 1)?.message).toContain('would lead out of the target folder');
+  expect(refusalOf('..\\secret', 1)?.message).toContain('cannot be used as a file');
 });
