@@ -26,6 +26,9 @@ const besideMinio = 'test/beside-minio/*.test.ts';
 /** Tests wait for disks, processes and timers nearly half of the time, so two extra workers keep the cores busy. */
 const maxWorkers = availableParallelism() + 2;
 
+// Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
+delete process.env['NODE_EXTRA_CA_CERTS'];
+
 export default defineConfig({
   resolve: { alias: built },
   test: {
