@@ -1,3 +1,4 @@
+// @module-tag long
 /** Settings that administrators change while the server runs. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

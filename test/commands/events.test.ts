@@ -1,3 +1,4 @@
+// @module-tag long
 /** Who is told of changes of a bucket, and what changes at the moment, from the command line. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { closeSync, openSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Harness } from './cp-harness.js';

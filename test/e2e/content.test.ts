@@ -1,3 +1,4 @@
+// @module-tag long
 /** Objects that real MinIO servers kept encrypted, compressed, or both: read, in whole and in part, by the server. */
 import { createHash } from 'node:crypto';
 import { Agent } from 'node:https';

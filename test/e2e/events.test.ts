@@ -1,3 +1,4 @@
+// @module-tag long
 /** Programs that wait for changes of objects hear of them, whichever process did the work and whoever was away. */
 import { join } from 'node:path';
 import {

@@ -1,3 +1,4 @@
+// @module-tag long
 import { ListPartsCommand, type S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
 import { emptyDrive, flipBits, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * A deployment in full use, taken over from a MinIO: users, groups, access keys, temporary credentials and the policies of
  * buckets. 387 requests of 15 identities are asked again; beside each stands what the real server answered.

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';

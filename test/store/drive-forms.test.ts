@@ -1,3 +1,4 @@
+// @module-tag long
 /** One version that the drives of a set store in different, equally valid forms. */
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

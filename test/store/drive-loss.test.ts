@@ -1,3 +1,4 @@
+// @module-tag long
 /** The patterns in which drives of a set can be away, as far as the parity goes and one drive further, in sets of every usual size. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** What becomes of requests when nodes are killed, stopped or stand still. The rows are those of docs/reliability.md. */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
