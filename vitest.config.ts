@@ -37,7 +37,7 @@ export default defineConfig({
     pool: 'forks',
     // Files that run in parallel slow each other down.
     testTimeout: 120_000,
-    hookTimeout: 120_000,
+    hookTimeout: 360_000,
     disableConsoleIntercept: true,
     server: { deps: { external: [/\/dist\/(src|commands)\//] } },
     sequence: { sequencer: LongestFirst },

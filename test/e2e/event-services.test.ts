@@ -32,7 +32,7 @@ const KEYS = Array.from({ length: 50 }, (_, index) => `late/${index}`);
 const CHANGES = 20;
 const AWAY_MS = 30_000;
 /** Eight services take their time to start, beside other tests above all. */
-const MS_MAX = 400_000;
+const MS_MAX = 600_000;
 
 /** By the names that the file has for them, with the fields that it has: what came later is said by the environment. */
 const SERVICES: Readonly<
@@ -72,10 +72,10 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['long'], t
   let s3: S3Client;
 
   beforeAll(async () => {
-    const started = await Promise.all(
-      Object.entries(SERVICES).map(async ([name, { start }]) => [name, await start()] as const),
-    );
-    for (const [name, service] of started) services.set(name, service);
+    // Settled, so that `afterAll` stops the others if one does not start.
+    const starts = Object.entries(SERVICES).map(async ([name, { start }]) => services.set(name, await start()));
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
     writeFileSync(join(folder.toString(), 'config.json'), JSON.stringify(configJson(services)));
     server = await ServerProcess.start([join(folder.toString(), 'd{1...4}')], laterSettings(services), {
       flags: ['--config-dir', folder.toString()],

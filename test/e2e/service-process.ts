@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const START_MS_MAX = 90_000;
+const START_MS_MAX = 300_000;
 
 export interface ServiceCommand {
   readonly program: string;
