@@ -92,10 +92,12 @@ export async function minioJsSession(url: URL, accessKey: string, secretKey: str
   // Who listens hears of changes.
   const listener = client.listenBucketNotification(BUCKET, 'ü', '', ['s3:ObjectCreated:*', 's3:ObjectRemoved:*']);
   const heard = new Promise((resolve) => listener.once('notification', resolve));
-  const writer = setInterval(() => void client.putObject(BUCKET, 'ü heard', ''), 200);
+  const writes: Promise<unknown>[] = [];
+  const writer = setInterval(() => void writes.push(client.putObject(BUCKET, 'ü heard', '')), 200);
   expect(await heard).toMatchObject({ eventName: 's3:ObjectCreated:Put', s3: { object: { key: 'ü heard' } } });
   clearInterval(writer);
   listener.stop();
+  await Promise.all(writes);
 
   // Its types know nothing of the versions that it lists.
   const everything = client.listObjects(BUCKET, '', true, { IncludeVersion: true });
