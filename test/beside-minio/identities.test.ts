@@ -25,7 +25,10 @@ const POLICY = JSON.stringify({
     { Effect: 'Deny', Action: ['s3:PutObject'], Resource: ['arn:aws:s3:::docs/*/locked'] },
   ],
 });
-const NARROW = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };
+const NARROW = {
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::*' }],
+};
 
 /** Which of a few requests somebody may make: one letter each. */
 async function rights(url: string, [accessKeyId, secretAccessKey, sessionToken]: Key, user: string): Promise<string> {

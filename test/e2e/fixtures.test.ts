@@ -64,25 +64,23 @@ for (const { name, first = [], next = [] } of SHAPES)
       fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
     });
 
-    it.runIf(first.length > 0)(
-      `come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`,
-      async () => {
-        using folder = temporaryFolder(name);
-        const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
-        const times = writeTimes(fixture);
-        for (const number of first) emptyDrive(fixture.drives[number - 1]!);
-        {
-          await using served = await serve(fixture);
-          await expectUploads(served.s3, fixture);
-          await until(
-            () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
-            60_000,
-            'the drives are healed',
-          );
-        }
-        for (const number of next) emptyDrive(fixture.drives[number - 1]!);
+    if (first.length === 0) return;
+    it(`come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`, async () => {
+      using folder = temporaryFolder(name);
+      const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
+      const times = writeTimes(fixture);
+      for (const number of first) emptyDrive(fixture.drives[number - 1]!);
+      {
         await using served = await serve(fixture);
-        await expectEverything(served.s3, fixture, times);
-      },
-    );
+        await expectUploads(served.s3, fixture);
+        await until(
+          () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
+          60_000,
+          'the drives are healed',
+        );
+      }
+      for (const number of next) emptyDrive(fixture.drives[number - 1]!);
+      await using served = await serve(fixture);
+      await expectEverything(served.s3, fixture, times);
+    });
   });

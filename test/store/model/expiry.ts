@@ -17,12 +17,15 @@ export function expire(model: Model, rules: readonly LifecycleRule[], kept: read
       rules.some((rule) => fits(rule, key, version) && go(rule));
     const gone = new Set<ModelVersion>();
 
-    const goesWhole = lets(current, ({ expiration, deleteMarkerDays }) =>
-      isOver(
-        current.modTimeMs,
-        current.isMarker ? deleteMarkerDays : expiration?.allVersions ? expiration.days : undefined,
-      ),
-    );
+    // Actions on all versions do nothing in a bucket with object lock.
+    const goesWhole =
+      !model.hasLocks &&
+      lets(current, ({ expiration, deleteMarkerDays }) =>
+        isOver(
+          current.modTimeMs,
+          current.isMarker ? deleteMarkerDays : expiration?.allVersions ? expiration.days : undefined,
+        ),
+      );
     let newer = 0;
     for (const [i, version] of older.entries()) {
       const replacedMs = versions[i]!.modTimeMs;
@@ -38,9 +41,10 @@ export function expire(model: Model, rules: readonly LifecycleRule[], kept: read
     }
     const isDue = lets(
       current,
-      ({ expiration: { days, dateMs = Infinity, deleteMarker } = {} }) =>
-        isOver(current.modTimeMs, days) ||
-        (current.isMarker ? deleteMarker && model.clock.now() > current.modTimeMs : model.clock.now() > dateMs),
+      ({ expiration: { days, dateMs = Infinity, deleteMarker, allVersions } = {} }) =>
+        !(model.hasLocks && allVersions) &&
+        (isOver(current.modTimeMs, days) ||
+          (current.isMarker ? deleteMarker && model.clock.now() > current.modTimeMs : model.clock.now() > dateMs)),
     );
     if (goesWhole || (isDue && current.isMarker && older.length === 0)) gone.add(current);
     else if (isDue && !current.isMarker) model.hide(key, kept.find((one) => one.key === key)?.id ?? '');
