@@ -33,7 +33,7 @@ export default defineConfig({
   resolve: { alias: built },
   test: {
     globalSetup: ['./test/build.ts', './test/fixtures/unpacked.ts'],
-    setupFiles: ['./test/equal-bytes.ts'],
+    setupFiles: ['./test/equal-bytes.ts', './test/property-seed.ts'],
     pool: 'forks',
     // Files that run in parallel slow each other down.
     testTimeout: 120_000,
