@@ -144,7 +144,9 @@ describe('a node on formatted drives', () => {
   it('refuses another number of drives, naming both, once no further answer can change it', async () => {
     await formatted();
     const more = [...args(), `http://127.0.0.1:9000${root}/m1/e3`, `http://127.0.0.2:9000${root}/m2/e3`];
-    await expect(start('127.0.0.1', undefined, more)).rejects.toThrow(/belongs to a pool of 6 drives, but .* specifies 8/);
+    await expect(start('127.0.0.1', undefined, more)).rejects.toThrow(
+      /belongs to a pool of 6 drives, but .* specifies 8/,
+    );
   });
 
   it('waits for the others where its own drives alone are of another deployment', async () => {
