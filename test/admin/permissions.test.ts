@@ -1,3 +1,4 @@
+// @module-tag long
 /** Administrators other than the root user: each call asks for its own action. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 

@@ -1,3 +1,4 @@
+// @module-tag long
 /** The admin commands as processes of their own, against a server with four drives in this one. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ended, Harness, until } from './cp-harness.js';

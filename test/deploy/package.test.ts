@@ -1,3 +1,4 @@
+// @module-tag long
 /** The package in the projects and on the machines of others. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Objects taken off drives onto a running server. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';

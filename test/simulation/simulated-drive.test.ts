@@ -1,3 +1,4 @@
+// @module-tag long
 /** The drives of simulations are held to the contract of all drives, at the world's pace. */
 import { LocalDrive } from '../../src/drive/index.js';
 import { describeDrive } from '../contracts/drive.js';

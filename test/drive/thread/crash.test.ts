@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * What a kill leaves: each scenario is cut short before each of its changing file calls in turn, and a new process then
  * finds the object as it was or as it was to be, keeps its promises, and leaves nothing behind.
