@@ -76,7 +76,7 @@ export const loadTags = () => import('./objects/tags.js');
 export type { Taggable } from './objects/tags.js';
 /** The CORS rules of buckets. */
 export const loadCors = () => import('./buckets/cors.js');
-/** Events: who is told of them, and what happens at the moment. */
+/** Bucket notification rules and live event streams. */
 export const loadEvents = () => import('./events/index.js');
 export type * from './events/index.js';
 export const loadUndo = () => import('./objects/undo.js');

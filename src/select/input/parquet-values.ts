@@ -50,7 +50,7 @@ function textOrBase64(bytes: Uint8Array): string {
 
 /** How a leaf column is decoded. */
 export interface LeafType {
-  /** What hyparquet is told about the column: without the annotations that it would convert with a loss. */
+  /** The column schema passed to hyparquet, without the annotations that it would convert with a loss. */
   readonly element: SchemaElement;
   /** Applied to each non-null value that hyparquet returns. */
   readonly convert?: (value: unknown) => unknown;
