@@ -1,6 +1,6 @@
 // The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
 const base = ['base'];
-const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster'];
+const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster', 'jobs'];
 const belowApis = [...belowStore, 'config', 'store', 'content', 'wire', 'zip', 'iam', 'events', 'select'];
 const layers = {
   base: [],
@@ -20,6 +20,7 @@ const layers = {
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],
   cluster: [...base, 'hash', 'erasure', 'net', 'format', 'drive'],
+  jobs: [...base, 'format', 'cluster'],
   store: belowStore,
   client: [...base, 'wire', 'zip', 'xml'],
   operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],

@@ -6,6 +6,7 @@ import type { StoredSettings } from '../config/index.js';
 import type { Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
+import type { Jobs } from '../jobs/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
@@ -47,6 +48,7 @@ export interface AdminContext {
   readonly events: Pick<EventDispatcher, 'targets'>;
   readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
+  readonly jobs: Jobs;
   readonly authority: Authority;
   /** What is known of users, groups, policies and access keys, and how it changes. */
   readonly changes: Changes;

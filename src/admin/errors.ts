@@ -1,5 +1,6 @@
 /** What admin calls refuse in words of their own; everything else is in the S3 door's table. Codes are those that mc knows. */
 import { isStorageError } from '../base/index.js';
+import { JobError } from '../jobs/index.js';
 import { toS3Error } from '../s3/index.js';
 
 export const ADMIN_ERRORS = {
@@ -27,6 +28,8 @@ export const ADMIN_ERRORS = {
   XMinioAdminEntityExists: { status: 412, message: 'A user, group or policy with this name already exists.' },
   XMinioAdminNoSuchAccessKey: { status: 404, message: 'The access key does not exist.' },
   XMinioAdminNoSuchQuarantineItem: { status: 404, message: 'No quarantine entry with this ID exists.' },
+  XMinioAdminNoSuchJob: { status: 404, message: 'No job with this ID exists.' },
+  XMinioAdminJobConflict: { status: 409, message: 'The state of this job, or another job, prevents the operation.' },
 } as const;
 
 export type AdminErrorCode = keyof typeof ADMIN_ERRORS;
@@ -45,13 +48,20 @@ export class AdminError extends Error {
   }
 }
 
-/** What a client is told of any failure. */
+const JOB_ERRORS = {
+  'job-not-found': 'XMinioAdminNoSuchJob',
+  'job-conflict': 'XMinioAdminJobConflict',
+  'job-invalid': 'XMinioAdminInvalidArgument',
+} as const satisfies Record<JobError['code'], AdminErrorCode>;
+
+/** The error response for any failure. */
 export function describeError(error: unknown): {
   readonly code: string;
   readonly status: number;
   readonly text: string;
 } {
   if (error instanceof AdminError) return { code: error.code, status: error.status, text: error.message };
+  if (error instanceof JobError) return describeError(new AdminError(JOB_ERRORS[error.code], error.message));
   const s3 = toS3Error(error);
   // A storage error's own sentence says more to an operator than S3's.
   return { code: s3.code, status: s3.status, text: isStorageError(error) ? error.message : s3.message };

@@ -34,6 +34,7 @@ import { followClasses } from './node/storage-classes.js';
 import { openNodeIdentities } from './node/node-identities.js';
 import { SystemDocuments } from './node/system-documents.js';
 import { fsDeployment, fsNotice } from './node/fs-drive.js';
+import { startJobs } from './node/jobs.js';
 import { openNodeKms } from './node/kms.js';
 import { isFirst, ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
@@ -288,6 +289,7 @@ async function openServices(
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
+    startJobs(store, services);
   }
   return {
     asked,
@@ -303,7 +305,10 @@ async function openServices(
   };
 }
 
-interface SharedStoreOptions extends Omit<StoreOptions, 'deployment' | 'announceBucket' | 'announceDrives' | 'tiers'> {
+interface SharedStoreOptions extends Omit<
+  StoreOptions,
+  'deployment' | 'announceBucket' | 'announceDrives' | 'cluster' | 'tiers'
+> {
   readonly kms: Kms | undefined;
   readonly authorities: readonly string[];
   readonly opened: OpenedDeployment;
@@ -327,7 +332,9 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
     deployment: opened.deployment,
     announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
     announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
+    cluster: peers && { node: peers.self, announceJobs: () => peers.tell('jobs.changed', undefined) },
   });
+  peers?.server.handle('jobs.changed', () => store.jobs.wake());
   services.defer(async () => {
     await store.healing.close();
     // Answered changes are still being tidied up on the drives.

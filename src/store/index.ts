@@ -28,4 +28,6 @@ export { EtagCheck, etagOf } from './read/etag-check.js';
 export { heldStripes, salvagedRanges } from './read/held-stripes.js';
 export { judgeStripe, judgeStripes } from './read/parity.js';
 export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
+export { walkSet, type WalkedKey } from './list/walk-set.js';
+export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
 export * from './types.js';

@@ -3,6 +3,7 @@ import type { Clock, Log, Random } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME, type DeleteMarker, type ObjectVersion } from '../format/index.js';
+import { JobManager, Throttle, scheduleByTimers, type Jobs, type Schedule } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './buckets/bucket-settings.js';
@@ -23,8 +24,8 @@ import { decommissioningPools, rememberPools } from './pool-list.js';
 import { openObject, statObject } from './read/get.js';
 import { Latency } from './read/latency.js';
 import { expiryIn } from './scan/bucket-expiry.js';
+import type { ScanHook } from './scan/hooks.js';
 import { systemObjects } from './system-objects.js';
-import { scheduleByTimers, type Schedule } from './timers.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveLanes } from './write/drive-lanes.js';
 import { importVersion, type ReadStored } from './write/import-version.js';
@@ -43,6 +44,8 @@ export interface StoreOptions {
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */
   readonly announceDrives?: () => Promise<void>;
+  /** In a cluster: this node's `host:port`, and how it wakes the job runners of the other nodes. */
+  readonly cluster?: { readonly node: string; readonly announceJobs: () => Promise<void> } | undefined;
   /** Timers of the background's work; the process's own where it is left out. */
   readonly schedule?: Schedule;
   /** Who heals what operations notice; the store itself where it is left out. */
@@ -75,6 +78,9 @@ export interface Store extends ObjectStore {
   /** Has each pool keep how all of them were given, so that the next start knows whether one is missing. */
   rememberPools(): Promise<void>;
   readonly healing: Healing;
+  readonly jobs: Jobs;
+  /** Lets a feature act on every key that the scanner visits on this node. */
+  addScanHook(hook: ScanHook): void;
   /** Has what is known of a bucket read again: another server changed it. */
   forgetBucket(bucket: string): void;
   /** What another process did or noticed on the same drives and leaves to this one: work in the background goes by it. */
@@ -107,6 +113,16 @@ export function createStore(options: StoreOptions): Store {
   };
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
+  const jobContext = {
+    ...context,
+    schedule,
+    objects,
+    node: options.cluster?.node ?? '',
+    announce: async () => options.cluster?.announceJobs(),
+  };
+  const speed = { pauseFactor: 3, pauseMaxMs: 5000 };
+  const throttle = new Throttle({ clock, schedule, isBusy: () => activity.isBusy, speed: () => speed });
+  const hooks: ScanHook[] = [];
   const healing = new StoreHealing({
     context,
     notices,
@@ -116,6 +132,11 @@ export function createStore(options: StoreOptions): Store {
     activity,
     announceDrives: options.announceDrives,
     cycleMs: options.scannerCycleMs,
+    hooksOf: async (scan) => {
+      if (hooks.length === 0) return [];
+      const full = { ...scan, settings: await settings.read(scan.bucket) };
+      return (await Promise.all(hooks.map(async (hook) => hook(full)))).filter((visitor) => visitor !== undefined);
+    },
     expiryOf: expiryIn(context, settings, activity.working(expire)),
   });
   return {
@@ -173,6 +194,8 @@ export function createStore(options: StoreOptions): Store {
 
     rememberPools: () => rememberPools(context),
     healing,
+    jobs: new JobManager(jobContext, throttle),
+    addScanHook: (hook) => void hooks.push(hook),
     async recover(options) {
       const report = await recover(context, options);
       if (options?.abandonedMs === undefined) await healing.prepare();

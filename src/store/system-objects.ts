@@ -3,6 +3,7 @@ import { SYSTEM_VOLUME } from '../format/index.js';
 import type { StoreContext } from './context.js';
 import { openObject } from './read/get.js';
 import { orUndefined, type ReadSystemObject } from './buckets/old-bucket-files.js';
+import { deleteObject } from './write/delete.js';
 import { putObject } from './write/put.js';
 
 /** Whole small objects below `.minio.sys`, at the highest parity. */
@@ -12,6 +13,8 @@ export interface SystemObjects {
   /** As `read`, with the time of writing. */
   readDated: ReadSystemObject;
   write(path: string, bytes: Uint8Array): Promise<void>;
+  /** Harmless if the object does not exist. */
+  remove(path: string): Promise<void>;
 }
 
 export function systemObjects(context: StoreContext): SystemObjects {
@@ -26,6 +29,9 @@ export function systemObjects(context: StoreContext): SystemObjects {
       return (await readDated(path)).bytes;
     },
     readDated: (path) => orUndefined(readDated(path)),
+    async remove(path) {
+      await orUndefined(deleteObject(context, SYSTEM_VOLUME, path, { versioning: 'unversioned' }));
+    },
     async write(path, bytes) {
       const body = { size: bytes.length, stream: oneChunk(bytes), digests: ['md5'] as const };
       await putObject(context, SYSTEM_VOLUME, path, body, {

@@ -118,6 +118,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
         ...options.records.deadLetterSources,
       ]),
       healing,
+      jobs: store.jobs,
       authority: options.authority,
       changes: options.changes,
       adoptRoot: options.adoptRoot,

@@ -151,7 +151,10 @@ export class Peers {
   }
 
   /** Tells all nodes that answer; resolves when they know. */
-  async tell(what: `${'bucket' | 'drives' | 'identities' | 'settings'}.changed`, payload: unknown): Promise<void> {
+  async tell(
+    what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'settings'}.changed`,
+    payload: unknown,
+  ): Promise<void> {
     const connected = [...this.#peers.values()].filter((peer) => peer.state.kind === 'connected');
     await Promise.allSettled(
       connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: TELL_MS })),

@@ -22,6 +22,7 @@ export interface StoreOptions {
   readonly announceBucket: ((bucket: string) => Promise<void>) | undefined;
   /** The same for a drive that has been healed. */
   readonly announceDrives: (() => Promise<void>) | undefined;
+  readonly cluster: { readonly node: string; readonly announceJobs: () => Promise<void> } | undefined;
   readonly onExpired: (expired: Expired) => Promise<void>;
   /** Pause between walks over all objects. */
   readonly scannerCycleMs: () => number | undefined;
@@ -45,6 +46,7 @@ export function openStore(options: StoreOptions): Store {
     ...(announceBucket && { announceBucket }),
     ...(announceDrives && { announceDrives }),
     ...(isReadOnly && { schedule: never }),
+    cluster: options.cluster,
     onExpired: options.onExpired,
     scannerCycleMs: options.scannerCycleMs,
     lifecycleDayMs: options.lifecycleDayMs,

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { sleep, type Schedule } from '../timers.js';
+import { sleep, type Schedule } from '../../jobs/index.js';
 import { WAITING_MAX, type DamageNotices, type DamagedObject } from './damage-notices.js';
 import type { HealQueue } from './heal-queue.js';
 import type { BackgroundHealStatus, HealFailure, HealItem } from './types.js';

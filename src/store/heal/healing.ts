@@ -5,7 +5,7 @@ import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
 import { Scanner, type ScannerOptions } from '../scan/scanner.js';
 import type { SystemObjects } from '../system-objects.js';
-import { PeriodicTask, sleep, type Schedule } from '../timers.js';
+import { PeriodicTask, sleep, type Schedule } from '../../jobs/index.js';
 import { BackgroundHeals } from './background.js';
 import type { DamageNotices } from './damage-notices.js';
 import { DriveHeals } from './drive-heals.js';
@@ -31,7 +31,7 @@ import type {
   ScannerStatus,
 } from './types.js';
 
-export interface HealingOptions extends Pick<ScannerOptions, 'expiryOf' | 'cycleMs'> {
+export interface HealingOptions extends Pick<ScannerOptions, 'expiryOf' | 'hooksOf' | 'cycleMs'> {
   readonly context: StoreContext;
   /** Where operations tell what they notice. */
   readonly notices: DamageNotices;
@@ -118,6 +118,7 @@ export class StoreHealing implements Healing {
       changes: () => activity.changes,
       isBusy: () => activity.isBusy,
       expiryOf,
+      hooksOf: options.hooksOf,
       cycleMs,
     }));
     const driveHeals = (this.#driveHeals = new DriveHeals(deployment, {

@@ -1,5 +1,6 @@
 /** What servers keep for themselves below `.minio.sys`, as far as it is worth healing. */
 import { SYSTEM_VOLUME } from '../../format/index.js';
+import { JOBS_PREFIX } from '../../jobs/index.js';
 
 /** In the order it is needed. */
 export const SYSTEM_PREFIXES = [
@@ -9,6 +10,7 @@ export const SYSTEM_PREFIXES = [
   'rebalance.bin',
   'batch-jobs/',
   'mts/scanner.json',
+  JOBS_PREFIX,
 ] as const;
 
 /** Listing caches are not worth healing. */

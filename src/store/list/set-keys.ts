@@ -22,6 +22,8 @@ export interface SetKeysOptions {
   readonly from: string;
   /** Drives to ask; undefined: all that are online. */
   readonly drives?: readonly Drive[] | undefined;
+  /** Throws read-quorum once fewer drives than this are left. */
+  readonly drivesMin?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -31,13 +33,18 @@ export async function* keysOfSet(
   volume: string,
   options: SetKeysOptions,
 ): AsyncGenerator<SetKey, void> {
-  const { prefix, from, signal } = options;
+  const { prefix, from, drivesMin = 0, signal } = options;
   const drives = options.drives ?? set.drives.filter((drive): drive is Drive => drive?.state === 'online');
   const walk = { prefix, from, recursive: true, ...(signal && { signal }) };
   let cursors = drives.map((drive) => new WalkCursor(drive, 'records', volume, walk));
   let lacking = 0;
   try {
     for (;;) {
+      if (cursors.length + lacking < drivesMin)
+        throw new StorageError(
+          'read-quorum',
+          `only ${cursors.length + lacking} of the ${set.size} drives in set ${set.setIndex + 1} can be listed`,
+        );
       if (cursors.some((cursor) => cursor.needsFill)) {
         const fills = await Promise.allSettled(cursors.map((cursor) => cursor.fill()));
         if (signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');

@@ -14,6 +14,7 @@ import type { SystemObjects } from '../system-objects.js';
 import { BucketCount } from './bucket-count.js';
 import type { BucketExpiry } from './bucket-expiry.js';
 import { DEEP_STEPS, DriveCheck, type CyclePlan, type DriveCheckOptions } from './drive-check.js';
+import type { BucketScan, ScanVisitor } from './hooks.js';
 import { STATE_PATH, USAGE_PATH } from './last-count.js';
 import { walkKeys, type Pace, type Visitor } from './walk.js';
 
@@ -28,6 +29,7 @@ export interface ScannerOptions extends DriveCheckOptions, Pace {
   readonly changes: () => number;
   /** Who removes what the rules of a bucket let go at that time; undefined where it has none. */
   readonly expiryOf: (bucket: string, nowMs: number) => Promise<BucketExpiry | undefined>;
+  readonly hooksOf: (scan: Omit<BucketScan, 'settings'>) => Promise<readonly ScanVisitor[]>;
   /** Pause between walks, whether anything changed or not; undefined: as it is worth while. */
   readonly cycleMs?: (() => number | undefined) | undefined;
 }
@@ -195,7 +197,17 @@ export class Scanner {
       const expiry = doubtMs === undefined ? await expiryOf(bucket, clock.now()) : undefined;
       const visitors = expiry === undefined ? [count] : [count, expiry];
       try {
-        for (const set of allSets(deployment)) await this.#walk(set, bucket, '', plan, visitors, signal);
+        for (const set of allSets(deployment)) {
+          const fail: BucketScan['fail'] = (item) =>
+            this.options.log.warn('the scanner skipped an object', { ...item });
+          const scan = { bucket, set, nowMs: clock.now(), isClockSuspect: doubtMs !== undefined, signal, fail };
+          const hooked = await this.options.hooksOf(scan);
+          try {
+            await this.#walk(set, bucket, '', plan, [...visitors, ...hooked], signal);
+          } finally {
+            for (const visitor of hooked) await visitor.end?.();
+          }
+        }
       } finally {
         await expiry?.end();
       }

@@ -8,7 +8,7 @@ import type { Drive } from '../../drive/index.js';
 import type { HealItem } from '../heal/types.js';
 import { inOrder } from '../in-order.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
-import { sleep, type Schedule } from '../timers.js';
+import { sleep, type Schedule } from '../../jobs/index.js';
 
 /** Who is told of every key, in order: to count it, or to do what a rule of the bucket asks for. */
 export interface Visitor {

@@ -3,7 +3,7 @@ import { StorageError } from '../../../src/base/index.js';
 import { Activity } from '../../../src/store/activity.js';
 import { DamageNotices } from '../../../src/store/heal/damage-notices.js';
 import { StoreHealing } from '../../../src/store/heal/healing.js';
-import type { Schedule } from '../../../src/store/timers.js';
+import type { Schedule } from '../../../src/jobs/index.js';
 import { isBucketName } from '../../../src/store/buckets/bucket-name.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
 import type { Life } from '../life.js';
@@ -26,6 +26,7 @@ export function healingOf(life: Life): StoreHealing {
     read: () => Promise.reject(new StorageError('object-not-found', 'nothing is kept')),
     readDated: () => Promise.resolve(undefined),
     write: () => Promise.resolve(),
+    remove: () => Promise.resolve(),
   };
   const notices = new DamageNotices();
   life.context = { ...life.context, notices };
@@ -36,6 +37,7 @@ export function healingOf(life: Life): StoreHealing {
     schedule: hurry,
     objects,
     activity: new Activity(life.context.clock),
+    hooksOf: () => Promise.resolve([]),
     expiryOf: () => Promise.resolve(undefined),
   });
 }

@@ -1,7 +1,7 @@
-/** Waiting, by timers that are handed in. */
+/** Pauses and background loops, on timers that tests can replace. */
 import { StorageError } from '../base/index.js';
 
-/** Calls back once after a delay; gives what cancels it. */
+/** Calls back once after a delay; the result cancels the timer. */
 export type Schedule = (callback: () => void, delayMs: number) => () => void;
 
 export const scheduleByTimers: Schedule = (callback, delayMs) => {
@@ -26,10 +26,12 @@ export async function sleep(schedule: Schedule, delayMs: number, signal: AbortSi
   });
 }
 
-/** Work that is done again and again until it is stopped: a round, a pause, a round. A round that fails is said, and the next one comes all the same. */
+/** A background loop: a round, a pause, a round. A failed round is reported, and the loop continues. */
 export class PeriodicTask {
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
+  #isWoken = false;
+  #endPause: (() => void) | undefined;
 
   constructor(
     private readonly schedule: Schedule,
@@ -38,26 +40,48 @@ export class PeriodicTask {
     private readonly onFailure: (error: unknown) => void,
   ) {}
 
-  /** The first round comes at once. */
-  start(): void {
-    this.#running ??= this.#run();
+  /** The first round starts immediately, unless `isDelayed`. */
+  start({ isDelayed = false }: { readonly isDelayed?: boolean } = {}): void {
+    this.#running ??= this.#run(isDelayed);
   }
 
+  /** Starts the next round now, or as soon as the current one has ended. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#endPause?.();
+  }
+
+  /** Aborts the current round and waits for it. */
   async close(): Promise<void> {
     this.#stopped.abort();
+    this.wake();
     await this.#running;
   }
 
-  async #run(): Promise<void> {
+  async #run(isDelayed: boolean): Promise<void> {
     const { signal } = this.#stopped;
+    if (isDelayed) await this.#pause();
     while (!signal.aborted) {
+      this.#isWoken = false;
       try {
         await this.round(signal);
       } catch (error) {
         if (!signal.aborted) this.onFailure(error);
       }
-      const { pauseMs } = this;
-      await sleep(this.schedule, typeof pauseMs === 'number' ? pauseMs : pauseMs(), signal).catch(() => undefined);
+      await this.#pause();
     }
+  }
+
+  async #pause(): Promise<void> {
+    if (this.#isWoken) return;
+    const { pauseMs } = this;
+    await new Promise<void>((resolve) => {
+      const cancel = this.schedule(resolve, typeof pauseMs === 'number' ? pauseMs : pauseMs());
+      this.#endPause = () => {
+        cancel();
+        resolve();
+      };
+    });
+    this.#endPause = undefined;
   }
 }

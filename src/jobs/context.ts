@@ -1,0 +1,63 @@
+/** The services that jobs run on. */
+import { isStorageError, type Clock, type Log } from '../base/index.js';
+import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
+import { SYSTEM_VOLUME } from '../format/index.js';
+import type { Schedule } from './timers.js';
+
+/** Small objects below `.minio.sys`. */
+interface JobDocuments {
+  /** Throws object-not-found. */
+  read(path: string): Promise<Uint8Array>;
+  write(path: string, bytes: Uint8Array): Promise<void>;
+  remove(path: string): Promise<void>;
+}
+
+export interface JobContext {
+  readonly deployment: Deployment;
+  readonly locker: Locker;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly schedule: Schedule;
+  readonly objects: JobDocuments;
+  /** This node's `host:port`; empty on a single server. */
+  readonly node: string;
+  /** Wakes the job runners of the other nodes. They also poll, so a lost message only causes a delay. */
+  readonly announce: () => Promise<void>;
+}
+
+export const JOBS_PREFIX = 'mts/jobs/';
+
+/** Undefined if the document does not exist. */
+export async function readJson<T>({ objects }: JobContext, path: string): Promise<T | undefined> {
+  try {
+    return JSON.parse(Buffer.from(await objects.read(path)).toString()) as T;
+  } catch (error) {
+    if (isStorageError(error, 'object-not-found')) return undefined;
+    throw error;
+  }
+}
+
+export function writeJson({ objects }: JobContext, path: string, value: unknown): Promise<void> {
+  return objects.write(path, Buffer.from(JSON.stringify(value)));
+}
+
+const LEASE_WAIT_MS = 1000;
+
+/** A cluster-wide lock that ends with its holder's process. Undefined if another has it, or without a lock quorum. */
+export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<LockHandle | undefined> {
+  try {
+    return await locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
+  } catch (error) {
+    if (isStorageError(error, 'timed-out', 'write-quorum')) return undefined;
+    throw error;
+  }
+}
+
+/** True for errors that end when drives or nodes return. */
+export function isTransient(error: unknown): boolean {
+  return isStorageError(error, 'read-quorum', 'write-quorum', 'timed-out', 'drive-not-found', 'drive-timeout');
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

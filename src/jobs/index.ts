@@ -1,0 +1,10 @@
+/**
+ * jobs: background work. A job has one task per erasure set; nodes lease tasks, throttle them and save checkpoints.
+ * It knows nothing about objects: the store walks the keys, and each kind of job brings its own work.
+ */
+export { JOBS_PREFIX, type JobContext } from './context.js';
+export { JobManager } from './job-manager.js';
+export { readOnlyJobs } from './read-only.js';
+export { Throttle } from './throttle.js';
+export { PeriodicTask, scheduleByTimers, sleep, type Schedule } from './timers.js';
+export * from './types.js';

@@ -1,0 +1,76 @@
+/** Sums the records of a job's tasks into its status. */
+import { FAILURES_MAX, NOTHING, plus, type TaskRecord } from './task.js';
+import type { Amount, JobStatus, TaskStatus } from './types.js';
+
+export type JobHeader = Pick<
+  JobStatus,
+  'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
+>;
+
+export interface SetRecord<State = unknown> {
+  readonly poolIndex: number;
+  readonly setIndex: number;
+  readonly record: TaskRecord<State>;
+}
+
+/** A running task saves every few seconds. After this long without a save, its node is presumed to be down. */
+const STALE_MS = 60_000;
+
+export function jobStatus(header: JobHeader, sets: readonly SetRecord[], nowMs: number): JobStatus {
+  const { id, kind, description, state, startedBy, startedMs, endedMs, total } = header;
+  const records = sets.map(({ record }) => record);
+  const isLive = ({ phase, updatedMs }: TaskRecord): boolean =>
+    endedMs === undefined && phase === 'running' && nowMs - updatedMs < STALE_MS;
+  const sum = (amounts: readonly Amount[]): Amount => amounts.reduce(plus, NOTHING);
+  const done = sum(records.map((record) => record.done));
+  const failed = sum(records.map((record) => record.failed));
+  const rate = sum(records.filter(isLive).map((record) => record.rate));
+  const counters = new Map<string, number>();
+  for (const [name, value] of records.flatMap((record) => Object.entries(record.counters)))
+    counters.set(name, (counters.get(name) ?? 0) + value);
+  return {
+    id,
+    kind,
+    description,
+    state,
+    startedBy,
+    startedMs,
+    updatedMs: records.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), endedMs ?? startedMs),
+    endedMs,
+    done,
+    failed,
+    total,
+    rate,
+    etaMs: etaMs(total, plus(done, failed), rate),
+    counters: Object.fromEntries(counters),
+    failures: records.flatMap((record) => record.failures).slice(0, FAILURES_MAX),
+    error: header.error || (records.find(({ error }) => error !== '')?.error ?? ''),
+    tasks: sets.map(({ poolIndex, setIndex, record }): TaskStatus => {
+      const { node, position, error } = record;
+      const ended = hasFailed(record) ? 'failed' : 'completed';
+      return {
+        poolIndex,
+        setIndex,
+        state: record.phase === 'ended' ? ended : isLive(record) ? 'running' : 'waiting',
+        node,
+        done: record.done,
+        failed: record.failed,
+        bucket: position?.bucket ?? '',
+        key: position?.key ?? '',
+        error,
+      };
+    }),
+  };
+}
+
+export function hasFailed({ failed, error }: TaskRecord): boolean {
+  return failed.objects > 0 || error !== '';
+}
+
+/** The longer of the estimates by objects and by bytes. Undefined once the work has exceeded the estimated total. */
+function etaMs(total: Amount, processed: Amount, rate: Amount): number | undefined {
+  const estimates = (['objects', 'bytes'] as const)
+    .filter((unit) => rate[unit] > 0 && total[unit] > processed[unit])
+    .map((unit) => ((total[unit] - processed[unit]) / rate[unit]) * 1000);
+  return estimates.length === 0 ? undefined : Math.round(Math.max(...estimates));
+}

@@ -1,0 +1,120 @@
+import { expect, it, onTestFinished } from 'vitest';
+
+import { StorageError, silentLog } from '../../src/base/index.js';
+import type { JobKind, JobStatus } from '../../src/jobs/index.js';
+import { createStore, walkSet, type Store } from '../../src/store/index.js';
+import { hurry, until } from '../store/heal/healing-life.js';
+import { BUCKET, Life, content } from '../store/life.js';
+
+const KEYS = Array.from({ length: 12 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
+const REQUEST = { kind: 'test', params: { bucket: BUCKET }, description: 'all keys' };
+
+/** A bucket with KEYS, and a kind of job that visits them one by one. */
+async function setUp() {
+  const life = await Life.begin(4);
+  await Promise.all(KEYS.map((key) => life.put(key, content(10))));
+  await life.idle();
+  const stores: Store[] = [];
+  onTestFinished(async () => {
+    for (const store of stores) await store.jobs.close();
+    for (const store of stores) await store.idle();
+    await life[Symbol.asyncDispose]();
+  });
+  const seen = {
+    visited: [] as string[],
+    finished: [] as string[],
+    blockAt: '',
+    failAt: '',
+    error: undefined as unknown,
+  };
+  const kind: JobKind<{ readonly bucket: string }> = {
+    run: (task, { params }) =>
+      walkSet(task, {
+        ranges: [params],
+        concurrency: 1,
+        visit: async ({ bucket, key }) => {
+          seen.visited.push(key);
+          if (key === seen.blockAt) await until(() => task.signal.aborted);
+          else if (key !== seen.failAt) task.done({ objects: 1, bytes: 10 });
+          else if (seen.error instanceof Error) throw seen.error;
+          else task.fail({ bucket, key, reason: 'unreadable' });
+        },
+      }),
+    finish: (_job, { state }) => Promise.resolve(void seen.finished.push(state)),
+  };
+  const node = (): Store => {
+    const { deployment, locker, clock, random } = life.context;
+    const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
+    store.jobs.register('test', () => Promise.resolve(kind));
+    store.jobs.open();
+    stores.push(store);
+    return store;
+  };
+  return { life, seen, node };
+}
+
+async function ended({ jobs }: Store, id: string): Promise<JobStatus> {
+  await until(async () => (await jobs.status(id)).endedMs !== undefined, 30_000);
+  return jobs.status(id);
+}
+
+it('runs each task on one node, and reports the job on every node', async () => {
+  const { seen, node } = await setUp();
+  const [first, second] = [node(), node()];
+  const { id } = await first.jobs.start(REQUEST);
+  expect(await ended(second, id)).toMatchObject({ state: 'completed', done: { objects: 12, bytes: 120 } });
+  expect(seen).toMatchObject({ visited: KEYS, finished: ['completed'] });
+  expect(await second.jobs.params(id)).toEqual(REQUEST.params);
+  await expect(first.jobs.resume(id)).rejects.toMatchObject({ code: 'job-conflict' });
+  await expect(first.jobs.cancel('other')).rejects.toMatchObject({ code: 'job-not-found' });
+});
+
+it('continues at the checkpoint after a cancellation and after a restart', async () => {
+  const { seen, node } = await setUp();
+  const first = node();
+  seen.blockAt = 'key-03';
+  const { id } = await first.jobs.start({ ...REQUEST, exclusive: 'pools' });
+  await until(() => seen.visited.includes('key-03'));
+  await expect(first.jobs.start({ ...REQUEST, exclusive: 'pools' })).rejects.toMatchObject({ code: 'job-conflict' });
+  await first.jobs.cancel(id);
+  expect(await ended(first, id)).toMatchObject({ state: 'canceled', done: { objects: 3 } });
+  seen.blockAt = 'key-08';
+  await first.jobs.resume(id);
+  await until(() => seen.visited.includes('key-08'));
+  await first.jobs.close();
+  seen.blockAt = '';
+  expect(await ended(node(), id)).toMatchObject({ state: 'completed', done: { objects: 12 } });
+  expect(seen.visited).toEqual([...KEYS, 'key-03', 'key-08'].sort());
+  expect(seen.finished).toEqual(['canceled', 'completed']);
+});
+
+it('fails a job that skipped an item, and retries the item when it is resumed', async () => {
+  const { seen, node } = await setUp();
+  const store = node();
+  seen.failAt = 'key-05';
+  const { id } = await store.jobs.start(REQUEST);
+  expect(await ended(store, id)).toMatchObject({
+    state: 'failed',
+    done: { objects: 11 },
+    failed: { objects: 1 },
+    failures: [{ bucket: BUCKET, key: 'key-05', reason: 'unreadable' }],
+  });
+  seen.failAt = '';
+  await store.jobs.resume(id);
+  expect(await ended(store, id)).toMatchObject({ state: 'completed', failed: { objects: 0 }, failures: [] });
+});
+
+it('waits after a quorum error, and fails after any other error', async () => {
+  const { seen, node } = await setUp();
+  const store = node();
+  seen.failAt = 'key-05';
+  seen.error = new StorageError('write-quorum', 'too few drives');
+  const { id } = await store.jobs.start(REQUEST);
+  await until(() => seen.visited.filter((key) => key === 'key-05').length > 1);
+  expect(await store.jobs.status(id)).toMatchObject({ state: 'running', done: { objects: 5 } });
+  seen.error = new StorageError('storage-full', 'the pool is full');
+  expect(await ended(store, id)).toMatchObject({ state: 'failed', error: 'the pool is full' });
+  seen.failAt = '';
+  await store.jobs.resume(id);
+  expect(await ended(store, id)).toMatchObject({ state: 'completed', done: { objects: 12 }, error: '' });
+});
