@@ -79,6 +79,7 @@ export { entryDataDir, entryIdentity, entryShardIndex, withShardIndex } from './
 export {
   freeVersionOf,
   placeOnTier,
+  sharesTierData,
   tierAloneOf,
   tieredObject,
   tierOf,

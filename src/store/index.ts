@@ -6,6 +6,7 @@
  *     list/       listings, in client order and in drive order
  *     buckets/    bucket directories and configuration; quotas and other checks before a write
  *     multipart/  multipart uploads
+ *     transfer/   copies of a version with all of its metadata and its stored bytes
  *     heal/       healing of missing and corrupted shards
  *     scan/       the scanner and its visitors
  *     fs/         read-only access to drives without erasure coding
@@ -30,4 +31,5 @@ export { judgeStripe, judgeStripes } from './read/parity.js';
 export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
+export { exportVersion, type VersionSource } from './transfer/version-source.js';
 export * from './types.js';

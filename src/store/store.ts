@@ -2,7 +2,7 @@
 import type { Clock, Log, Random } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';
-import { SYSTEM_VOLUME, type DeleteMarker, type ObjectVersion } from '../format/index.js';
+import { SYSTEM_VOLUME } from '../format/index.js';
 import { JobManager, Throttle, scheduleByTimers, type Jobs, type Schedule } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
@@ -26,9 +26,10 @@ import { Latency } from './read/latency.js';
 import { expiryIn } from './scan/bucket-expiry.js';
 import type { ScanHook } from './scan/hooks.js';
 import { systemObjects } from './system-objects.js';
+import { importVersion, type ImportOptions } from './transfer/import-version.js';
+import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveLanes } from './write/drive-lanes.js';
-import { importVersion, type ReadStored } from './write/import-version.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 import { setLock } from './write/set-lock.js';
 import { updateMetadata } from './write/update-metadata.js';
@@ -89,8 +90,8 @@ export interface Store extends ObjectStore {
   expireUploads(olderThanMs: number): Promise<number>;
   /** Makes a bucket unless it is there, with settings as they were elsewhere. */
   importBucket(bucket: string, settings: BucketSettings): Promise<void>;
-  /** Takes in a version as it was elsewhere: its id, times, parts and metadata. `read` gives its stored bytes. */
-  importVersion(bucket: string, key: string, version: ObjectVersion | DeleteMarker, read: ReadStored): Promise<void>;
+  /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
+  importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
   /** Resolves when no drive is busy with a change any more, those that were answered long ago included. */
   idle(): Promise<void>;
 }
@@ -210,9 +211,7 @@ export function createStore(options: StoreOptions): Store {
       damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
     },
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
-    importVersion: activity.changing(async (bucket, key, version, read) =>
-      importVersion(context, bucket, key, version, { read, versioning: await admission.versioningOf(bucket, key) }),
-    ),
+    importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     async idle() {
       for (const pool of deployment.pools) for (const set of pool.sets) await context.lanes.idle(set.drives);

@@ -69,7 +69,7 @@ it('a locked version, or the lock of a bucket, is not written over by what is br
     } as const;
     const read = () => body(content(5)).stream;
     for (const version of [marker, { ...held, metaUser: new Map([['etag', 'other']]) }])
-      await expect(store.importVersion('locked', 'key', version, read)).rejects.toMatchObject({
+      await expect(store.importVersion({ bucket: 'locked', key: 'key', version, read })).rejects.toMatchObject({
         code: 'object-locked',
       });
     const settings = await store.bucketSettings('locked');

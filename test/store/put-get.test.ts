@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { StorageError } from '../../src/base/index.js';
 import { deleteObject } from '../../src/store/write/delete.js';
 import { openObject, statObject } from '../../src/store/read/get.js';
-import { importVersion } from '../../src/store/write/import-version.js';
+import { importVersion } from '../../src/store/transfer/import-version.js';
 import { putObject } from '../../src/store/write/put.js';
 import { updateMetadata } from '../../src/store/write/update-metadata.js';
 import { BUCKET, Life, body, content, judgeByMd5, litter, md5, readAll } from './life.js';
@@ -51,11 +51,10 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
       [2, 5500],
       [7, 500],
     ].map(([number, size]) => ({ number: number!, size: size!, actualSize: size! }));
-    await importVersion(
-      life.context,
-      BUCKET,
-      'parts/small',
-      {
+    await importVersion(life.context, {
+      bucket: BUCKET,
+      key: 'parts/small',
+      version: {
         kind: 'object',
         versionId,
         modTimeNs: 1n,
@@ -66,8 +65,8 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
         metaUser: new Map([['etag', `${md5(bytes)}-3`]]),
         metaSys: new Map(),
       },
-      { versioning: 'unversioned', read: ({ start, length }) => body(bytes.subarray(start, start + length)).stream },
-    );
+      read: ({ start, length }) => body(bytes.subarray(start, start + length)).stream,
+    });
     for (const [start, length] of [
       [0, 9000],
       [3000, 6000],

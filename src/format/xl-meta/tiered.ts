@@ -39,6 +39,14 @@ export const placeOnTier = ({ metaSys }: Pick<Metadata, 'metaSys'>): PlaceOnTier
   versionId: textOf(metaSys, OBJECT_VERSION_KEY),
 });
 
+/** True if two versions refer to the same object on a tier. */
+export function sharesTierData(a: Pick<Metadata, 'metaSys'>, b: Pick<Metadata, 'metaSys'>): boolean {
+  if (tierOf(a) === undefined || tierOf(b) === undefined) return false;
+  return [TIER_KEY, OBJECT_KEY, OBJECT_VERSION_KEY].every(
+    (name) => textOf(a.metaSys, name) === textOf(b.metaSys, name),
+  );
+}
+
 /** A version that is read from a restored copy, as if it had never been on a tier: what is made of it elsewhere has nothing there. */
 export function withoutTier<T extends ObjectVersion>(version: T): T {
   const tier = tierOf(version);

@@ -1,15 +1,17 @@
 /** Versions brought to drives: with their ids, times, parts, metadata and etags as they were. */
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { isStorageError, StorageError } from '../../base/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
 import {
   EtagCheck,
   etagOf,
+  exportVersion,
+  requireOnDrives,
   type ObjectInfo,
-  type OpenedObject,
   type Store,
   type VersionInfo,
+  type VersionSource,
 } from '../../store/index.js';
 import type { SourceStore } from './open-drives.js';
 import type { ConvertTarget } from './target.js';
@@ -41,54 +43,38 @@ async function takeVersion(version: VersionInfo, { source, target, bucket }: Wor
   const { key, versionId } = version;
   if (version.kind === 'delete-marker') {
     const isThere = await hasMarker(target, bucket, version);
-    if (!isThere) await target.importVersion(bucket, key, version, nothing);
+    if (!isThere) await target.importVersion(exportVersion(source, bucket, version));
     return isThere;
   }
-  const isThere = sameObject(await target.stat(bucket, key, { versionId }).catch(ifMissing), version);
-  let digest: string;
-  if (isThere) digest = await digestOf(source, bucket, key, versionId);
-  else {
-    const hash = createHash('sha256');
-    const check = checkOf(version);
-    const opened = await source.open(bucket, key, { versionId });
-    try {
-      await target.importVersion(bucket, key, version, (range) =>
-        tapped(opened, source, bucket, version, range, { hash, check }),
-      );
-    } finally {
-      opened.close();
-    }
-    digest = hash.digest('hex');
+  const exported = exportVersion(source, bucket, version);
+  const found = await target.stat(bucket, key, { versionId }).catch(ifMissing);
+  if (found === undefined || !sameObject(found, version)) {
+    requireOnDrives(version);
+    await target.importVersion(withEtagCheck(exported, source));
+    return false;
   }
-  if (
-    !sameObject(await target.stat(bucket, key, { versionId }), version) ||
-    (await digestOf(target, bucket, key, versionId)) !== digest
-  ) {
+  if ((await digestOf(exportVersion(target, bucket, found))) !== (await digestOf(exported)))
     throw new StorageError('checksum-mismatch', 'the data read back from the target does not match the data written');
-  }
-  return isThere;
+  return true;
 }
 
-/** The bytes of a range on their way; ranges are asked for in order, once each. The opened object serves the first, others are opened anew. */
-async function* tapped(
-  opened: OpenedObject,
-  source: SourceStore,
-  bucket: string,
-  { key, versionId, size }: ObjectInfo,
-  range: { readonly start: number; readonly length: number },
-  { hash, check }: { readonly hash: Hash; readonly check: EtagCheck },
-): AsyncGenerator<Uint8Array, void> {
-  if (range.length === 0) return;
-  const reading = range.start === 0 ? opened : await source.open(bucket, key, { versionId });
-  for await (const chunk of reading.read(range)) {
-    hash.update(chunk);
-    check.update(chunk);
-    yield chunk;
-  }
-  // Before anything is visible at the target.
-  const isLast = range.start + range.length === size;
-  if (isLast && !check.isFine() && (await source.isConsistent?.(bucket, key, versionId)) !== true)
-    throw new StorageError('checksum-mismatch', 'the source data does not match its ETag');
+/** Fails the import before its commit if the bytes do not match the ETag. An import reads each range once, in order. */
+function withEtagCheck(exported: VersionSource<ObjectInfo>, source: SourceStore): VersionSource<ObjectInfo> {
+  const { bucket, key, version } = exported;
+  const check = checkOf(version);
+  return {
+    ...exported,
+    async *read(range) {
+      if (range.length === 0) return;
+      for await (const chunk of exported.read(range)) {
+        check.update(chunk);
+        yield chunk;
+      }
+      const isLast = range.start + range.length === version.size;
+      if (isLast && !check.isFine() && (await source.isConsistent?.(bucket, key, version.versionId)) !== true)
+        throw new StorageError('checksum-mismatch', 'the source data does not match its ETag');
+    },
+  };
 }
 
 /** What is encrypted or compressed goes as it is stored, which no ETag tells of. */
@@ -100,21 +86,13 @@ function checkOf(version: ObjectInfo): EtagCheck {
   });
 }
 
-async function digestOf(
-  store: Pick<SourceStore, 'open'>,
-  bucket: string,
-  key: string,
-  versionId: string,
-): Promise<string> {
+async function digestOf({ version, read }: VersionSource<ObjectInfo>): Promise<string> {
   const hash = createHash('sha256');
-  const opened = await store.open(bucket, key, { versionId });
-  if (opened.info.size === 0) opened.close();
-  else for await (const chunk of opened.read()) hash.update(chunk);
+  for await (const chunk of read({ start: 0, length: version.size })) hash.update(chunk);
   return hash.digest('hex');
 }
 
-function sameObject(found: ObjectInfo | undefined, wanted: ObjectInfo): boolean {
-  if (found === undefined) return false;
+function sameObject(found: ObjectInfo, wanted: ObjectInfo): boolean {
   const isSame =
     found.modTimeNs === wanted.modTimeNs && found.size === wanted.size && found.metaUser.size === wanted.metaUser.size;
   return (
@@ -136,9 +114,4 @@ async function hasMarker(target: Store, bucket: string, { key, versionId, modTim
 function ifMissing(error: unknown): undefined {
   if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return undefined;
   throw error;
-}
-
-// eslint-disable-next-line @typescript-eslint/require-await -- the bytes of what has none
-async function* nothing(): AsyncGenerator<Uint8Array, void> {
-  yield* [];
 }

@@ -4,9 +4,10 @@
  */
 import { isStorageError } from '../../base/index.js';
 import type { ErasureSet, LockHandle } from '../../cluster/index.js';
+import { sharesTierData, type Version } from '../../format/index.js';
 import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { findVersion } from '../read/read-version.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { removeFrom } from './remove-from.js';
 
 export interface Copy {
@@ -16,17 +17,20 @@ export interface Copy {
   /** undefined for a new id, which no pool can have. */
   readonly versionId: string | undefined;
   readonly lock: LockHandle;
+  /** The record that is written, if it can refer to data on a tier. */
+  readonly record?: Version;
 }
 
 /** Writes a version, and removes what other pools have under its id. Throws what `write` throws. */
 export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write: () => Promise<T>): Promise<T> {
-  const { ref, versionId, lock } = copy;
+  const { ref, versionId, lock, record } = copy;
   if (versionId === undefined || context.deployment.pools.length === 1) return write();
-  const looking = setsHolding(context, copy, versionId);
+  const looking = otherCopies(context, copy, versionId);
   const written = await write();
-  for (const set of await looking) {
+  for (const { asked: set, version } of await looking) {
     try {
-      await removeFrom(context, ref, set, versionId, lock);
+      const keepsTierData = record !== undefined && sharesTierData(record, version);
+      await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
     } catch (error) {
       if (!isStorageError(error)) throw error;
       context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
@@ -40,12 +44,12 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   return written;
 }
 
-/** The sets of other pools that have the version, of those that can say so. */
-async function setsHolding(
+/** The copies of the version in the other pools that respond. */
+async function otherCopies(
   context: StoreContext,
   { ref, set: own }: Copy,
   versionId: string,
-): Promise<readonly ErasureSet[]> {
+): Promise<readonly FoundVersion[]> {
   const { bucket, key, path } = ref;
   const others = setsOf(context, ref).filter(({ poolIndex }) => poolIndex !== own.poolIndex);
   const found = await Promise.all(
@@ -53,5 +57,5 @@ async function setsHolding(
       outcomeOf(findVersion({ set, bucket, key, versionId, volume: bucket, path, inline: false }, context.metaLatency)),
     ),
   );
-  return found.flatMap((outcome) => (outcome.ok && outcome.value !== undefined ? [outcome.value.asked] : []));
+  return found.flatMap((outcome) => (outcome.ok && outcome.value !== undefined ? [outcome.value] : []));
 }

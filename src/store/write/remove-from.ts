@@ -12,8 +12,9 @@ export function removeFrom(
   set: ErasureSet,
   versionId: string,
   lock: LockHandle,
+  options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
-  return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }));
+  return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options);
 }
 
 /** Throws write-quorum, and what a transaction throws. */
@@ -23,7 +24,7 @@ export function changeOnAll(
   set: ErasureSet,
   lock: LockHandle,
   change: (newestModTimeNs: bigint | undefined) => VersionChange,
-  more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded'> = {},
+  more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded' | 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
   const request = {
     ...ref,

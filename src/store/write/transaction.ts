@@ -31,6 +31,8 @@ export interface TransactionRequest extends Named {
   readonly lock?: LockHandle;
   /** Slots that take the change but lack some of its data: noted as if they missed it. */
   readonly incomplete?: readonly number[];
+  /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
+  readonly keepsTierData?: boolean;
   /** What failed, as a sentence's subject, for error messages. */
   readonly what: string;
 }
@@ -172,8 +174,9 @@ function enter(
   const committed = new Signal<Outcome<void>>();
   signals.stagedOnce.push(first.promise);
   lanes.run(drive, `${volume}/${path}`, async () => {
+    const freeing = request.keepsTierData === true ? {} : { freeVersionId: id };
     const stage = (next: VersionChange): Promise<Outcome<StageResult>> =>
-      outcomeOf(stageOver(drive, id, volume, path, { ...next, freeVersionId: id }, () => signals.finished.isResolved));
+      outcomeOf(stageOver(drive, id, volume, path, { ...next, ...freeing }, () => signals.finished.isResolved));
     let outcome = await stage(change);
     first.resolve(outcome);
     const changed = (await signals.restage)?.[signals.slot];

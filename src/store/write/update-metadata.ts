@@ -4,7 +4,6 @@ import { writeQuorum } from '../../cluster/index.js';
 import {
   LEGACY_DATA_DIR,
   encodeVersion,
-  tierOf,
   withLegacyMetadata,
   withShardIndex,
   type ObjectVersion,
@@ -34,9 +33,7 @@ export async function updateMetadata(
     const version: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
     const { dataShards, parityShards } = current.erasure;
     const changes = driveChanges(found, current, version, key);
-    // What it has on a tier would go with the other copy.
-    const versionId = tierOf(version) === undefined ? version.versionId : undefined;
-    await writeOnlyCopy(context, { ref, set: found.set, lock, versionId }, () =>
+    await writeOnlyCopy(context, { ref, set: found.set, lock, versionId: version.versionId, record: version }, () =>
       runTransaction(
         context.lanes,
         {
