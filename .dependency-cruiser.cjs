@@ -1,7 +1,18 @@
 // The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
 const base = ['base'];
 const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster', 'jobs'];
-const belowApis = [...belowStore, 'config', 'store', 'content', 'wire', 'zip', 'iam', 'events', 'select'];
+const belowApis = [
+  ...belowStore,
+  'config',
+  'store',
+  'content',
+  'wire',
+  'zip',
+  'iam',
+  'events',
+  'select',
+  'replication',
+];
 const layers = {
   base: [],
   hash: base,
@@ -25,6 +36,7 @@ const layers = {
   client: [...base, 'wire', 'zip', 'xml'],
   operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
   tiers: [...base, 'format', 'store', 'client'],
+  replication: [...belowStore, 'content', 'store', 'client', 'jobs'],
   s3: belowApis,
   admin: [...belowApis, 's3'],
   web: [...belowApis, 's3', 'admin'],

@@ -7,6 +7,7 @@ import type { Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
 import type { Jobs } from '../jobs/index.js';
+import type { Replication } from '../replication/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
@@ -46,6 +47,7 @@ export interface AdminContext {
   readonly kms: Kms | undefined;
   /** Whom rules of buckets may name. */
   readonly events: Pick<EventDispatcher, 'targets'>;
+  readonly replication: Replication;
   readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
   readonly jobs: Jobs;

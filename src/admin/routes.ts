@@ -51,6 +51,7 @@ import {
 } from './calls/ldap.js';
 import { listProvidersKeys } from './calls/openid.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
+import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
 import { service } from './calls/service.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import { traffic } from './calls/traffic.js';
@@ -256,6 +257,27 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
   { method: 'GET', path: 'get-bucket-quota', name: 'GetBucketQuota', needs: ['GetBucketQuota'], call: getBucketQuota },
   { method: 'PUT', path: 'set-bucket-quota', name: 'SetBucketQuota', needs: ['SetBucketQuota'], call: setBucketQuota },
+  {
+    method: 'PUT',
+    path: 'set-remote-target',
+    name: 'SetRemoteTarget',
+    needs: ['SetBucketTarget'],
+    call: setRemoteTarget,
+  },
+  {
+    method: 'GET',
+    path: 'list-remote-targets',
+    name: 'ListRemoteTargets',
+    needs: ['GetBucketTarget'],
+    call: listRemoteTargets,
+  },
+  {
+    method: 'DELETE',
+    path: 'remove-remote-target',
+    name: 'RemoveRemoteTarget',
+    needs: ['SetBucketTarget'],
+    call: removeRemoteTarget,
+  },
   { method: 'POST', path: 'kms/status', name: 'KMSStatus', needs: ['KMSKeyStatus'], call: kmsStatus },
   { method: 'POST', path: 'kms/key/create', name: 'KMSCreateKey', needs: ['KMSCreateKey'], call: createKey },
   { method: 'GET', path: 'kms/key/status', name: 'KMSKeyStatus', needs: ['KMSKeyStatus'], call: keyStatus },

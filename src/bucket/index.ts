@@ -46,6 +46,13 @@ export {
   type PublicAccessBlock,
 } from './public-access.js';
 export { bucketQuota, quotaBytes, type Quota } from './quota.js';
+export {
+  checkReplication,
+  parseReplication,
+  replicationDocument,
+  replicationRules,
+  type ReplicationRule,
+} from './replication.js';
 export { updatedReplica, type ReplicaUpdate } from './replica-update.js';
 export {
   afterLocalChange,

@@ -2,6 +2,7 @@
  * content: server-side encryption and compression, in bounded memory. `read/` turns stored bytes into object content
  * and `write/` does the reverse; callers supply the bytes and the keys. Only `kms/` does I/O, to a KES server.
  */
+export { openBucketDocument, sealBucketDocument } from './bucket-document.js';
 export { isCompressible, type CompressionRules } from './compression-rules.js';
 export { clientSize, isCompressed, isTransformed, transformations } from './content-info.js';
 export { NO_COUNTS, plainKeyName, requireKms, type Kms, type KmsContext, type KmsCounts } from './kms/kms.js';

@@ -22,6 +22,8 @@ export interface ContentKeys {
   readonly kms?: Kms | undefined;
   /** The client's, 32 bytes. */
   readonly customer?: Uint8Array | undefined;
+  /** What an SSE-S3 data key is bound to besides the object's name; it is not stored. */
+  readonly context?: KmsContext | undefined;
 }
 
 export interface ObjectName {
@@ -137,14 +139,14 @@ function dataKey(
   kind: EncryptionKind,
   metaSys: Metadata,
   { bucket, path }: { readonly bucket: string; readonly path: string },
-  { kms }: ContentKeys,
+  { kms, context }: ContentKeys,
 ): Uint8Array | Promise<Uint8Array> {
   const keyName = plainKeyName(kmsKeyName(metaSys));
   if (kms === undefined) throw keyMissing(keyName, 'is not set');
   return kms.openDataKey(
     keyName,
     bytesOf(metaSys, 's3-kms-sealed-key'),
-    kind === 'SSE-S3' ? { [bucket]: path } : boundContext(metaSys, bucket, path),
+    kind === 'SSE-S3' ? { [bucket]: path, ...context } : boundContext(metaSys, bucket, path),
   );
 }
 

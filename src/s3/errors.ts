@@ -4,6 +4,7 @@
  * for there are clients that compare them; the XMinio ones are those that MinIO clients know.
  */
 import { StorageError, type StorageErrorCode } from '../base/index.js';
+import { ReplicationError } from '../replication/index.js';
 import { isNewBucketName } from '../store/index.js';
 
 interface Row {
@@ -126,6 +127,16 @@ export const S3_ERRORS = {
   },
   OwnershipControlsNotFoundError: { status: 404, message: 'The bucket ownership controls were not found.' },
   PreconditionFailed: { status: 412, message: 'At least one of the pre-conditions you specified did not hold.' },
+  RemoteDestinationNotFoundError: { status: 404, message: 'The remote destination bucket does not exist.' },
+  RemoteTargetNotVersionedError: { status: 400, message: 'The remote target does not have versioning enabled.' },
+  ReplicationDestinationMissingLockError: { status: 400, message: 'The remote target does not have object lock.' },
+  ReplicationSourceNotVersionedError: { status: 400, message: 'The source bucket does not have versioning enabled.' },
+  XMinioAdminRemoteIdenticalToSource: { status: 400, message: 'The remote target is the source bucket itself.' },
+  XMinioAdminRemoteRemoveDisallowed: { status: 400, message: 'A replication rule still uses the remote target.' },
+  XMinioAdminRemoteTargetNotFoundError: { status: 404, message: 'The remote target does not exist.' },
+  // MinIO answers 503, which mc retries for half a minute before it shows the reason.
+  XMinioAdminReplicationRemoteConnectionError: { status: 400, message: 'The remote target cannot be used.' },
+  XMinioReplicationNoExistingObjects: { status: 400, message: 'No rule for this target replicates existing objects.' },
   ReplicationConfigurationNotFoundError: {
     status: 404,
     message: 'The replication configuration was not found',
@@ -356,6 +367,7 @@ export function toS3Error(error: unknown): S3Error {
     if (cause instanceof S3Error) return cause;
     cause = cause.cause;
   }
+  if (error instanceof ReplicationError) return new S3Error(error.code, error.message);
   if (!(error instanceof StorageError)) return new S3Error('InternalError', undefined, { cause: error });
   return new S3Error(codeOf(error), messageOf(error), {
     cause: error,

@@ -11,6 +11,7 @@ export { createS3Handler } from './request-handler.js';
 export type { SettingsContext, ApplyDocument } from './handlers/bucket-document.js';
 export { APPLY_DOCUMENT } from './handlers/documents.js';
 export { listensForEvents } from './handlers/notification.js';
+export { isReplicationCall } from './handlers/replication.js';
 export { wholePolicy } from './handlers/policy.js';
 export { OwnRequests, type Credentials } from './signature/own-requests.js';
 export { S3Error, toS3Error } from './errors.js';

@@ -207,6 +207,27 @@ const table = [
   },
   {
     level: 'bucket',
+    method: 'PUT',
+    query: ['replication'],
+    operation: 'PutBucketReplication',
+    actions: ['PutReplicationConfiguration'],
+  },
+  {
+    level: 'bucket',
+    method: 'DELETE',
+    query: ['replication'],
+    operation: 'DeleteBucketReplication',
+    actions: ['PutReplicationConfiguration'],
+  },
+  {
+    level: 'bucket',
+    method: 'GET',
+    query: ['replication-check'],
+    operation: 'ValidateBucketReplicationCreds',
+    actions: ['GetReplicationConfiguration'],
+  },
+  {
+    level: 'bucket',
     method: 'GET',
     query: ['versioning'],
     operation: 'GetBucketVersioning',

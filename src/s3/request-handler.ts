@@ -51,6 +51,8 @@ interface S3HandlerOptions {
   /** Tells who asks, and what he may do. */
   readonly authority: Authority;
   readonly onPolicy?: PolicyListener | undefined;
+  readonly replication?: S3Context['replication'];
+  readonly deploymentId?: string | undefined;
   /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
   readonly region: string;
   /** Hosts below these are buckets: MINIO_DOMAIN. */
@@ -116,7 +118,19 @@ class Door {
   constructor(options: S3HandlerOptions) {
     this.#options = options;
     const { store, kms, encryptsAll = false, compression = () => undefined, events, clock, region } = options;
-    this.#context = { store, kms, encryptsAll, compression, events, clock, region, onPolicy: options.onPolicy };
+    const { replication, deploymentId } = options;
+    this.#context = {
+      replication,
+      deploymentId,
+      store,
+      kms,
+      encryptsAll,
+      compression,
+      events,
+      clock,
+      region,
+      onPolicy: options.onPolicy,
+    };
     this.#access = new Access(options.authority, options.store, options.clock);
     this.#accessLog = new AccessLog(this.#context, options);
     options.defer(() => this.#accessLog.close());

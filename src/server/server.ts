@@ -16,6 +16,7 @@ import {
   type ListenAddress,
   type Listener,
 } from '../net/index.js';
+import type { Replication } from '../replication/index.js';
 import { Traffic } from '../s3/index.js';
 import { findFsDrive, type Store } from '../store/index.js';
 import { Closing } from './closing.js';
@@ -38,6 +39,7 @@ import { startJobs } from './node/jobs.js';
 import { openNodeKms } from './node/kms.js';
 import { isFirst, ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
+import { openReplication } from './node/replication.js';
 import { openStore, type StoreOptions } from './node/store.js';
 import { openTiers } from './node/tiers.js';
 import {
@@ -256,11 +258,12 @@ async function openServices(
   const records = sendLogs({ ...s3, ...tools, served, folder, deploymentId: deployment.id, node: self });
   services.defer(() => records.close());
 
-  let ask: (what: 'restart' | 'stop') => void = () => undefined;
-  const asked = new Promise<'restart' | 'stop'>((resolve) => (ask = resolve));
+  const { asked, ...control } = serviceRequests();
   const region = regionIn(served.atStart);
+  const replication = openReplication({ ...tools, store, locker, deploymentId: deployment.id }, services);
   const admin = openAdmin({
     ...tools,
+    replication,
     endpoint: self,
     targets,
     records,
@@ -276,15 +279,14 @@ async function openServices(
     environment,
     workers: async () => (await workers?.reports()) ?? [],
     gate: front.gate,
-    onRestart: () => ask('restart'),
-    onStop: () => ask('stop'),
+    ...control,
   });
   services.defer(() => admin.close());
   const place = { endpoint, region, deploymentId: deployment.id };
   const events = openEventDispatcher({ ...tools, ...place, targets, store, admin });
   later.events = events;
   const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
-  const web = await letIn(front, endpoints, services);
+  const web = await letIn(front, { ...endpoints, replication }, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
@@ -303,6 +305,13 @@ async function openServices(
       if (!fsDrive) await logUnsupportedRules(store, documents, log, { ...options, targets, onPolicy, deployment });
     },
   };
+}
+
+/** How the admin API asks for a restart or a stop. */
+function serviceRequests(): Pick<OpenServer, 'asked'> & Record<'onRestart' | 'onStop', () => void> {
+  let ask: (what: 'restart' | 'stop') => void = () => undefined;
+  const asked = new Promise<'restart' | 'stop'>((resolve) => (ask = resolve));
+  return { asked, onRestart: () => ask('restart'), onStop: () => ask('stop') };
 }
 
 interface SharedStoreOptions extends Omit<
@@ -356,6 +365,7 @@ interface Doors extends Omit<
   readonly s3: S3Settings;
   readonly store: Store;
   readonly events: EventDispatcher;
+  readonly replication: Replication;
   readonly kms: Kms | undefined;
   readonly deployment: Deployment;
   readonly traffic: Traffic;
@@ -372,7 +382,11 @@ async function letIn(
   const { config, deployment, admin, listener } = endpoints;
   const { certificate, environment = {} } = config;
   const region = regionIn(endpoints.served.atStart);
-  const s3 = openS3(endpoints.s3, { ...endpoints, defer: (close) => services.defer(close) });
+  const s3 = openS3(endpoints.s3, {
+    ...endpoints,
+    deploymentId: deployment.id,
+    defer: (close) => services.defer(close),
+  });
   const web = endpoints.s3.hasConsole
     ? await openConsole(
         {

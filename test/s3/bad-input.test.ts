@@ -159,7 +159,6 @@ describe('request lines and headers', () => {
       ['PUT', 'inventory'],
       ['PUT', 'metrics'],
       ['DELETE', 'website'],
-      ['PUT', 'replication'],
       ['DELETE', 'analytics'],
     ] as const) {
       expect(await request(door.port, { method, target: `/photos?${query}`, body: '' })).toMatchObject({

@@ -21,7 +21,7 @@ const SEALED_KEY_NAMES: Readonly<Record<EncryptionKind, string>> = {
 
 /** How a new object is to be encrypted. */
 export type Encryption =
-  | { readonly kind: 'SSE-S3' }
+  | { readonly kind: 'SSE-S3'; readonly context?: KmsContext | undefined }
   | {
       readonly kind: 'SSE-KMS';
       /** Undefined for the server's own. */
@@ -66,7 +66,7 @@ async function dataKey(
 ): Promise<{ readonly plain: Uint8Array; readonly metadata: Readonly<Record<string, string>> }> {
   const { keyName, context } = encryption.kind === 'SSE-KMS' ? encryption : {};
   const { sealedBy, plain, sealed } = await requireKms(kms).newDataKey(
-    { [bucket]: path, ...context },
+    { [bucket]: path, ...encryption.context },
     keyName === undefined ? undefined : plainKeyName(keyName),
   );
   return {

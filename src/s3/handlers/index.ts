@@ -40,6 +40,7 @@ import * as policy from './policy.js';
 import { refuseSignedPost } from './post-object.js';
 import { putObject } from './put-object.js';
 import { updateReplica } from './replica-update.js';
+import * as replication from './replication.js';
 import { selectObjectContent } from './select.js';
 import * as tagging from './tagging.js';
 import { getBucketVersioning } from './versioning.js';
@@ -71,7 +72,7 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   HeadBucket: headBucket,
   DeleteBucket: operation(ofBucket.deleteBucketParameters, deleteBucket),
   GetBucketLocation: getBucketLocation,
-  GetBucketVersioning: getBucketVersioning,
+  GetBucketVersioning: operation(ofBucket.getVersioningParameters, getBucketVersioning),
   PutBucketVersioning: document('VersioningConfigXML'),
   ListObjects: operation(ofListing.objectsParameters, listObjects),
   ListObjectsV2: operation(ofListing.objectsV2Parameters, listObjectsV2),
@@ -115,6 +116,9 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   DeleteBucketEncryption: removeDocument('EncryptionConfigXML'),
   PutObjectLockConfiguration: document('ObjectLockConfigXML'),
   GetBucketReplication: getDocument('ReplicationConfigXML', 'ReplicationConfigurationNotFoundError'),
+  PutBucketReplication: operation(ofBucket.documentParameters, replication.putBucketReplication),
+  DeleteBucketReplication: replication.deleteBucketReplication,
+  ValidateBucketReplicationCreds: replication.checkBucketReplication,
   GetBucketNotification: notification.getBucketNotification,
   PutBucketNotification: document('NotificationConfigXML'),
   ListenNotification: operation(listenParameters, notification.listenNotification),

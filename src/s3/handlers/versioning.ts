@@ -3,14 +3,17 @@ import { parseVersioning, versioningDocument } from '../../bucket/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
+import type { GetVersioningParameters } from '../parameters/bucket.js';
 import type { ApplyDocument } from './bucket-document.js';
 
-export const getBucketVersioning: Handler = async (context, request) => {
+export const getBucketVersioning: Handler<GetVersioningParameters> = async (context, request, parameters) => {
   const { documents, versioning } = await context.store.bucketSettings(request.bucket);
   const stored = documents.get('VersioningConfigXML');
   const status = { unversioned: undefined, enabled: 'Enabled', suspended: 'Suspended' }[versioning];
   const body = stored && stored.length > 0 ? stored : xmlDocument('VersioningConfiguration', element('Status', status));
-  return { status: 200, headers: { 'Content-Type': 'application/xml' }, body };
+  const id = parameters.wantsDeploymentId ? context.deploymentId : undefined;
+  const headers = { 'Content-Type': 'application/xml', ...(id !== undefined && { 'x-mts-deployment-id': id }) };
+  return { status: 200, headers, body };
 };
 
 export const applyBucketVersioning: ApplyDocument = async ({ store }, bucket, read) => {

@@ -81,3 +81,12 @@ export interface AclParameters extends DocumentParameters {
 export function aclParameters(request: RawRequest): AclParameters {
   return { acl: header(request, 'x-amz-acl'), claims: bodyClaims(request) };
 }
+
+export interface GetVersioningParameters {
+  /** A replication source asks for the deployment ID, to find out whether its target is its own bucket. */
+  readonly wantsDeploymentId: boolean;
+}
+
+export function getVersioningParameters(request: RawRequest): GetVersioningParameters {
+  return { wantsDeploymentId: header(request, 'x-mts-identify') === 'true' };
+}

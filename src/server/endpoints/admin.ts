@@ -36,6 +36,7 @@ interface AdminOptions {
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
   readonly locker: Locker;
+  readonly replication: AdminContext['replication'];
   readonly authority: Authority;
   readonly changes: Changes;
   readonly adoptRoot: AdminContext['adoptRoot'];
@@ -111,6 +112,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       deployment: opened.deployment,
       locker: options.locker,
       store,
+      replication: options.replication,
       kms: options.kms,
       events: { targets: options.targets.names },
       deadLetters: clusterDeadLetters(endpoint, cluster, () => [

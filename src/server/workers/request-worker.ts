@@ -23,7 +23,7 @@ import { NO_COUNTS, openKms, type Kms } from '../../content/index.js';
 import { targetNames } from '../../events/index.js';
 import { RemoteDrive, SharedDrive, type Drive } from '../../drive/index.js';
 import { connectPeer, listen, type Certificate, type Listener, type Peer } from '../../net/index.js';
-import { listensForEvents, Traffic } from '../../s3/index.js';
+import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
 import { isForConsole } from '../../web/index.js';
 import { Closing } from '../closing.js';
@@ -159,6 +159,7 @@ export class RequestWorker implements WorkerCalls {
       store,
       kms,
       authority: this.#identities.authority,
+      deploymentId: this.#opened.deployment.id,
       events,
       log: this.#log,
       traffic: this.#traffic,
@@ -231,6 +232,7 @@ export class RequestWorker implements WorkerCalls {
       isHealthPath(url) ||
       isAdminPath(url) ||
       listensForEvents(url) ||
+      isReplicationCall(url) ||
       (this.#settings?.hasConsole === true && isForConsole(request));
     if (isForNode) relayRequest(nodePath, request, response);
     else this.#starting.answer(request, response);

@@ -1,0 +1,30 @@
+/** Refusals of replication settings, with MinIO's codes. The S3 and admin APIs take the status from their error table. */
+
+export type ReplicationErrorCode =
+  | 'InvalidArgument'
+  | 'InvalidRequest'
+  | 'RemoteDestinationNotFoundError'
+  | 'RemoteTargetNotVersionedError'
+  | 'ReplicationConfigurationNotFoundError'
+  | 'ReplicationDestinationMissingLockError'
+  | 'ReplicationSourceNotVersionedError'
+  | 'XMinioAdminRemoteIdenticalToSource'
+  | 'XMinioAdminRemoteRemoveDisallowed'
+  | 'XMinioAdminRemoteTargetNotFoundError'
+  | 'XMinioAdminReplicationRemoteConnectionError'
+  | 'XMinioReplicationNoExistingObjects';
+
+export class ReplicationError extends Error {
+  override readonly name = 'ReplicationError';
+
+  constructor(
+    readonly code: ReplicationErrorCode,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
