@@ -1,7 +1,8 @@
 /**
- * Bundles the command line in dist/: each command becomes one file that loads only what it needs, in chunks that it shares with others. The
- * framework is in them; other packages stay where npm puts them. Request workers and `require('mts')` run dist/src as it was compiled; there the
- * entries of threads become one file each, which starts in half the time.
+ * Bundles the command line in dist/: each command, and the request worker, becomes one file that loads only what it
+ * needs, in chunks that it shares with others. The framework is in them; other packages stay where npm puts them.
+ * `require('mts')` runs dist/src as it was compiled; there the entries of threads become one file each, which starts in
+ * half the time.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
@@ -81,7 +82,12 @@ const $moduleUrl = (file) => new URL(file, $pathToFileURL(require.resolve('mts/p
 await rm('dist/chunks', { recursive: true, force: true });
 const commandLine = await build({
   ...common,
-  entryPoints: ['src/view/main.ts', 'src/view/unknown-command.ts', ...commands.map((file) => `commands/${file}`)],
+  entryPoints: [
+    'src/view/main.ts',
+    'src/view/unknown-command.ts',
+    'src/server/workers/worker-process.ts',
+    ...commands.map((file) => `commands/${file}`),
+  ],
   chunkNames: 'chunks/[name]-[hash]',
   splitting: true,
   plugins: [ownModules, onlyFramework, lazyFramework],

@@ -29,6 +29,9 @@ const maxWorkers = availableParallelism() + 2;
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
+// The same servers on every machine. MTS_REQUEST_WORKERS=2 runs all tests that start `mts server` with request workers.
+process.env['MTS_REQUEST_WORKERS'] ??= '1';
+
 export default defineConfig({
   resolve: { alias: built },
   test: {

@@ -214,6 +214,8 @@ export interface Drive {
 
   /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter;
+  /** Creates a transaction's data directory, for part files that a request worker writes and syncs. Local drives only. */
+  reserveData?(transaction: string, dataDir: string): Promise<void>;
   /**
    * Makes the change and the transaction's part files durable beside the object, not yet visible. Staging again, before the
    * commit, replaces the change. A `put` on a damaged xl.meta starts a new one. The caller holds the object's write lock until
@@ -234,6 +236,8 @@ export interface Drive {
    * though the drive may be away: then it rejects, and `listStaged` sees to the rest. Never rejects for what is already gone.
    */
   settle(transaction: string): Promise<void>;
+  /** Hands a staged transaction to the next `listStaged`, because its writer has disconnected. */
+  abandon?(transaction: string): void;
   /**
    * Transactions that an earlier process left behind, and those of this one whose settling failed; those without a staged change are
    * removed by the call. With `abandonedMs`, also those staged in this process that nobody has touched for so long.
@@ -249,7 +253,8 @@ export interface Drive {
     partMeta: Uint8Array,
   ): Promise<void>;
 
-  openData(volume: string, path: string, dataDir: string): DataReader;
+  /** @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable */
+  openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader;
   /** Size of each part file, -1 where it is missing. */
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]>;
   /**

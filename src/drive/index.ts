@@ -9,6 +9,7 @@ export { DiskThreads } from './local/disk-threads.js';
 export { DriveThreads } from './local/drive-threads.js';
 export { LocalDrive } from './local/local-drive.js';
 export { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
+export { PeerDrive } from './peer-drive.js';
 export { SharedDrive } from './shared-drive.js';
 export { serveDrives, type ServedDrives } from './remote/serve-drives.js';
 export type { CallCounts, DriveCalls } from './call-meter.js';

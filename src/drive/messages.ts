@@ -84,7 +84,14 @@ export interface Calls {
   writePart: { args: readonly [part: PartName, buffers: readonly (Uint8Array | BytesRef)[]]; result: void };
   closePart: { args: readonly [part: PartName]; result: void };
   abortPart: { args: readonly [part: PartName]; result: void };
-  openData: { args: readonly [reader: number, volume: string, path: string, dataDir: string]; result: void };
+  reserveData: { args: readonly [transaction: string, dataDir: string]; result: void };
+  syncParts: { args: readonly [transaction: string]; result: void };
+  dropParts: { args: readonly [transaction: string]; result: void };
+  /** `openPart` is opened at once. */
+  openData: {
+    args: readonly [reader: number, volume: string, path: string, dataDir: string, openPart?: number | undefined];
+    result: void;
+  };
   /** Fills a place in the arena or other shared memory, or gives the bytes back where only their count is given. */
   readData: {
     args: readonly [reader: number, partNumber: number, offset: number, target: Uint8Array | BytesRef | number];
@@ -141,6 +148,8 @@ export interface ThreadData {
   readonly arena: SharedArrayBuffer;
   /** True: calls that write are refused, and the drive is never probed with a file. */
   readonly isReadOnly: boolean;
+  /** Exception to `isReadOnly`: part files can be written into directories that the drive's owner has reserved. */
+  readonly writesParts?: boolean;
 }
 
 const PACKED_SIZE_MAX = 128 * 1024;

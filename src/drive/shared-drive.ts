@@ -1,23 +1,30 @@
 /**
- * A drive of this machine as a request worker has it. One process of the node owns the drive and makes all its changes, because the order
- * of changes is in its memory; what only reads is read here, in a thread of the worker's own, so that no data passes between processes.
+ * A local drive in a request worker. The node's main process owns the drive and stages and commits all changes, because
+ * their order is in its memory. The worker reads files and writes part files itself, so shards never cross processes.
  */
-import type { Tracer } from '../base/index.js';
-import type { DataReader, DriveState, WalkEntry, WalkOptions } from './drive.js';
-import { LocalDrive } from './local/local-drive.js';
-import type { RemoteDataReader } from './remote/remote-data.js';
+import { StorageError } from '../base/index.js';
+import type {
+  DataReader,
+  DriveState,
+  ShardWriter,
+  StageResult,
+  VersionChange,
+  WalkEntry,
+  WalkOptions,
+} from './drive.js';
+import { WorkerFiles, type WorkerFilesOptions } from './local/worker-files.js';
+import { sharedOrCopy, type RemoteDataReader } from './remote/remote-data.js';
 import { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
 
-interface SharedDriveOptions extends RemoteDriveOptions {
-  readonly folder: string;
-  readonly tracer: Tracer;
-}
+type SharedDriveOptions = RemoteDriveOptions & WorkerFilesOptions;
 
 export class SharedDrive extends RemoteDrive {
   override readonly isLocal = true;
   readonly #options: SharedDriveOptions;
-  /** There once the drive has an identity. */
-  #reader: LocalDrive | undefined;
+  /** Present once the drive has an identity. */
+  #files: WorkerFiles | undefined;
+  /** The syncs of the part files of each transaction that has some, until it is settled. */
+  readonly #syncs = new Map<string, Promise<void>[]>();
 
   constructor(options: SharedDriveOptions) {
     super(options);
@@ -25,38 +32,108 @@ export class SharedDrive extends RemoteDrive {
   }
 
   override get state(): DriveState {
-    const told = super.state;
-    return told === 'online' ? (this.#reader?.state ?? told) : told;
+    const reported = super.state;
+    return reported === 'online' ? (this.#files?.state ?? reported) : reported;
   }
 
   override attach(id: string): void {
-    const { folder, endpoint, tracer } = this.#options;
     super.attach(id);
-    this.#reader ??= new LocalDrive(folder, { name: endpoint, tracer, isReadOnly: true });
-    this.#reader.attach(id);
+    this.#files ??= new WorkerFiles(this.#options);
+    this.#files.attach(id);
   }
 
   override async close(): Promise<void> {
-    await Promise.all([super.close(), this.#reader?.close()]);
+    await Promise.all([super.close(), this.#files?.close()]);
   }
 
   override readFile(volume: string, path: string): Promise<Uint8Array> {
-    return this.#reader?.readFile(volume, path) ?? super.readFile(volume, path);
+    return this.#files?.readFile(volume, path) ?? super.readFile(volume, path);
   }
 
   override readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
-    return this.#reader?.readXlMeta(volume, path, options) ?? super.readXlMeta(volume, path, options);
+    return this.#files?.readXlMeta(volume, path, options.inline) ?? super.readXlMeta(volume, path, options);
   }
 
   override walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {
-    return this.#reader?.walk(volume, options) ?? super.walk(volume, options);
+    return this.#files?.walk(volume, options) ?? super.walk(volume, options);
   }
 
-  /** Its owner knows that it is open, and so does not remove what is replaced meanwhile. */
-  override openData(volume: string, path: string, dataDir: string): DataReader {
-    const held = this.openAtOwner(volume, path, dataDir);
-    return this.#reader === undefined ? held : new HeldReader(held, this.#reader.openData(volume, path, dataDir));
+  /** A single part is kept readable by its open file. For several, the owner postpones the removal of the directory. */
+  override openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader {
+    const files = this.#files;
+    if (files === undefined) return super.openData(volume, path, dataDir);
+    if (onlyPart !== undefined) return files.openData(volume, path, dataDir, onlyPart);
+    return new HeldReader(this.openAtOwner(volume, path, dataDir), files.openData(volume, path, dataDir));
   }
+
+  override createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {
+    const files = this.#files;
+    if (files === undefined) return super.createPart(transaction, dataDir, partNumber);
+    const syncs = this.#syncs.get(transaction) ?? [];
+    this.#syncs.set(transaction, syncs);
+    const writer = files.createPart(transaction, dataDir, partNumber);
+    const reserved = handled(this.reserveAtOwner(transaction, dataDir));
+    // Every call waits for the same promise, which keeps them in order.
+    const whenReserved = async (call: () => Promise<void>): Promise<void> => {
+      await reserved;
+      if (!this.#syncs.has(transaction))
+        throw new StorageError('file-not-found', `cannot write a part file of the ended transaction ${transaction}`);
+      await call();
+    };
+    return {
+      write: (buffers) => {
+        const kept = buffers.map(sharedOrCopy);
+        return whenReserved(() => writer.write(kept));
+      },
+      close: async () => {
+        await whenReserved(() => writer.close());
+        syncs.push(handled(files.syncParts(transaction)));
+      },
+      abort: () => whenReserved(() => writer.abort()).catch(() => undefined),
+    };
+  }
+
+  /** The owner syncs the staged `xl.meta` while the part files are synced here. */
+  override async stage(
+    transaction: string,
+    volume: string,
+    path: string,
+    change: VersionChange,
+    inPlaceOf?: string,
+  ): Promise<StageResult> {
+    const result = await super.stage(transaction, volume, path, change, inPlaceOf);
+    await this.#synced(transaction);
+    return result;
+  }
+
+  override async commitPart(...args: Parameters<RemoteDrive['commitPart']>): Promise<void> {
+    await this.#synced(args[0]);
+    await super.commitPart(...args);
+  }
+
+  override settle(transaction: string): Promise<void> {
+    this.#forget(transaction);
+    return super.settle(transaction);
+  }
+
+  override abandon(transaction: string): void {
+    this.#forget(transaction);
+    super.abandon(transaction);
+  }
+
+  async #synced(transaction: string): Promise<void> {
+    for (const sync of this.#syncs.get(transaction) ?? []) await sync;
+  }
+
+  #forget(transaction: string): void {
+    if (this.#syncs.delete(transaction)) this.#files?.dropParts(transaction);
+  }
+}
+
+/** For a promise that may never be awaited. */
+function handled(promise: Promise<void>): Promise<void> {
+  promise.catch(() => undefined);
+  return promise;
 }
 
 class HeldReader implements DataReader {
@@ -66,9 +143,7 @@ class HeldReader implements DataReader {
     private readonly held: RemoteDataReader,
     private readonly reader: DataReader,
   ) {
-    this.#isHeld = held.opened();
-    // Nobody may read at all.
-    this.#isHeld.catch(() => undefined);
+    this.#isHeld = handled(held.opened());
   }
 
   async read(partNumber: number, offset: number, target: Uint8Array): Promise<void> {

@@ -9,7 +9,6 @@ import { kmsSettings, type Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import { DiskThreads, LocalDrive } from '../drive/index.js';
 import {
-  listen,
   parseListenAddress,
   reachableHosts,
   type Certificate,
@@ -65,7 +64,8 @@ import { startHousekeeping } from './upkeep/housekeeping.js';
 import { sendLogs } from './upkeep/records.js';
 import { logUnsupportedRules } from './upkeep/unsupported.js';
 import { VERSION } from './version.js';
-import { RequestWorkers, type RequestWorkersOptions } from './workers/request-workers.js';
+import type { RequestWorkers } from './workers/request-workers.js';
+import { startListening } from './workers/start-listening.js';
 
 interface ServerConfig extends DeploymentSettings {
   /** Drive arguments as typed: folders, ranges. */
@@ -84,8 +84,8 @@ interface ServerConfig extends DeploymentSettings {
   readonly environment?: Environment | undefined;
   /** What the settings on the drives begin with where there are none. */
   readonly oldConfig?: OldConfig | undefined;
-  /** Processes that serve requests. Several stand beside this one; one is this one, as where it is left out. */
-  readonly requestWorkers?: number;
+  /** Processes that serve requests. Default 1: this process. `auto` follows the available cores and memory. */
+  readonly requestWorkers?: number | 'auto';
 }
 
 export interface OpenServer {
@@ -141,41 +141,6 @@ function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }
   };
 }
 
-interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | 'tracer'> {
-  readonly front: RequestRouter;
-  readonly peers: Peers | undefined;
-}
-
-/** Comes before all drives: a port that is taken is found out with nothing touched, and probes get answers. */
-async function startListening(
-  count: number,
-  settings: RequestWorkersOptions['settings'],
-  { front, peers, ...tools }: ListeningTools,
-): Promise<{ readonly workers: RequestWorkers | undefined; readonly listener: Listener }> {
-  const handler = front.answer;
-  if (count === 1) {
-    const { address, certificate, clientAuthorities: authorities } = settings;
-    const listener = await listen({
-      address,
-      certificate,
-      clientAuthorities: authorities,
-      trustedProxies: settings.trustedProxies,
-      handler,
-      upgrades: peers?.server,
-    });
-    return { workers: undefined, listener };
-  }
-  const workers = await RequestWorkers.start({
-    ...tools,
-    count,
-    settings,
-    handler,
-    gate: front.gate,
-    peers: peers?.server,
-  });
-  return { workers, listener: workers };
-}
-
 async function openServices(
   config: ServerConfig,
   front: RequestRouter,
@@ -190,7 +155,8 @@ async function openServices(
   const s3 = s3Settings(config);
   const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true, services });
   const tools = { clock, random: systemRandom, log, tracer, traffic: new Traffic(), kms, authorities: s3.authorities };
-  const listening = { address, certificate, clientAuthorities: clientCaCertificates(environment, s3.authorities) };
+  const clientAuthorities = clientCaCertificates(environment, s3.authorities);
+  const listening = { ...s3, address, certificate, clientAuthorities };
 
   const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount: config.setDriveCount });
   const threads = await DiskThreads.of(ownFolders(layout));
@@ -205,8 +171,7 @@ async function openServices(
 
   // A server that changes nothing needs no order of changes between processes, and has just this one.
   const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);
-  const { workers, listener } = await startListening(count, { ...s3, ...listening }, { ...tools, front, peers });
-  front.follow(listener);
+  const { workers, listener } = await startListening(count, listening, { ...tools, layout, front, peers });
 
   const opened =
     fsDrive === undefined

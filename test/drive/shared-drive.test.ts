@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { Tracer } from '../../src/base/index.js';
-import { LocalDrive, SharedDrive, serveDrives } from '../../src/drive/index.js';
+import { DriveThreads, LocalDrive, SharedDrive, serveDrives } from '../../src/drive/index.js';
 import { describeDrive } from '../contracts/drive.js';
 import { driveAt } from '../doubles/kept-threads.js';
 import { answeringNode, connectionTo, stateOf } from '../net/peer/peers.js';
@@ -22,7 +22,14 @@ describeDrive('SharedDrive', async () => {
   });
   const peer = connectionTo(node);
   await stateOf(peer, 'connected');
-  const drive = new SharedDrive({ peer, endpoint: folder, path: folder, folder, tracer: new Tracer() });
+  const drive = new SharedDrive({
+    peer,
+    endpoint: folder,
+    path: folder,
+    folder,
+    tracer: new Tracer(),
+    startThread: (data) => new DriveThreads(1).start(data),
+  });
   drive.attach(id);
   return {
     drive,

@@ -109,8 +109,9 @@ describe('the operator keys', () => {
 });
 
 describe('the number of request workers', () => {
-  it('is one unless it is set, and a number', () => {
-    expect(requestWorkers({})).toBe(1);
+  it('is automatic unless it is set to a number', () => {
+    expect(requestWorkers({})).toBe('auto');
+    expect(requestWorkers({ MTS_REQUEST_WORKERS: 'auto' })).toBe('auto');
     expect(requestWorkers({ MTS_REQUEST_WORKERS: '4' })).toBe(4);
     for (const value of ['0', '-1', 'all', '100', '2.5'])
       expect(() => requestWorkers({ MTS_REQUEST_WORKERS: value })).toThrow(/MTS_REQUEST_WORKERS is/);

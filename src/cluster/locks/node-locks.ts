@@ -4,6 +4,7 @@
  */
 import { StorageError, isStorageError, pause } from '../../base/index.js';
 import type { Caller, Peer, PeerService } from '../../net/index.js';
+import { LocalLocker } from './local-locker.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
 /** What the node's process knows by heart it answers within this. */
@@ -47,8 +48,9 @@ export class NodeLocker implements Locker {
         }
       }
     };
+    let isLeased: unknown;
     try {
-      await this.node.call('lock.acquire', { number, names, mode, timeoutMs } satisfies LockPayload, {
+      isLeased = await this.node.call('lock.acquire', { number, names, mode, timeoutMs } satisfies LockPayload, {
         ...LANE,
         deadlineMs: timeoutMs + ANSWER_MS,
         signal,
@@ -65,6 +67,8 @@ export class NodeLocker implements Locker {
       signal: connected,
       check: async () => {
         if (connected.aborted) throw lost();
+        // Without a lease, the lock is lost only with the connection.
+        if (isLeased === false) return;
         await this.node.call('lock.check', number, { ...LANE, deadlineMs: ANSWER_MS }).catch((error: unknown) => {
           throw isStorageError(error, 'write-quorum') ? error : lost(error);
         });
@@ -98,6 +102,7 @@ export function serveNodeLocks(service: PeerService, locker: Locker, onChange: (
     if (signal.aborted) lock.release();
     else locks.set(number, lock);
     if (mode === 'write') onChange();
+    return !(locker instanceof LocalLocker);
   });
   service.handle('lock.check', async ({ caller, payload }) => {
     const lock = locksOf(caller).get(payload as number);

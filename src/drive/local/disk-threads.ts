@@ -15,27 +15,33 @@ import type { DriveThread } from './thread-link.js';
 /** A disk that does not say by then which it is gets a thread for each of its drives. */
 const LOOK_MS = 1000;
 /** One would stand still with each file call that waits for the disk, all of them would take the processors from those who ask. */
-const THREADS_PER_DISK = Math.max(2, Math.floor(availableParallelism() / 2));
+const threadsPerDisk = (processes: number): number => Math.max(2, Math.floor(availableParallelism() / 2 / processes));
 
 export class DiskThreads {
   readonly #threads = new Map<number, DriveThreads>();
 
   /** @param disks folder of a drive -> `st_dev`; others get a thread of their own */
-  private constructor(private readonly disks: ReadonlyMap<string, number>) {}
+  private constructor(
+    private readonly disks: ReadonlyMap<string, number>,
+    private readonly perDisk: number,
+  ) {}
 
-  /** Looks on which disks these folders lie, or will lie once they are made. */
-  static async of(folders: readonly string[]): Promise<DiskThreads> {
+  /**
+   * Finds the disks that these directories are on, or will be on once they are created.
+   * @param processes how many processes like this one share the CPU cores
+   */
+  static async of(folders: readonly string[], processes = 1): Promise<DiskThreads> {
     const disks = new Map<string, number>();
     const looks = folders.map(async (folder) => disks.set(folder, await diskOf(folder)));
     await Promise.race([Promise.allSettled(looks), pause(LOOK_MS, undefined)]);
-    return new DiskThreads(new Map(disks));
+    return new DiskThreads(new Map(disks), threadsPerDisk(processes));
   }
 
   start(data: ThreadData): DriveThread {
     const disk = this.disks.get(data.root);
     if (disk === undefined) return new DriveThreads(1).start(data);
     let threads = this.#threads.get(disk);
-    if (threads === undefined) this.#threads.set(disk, (threads = new DriveThreads(THREADS_PER_DISK)));
+    if (threads === undefined) this.#threads.set(disk, (threads = new DriveThreads(this.perDisk)));
     return threads.start(data);
   }
 }

@@ -43,7 +43,7 @@ interface LocalDriveOptions {
   readonly startThread?: (data: ThreadData) => DriveThread;
 }
 
-const DEADLINE_MS = 30_000;
+export const DEADLINE_MS = 30_000;
 /** Those that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
 
@@ -141,6 +141,11 @@ export class LocalDrive implements Drive {
     return new LocalShardWriter(this.#link, { writer: ++this.#lastNumber, transaction, dataDir, partNumber });
   }
 
+  reserveData(transaction: string, dataDir: string): Promise<void> {
+    this.#order.write(transaction);
+    return this.#link.call('reserveData', [transaction, dataDir]);
+  }
+
   async stage(
     transaction: string,
     volume: string,
@@ -177,6 +182,10 @@ export class LocalDrive implements Drive {
       if (isOfHere) this.#order.leave(transaction);
       throw error;
     }
+  }
+
+  abandon(transaction: string): void {
+    this.#order.leave(transaction);
   }
 
   async listStaged({ abandonedMs }: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {

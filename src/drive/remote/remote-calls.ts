@@ -48,7 +48,15 @@ export type PartPayload = readonly [
   partNumber: number,
   position: number,
 ];
-export type ReaderPayload = readonly [...DriveAddress, reader: number, volume: string, folder: string, dataDir: string];
+export type ReservePayload = readonly [...DriveAddress, transaction: string, dataDir: string];
+export type ReaderPayload = readonly [
+  ...DriveAddress,
+  reader: number,
+  volume: string,
+  folder: string,
+  dataDir: string,
+  onlyPart?: number | null,
+];
 export type ReadPayload = readonly [
   ...DriveAddress,
   reader: number,

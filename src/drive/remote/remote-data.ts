@@ -16,6 +16,11 @@ export interface RemoteCalls {
 
 let lastNumber = 0;
 
+/** Shared memory is written from where it is; the rest is copied now, so that the caller gets it back at once. */
+export function sharedOrCopy(buffer: Uint8Array): Uint8Array {
+  return buffer.buffer instanceof SharedArrayBuffer ? buffer : new Uint8Array(buffer);
+}
+
 export class RemoteShardWriter implements ShardWriter {
   /** Unique in this process, for whichever drive. */
   readonly #number = ++lastNumber;
@@ -31,10 +36,7 @@ export class RemoteShardWriter implements ShardWriter {
   ) {}
 
   async write(buffers: readonly Uint8Array[]): Promise<void> {
-    // Shared memory is sent from where it is; the rest is copied now, so that the caller gets it back at once.
-    const kept = buffers.map((buffer) =>
-      buffer.buffer instanceof SharedArrayBuffer ? buffer : Uint8Array.from(buffer),
-    );
+    const kept = buffers.map(sharedOrCopy);
     await Promise.all(portionsOf(kept).map((data) => this.#call('writePart', data)));
   }
 
@@ -108,10 +110,13 @@ export class RemoteDataReader implements DataReader {
     volume: string,
     path: string,
     dataDir: string,
+    onlyPart: number | undefined,
   ) {
     this.#connection = calls.connection ?? -1;
     // Nobody waits for it: the first read says what is wrong.
-    this.#opening = this.#call('openData', [this.#number, volume, path, dataDir]).catch((error: unknown) => error);
+    this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart]).catch(
+      (error: unknown) => error,
+    );
   }
 
   /** Resolves when the owner has it open; rejects with the reason why not. */

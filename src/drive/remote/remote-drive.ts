@@ -147,6 +147,13 @@ export class RemoteDrive implements Drive {
     return new RemoteShardWriter(this.#calls, transaction, dataDir, partNumber);
   }
 
+  /** Has the owner create a data directory, which it removes if the connection breaks before the transaction is staged. */
+  protected async reserveAtOwner(transaction: string, dataDir: string): Promise<void> {
+    const connection = this.#writtenOn.get(transaction) ?? this.#calls.connection ?? -1;
+    this.#writtenOn.set(transaction, connection);
+    await this.#call('reserveData', [transaction, dataDir], { connection });
+  }
+
   stage(
     transaction: string,
     volume: string,
@@ -166,6 +173,13 @@ export class RemoteDrive implements Drive {
     return this.#plain('settle', transaction);
   }
 
+  abandon(transaction: string): void {
+    const { peer, path } = this.#options;
+    this.#writtenOn.delete(transaction);
+    // If this fails, the owner finds the transaction by its age.
+    peer.call('drive.abandon', [path, this.#id ?? null, transaction]).catch(() => undefined);
+  }
+
   listStaged(options: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {
     return this.#plain('listStaged', options);
   }
@@ -180,12 +194,12 @@ export class RemoteDrive implements Drive {
     return this.#afterWriting('commitPart', transaction, uploadPath, dataDir, partNumber, partMeta);
   }
 
-  openData(volume: string, path: string, dataDir: string): DataReader {
-    return this.openAtOwner(volume, path, dataDir);
+  openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader {
+    return this.openAtOwner(volume, path, dataDir, onlyPart);
   }
 
-  protected openAtOwner(volume: string, path: string, dataDir: string): RemoteDataReader {
-    return new RemoteDataReader(this.#calls, volume, path, dataDir);
+  protected openAtOwner(volume: string, path: string, dataDir: string, onlyPart?: number): RemoteDataReader {
+    return new RemoteDataReader(this.#calls, volume, path, dataDir, onlyPart);
   }
 
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]> {

@@ -2,7 +2,7 @@
 import { pause, StorageError } from '../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../hash/index.js';
 import { DataResponse, sharedMemory, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
-import type { DataReader, Drive, DriveState, ShardWriter } from '../drive.js';
+import type { DataReader, Drive, DriveState, ShardWriter, StageResult } from '../drive.js';
 import {
   PLAIN_CALLS,
   SHARD_BYTES_MAX,
@@ -11,6 +11,8 @@ import {
   type PlainCall,
   type ReaderPayload,
   type ReadPayload,
+  type ReservePayload,
+  type StatefulResponse,
   type WalkItem,
   type WalkPayload,
 } from './remote-calls.js';
@@ -35,6 +37,8 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   const host = new DriveHost(drives);
   for (const name of PLAIN_CALLS) service.handle(`drive.${name}`, (call) => host.plain(name, call));
   service.handle('drive.attach', ({ payload }) => host.attach(payload as DriveAddress));
+  service.handle('drive.reserveData', (call) => host.reserveData(call));
+  service.handle('drive.abandon', (call) => host.abandon(call));
   service.handle('drive.writePart', (call) => host.part(call, (file, { data }) => file.write(data)));
   service.handle('drive.closePart', (call) => host.part(call, (file) => file.close()));
   service.handle('drive.abortPart', (call) => host.part(call, (file) => file.abort()));
@@ -67,10 +71,20 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
 /** Calls, whose first argument is a transaction, after which its part files are somebody else's business. */
 const ENDS_WRITING: ReadonlySet<PlainCall> = new Set<PlainCall>(['stage', 'commitPart', 'settle']);
 
+type Transactions = Map<Drive, Set<string>>;
+
+function add(transactions: Transactions, drive: Drive, transaction: string): void {
+  const known = transactions.get(drive);
+  if (known === undefined) transactions.set(drive, new Set([transaction]));
+  else known.add(transaction);
+}
+
 /** What a connection has open; it ends with the connection. */
 interface Session {
   /** Transactions with part files, until they are staged or settled; by drive. */
-  readonly unstaged: Map<Drive, Set<string>>;
+  readonly unstaged: Transactions;
+  /** Staged transactions, until they are settled. */
+  readonly staged: Transactions;
   readonly writers: Map<number, PartFile>;
   readonly readers: Map<number, { readonly drive: Drive; readonly reader: DataReader }>;
 }
@@ -138,24 +152,42 @@ class DriveHost {
     return this.#asGuest(path, (drive) => stated(drive, () => invoke(drive, name, args)));
   }
 
-  /** From the staging on, whoever looks for abandoned changes finds the transaction; until then it goes with its connection. */
+  /** If the connection breaks, a transaction that is not staged yet is removed, and a staged one is left to recovery. */
   async #afterWriting(name: PlainCall, drive: Drive, args: readonly unknown[], caller: Caller): Promise<unknown> {
     const transaction = String(args[0]);
-    const wrote = this.#session(caller).unstaged.get(drive)?.delete(transaction) === true;
+    const { unstaged, staged } = this.#session(caller);
+    const wrote = unstaged.get(drive)?.delete(transaction) === true;
+    staged.get(drive)?.delete(transaction);
+    let isStaged = false;
+    let isDone = false;
     try {
-      return await stated(drive, () => invoke(drive, name, args));
-    } catch (error) {
-      if (wrote && caller.closed.aborted) await drive.settle(transaction).catch(() => undefined);
-      else if (wrote) this.#noteUnstaged(caller, drive, transaction);
-      throw error;
+      const response = await stated(drive, () => invoke(drive, name, args));
+      isStaged = name === 'stage' && (response[1] as StageResult).occupiedBy === undefined;
+      isDone = name !== 'stage';
+      return response;
+    } finally {
+      const isGone = caller.closed.aborted;
+      if (isStaged && isGone) drive.abandon?.(transaction);
+      else if (isStaged) add(staged, drive, transaction);
+      else if (wrote && !isDone && isGone) await drive.settle(transaction).catch(() => undefined);
+      else if (wrote && !isDone) add(unstaged, drive, transaction);
     }
   }
 
-  #noteUnstaged(caller: Caller, drive: Drive, transaction: string): void {
-    const { unstaged } = this.#session(caller);
-    const known = unstaged.get(drive);
-    if (known === undefined) unstaged.set(drive, new Set([transaction]));
-    else known.add(transaction);
+  reserveData({ payload, caller }: IncomingCall): Promise<unknown> {
+    const [path, id, transaction, dataDir] = payload as ReservePayload;
+    const drive = this.owned([path, id]);
+    if (drive.reserveData === undefined)
+      throw new StorageError('drive-not-found', `drive ${path} is not a drive of this node`, { drive: path });
+    add(this.#session(caller).unstaged, drive, transaction);
+    return stated(drive, async () => drive.reserveData?.(transaction, dataDir));
+  }
+
+  /** The caller passed this transaction on for a writer that has disconnected. */
+  abandon({ payload, caller }: IncomingCall): void {
+    const [path, id, transaction] = payload as readonly [...DriveAddress, string];
+    const drive = this.owned([path, id]);
+    if (this.#session(caller).staged.get(drive)?.delete(transaction) === true) drive.abandon?.(transaction);
   }
 
   attach(address: DriveAddress): unknown {
@@ -168,12 +200,12 @@ class DriveHost {
     const payload = call.payload as PartPayload;
     const [path, id, number, , , , position] = payload;
     const drive = this.owned([path, id]);
-    const { writers } = this.#session(call.caller);
+    const { writers, unstaged } = this.#session(call.caller);
     let file = writers.get(number);
     if (file === undefined && position === 0) {
       file = new PartFile(drive, payload, () => writers.delete(number));
       writers.set(number, file);
-      this.#noteUnstaged(call.caller, drive, file.transaction);
+      add(unstaged, drive, file.transaction);
     }
     if (file?.position !== position || file.drive !== drive) {
       throw new StorageError(
@@ -187,9 +219,12 @@ class DriveHost {
   }
 
   openData({ payload, caller }: IncomingCall): unknown {
-    const [path, id, number, volume, folder, dataDir] = payload as ReaderPayload;
+    const [path, id, number, volume, folder, dataDir, onlyPart] = payload as ReaderPayload;
     const drive = this.owned([path, id]);
-    this.#session(caller).readers.set(number, { drive, reader: drive.openData(volume, folder, dataDir) });
+    this.#session(caller).readers.set(number, {
+      drive,
+      reader: drive.openData(volume, folder, dataDir, onlyPart ?? undefined),
+    });
     return [drive.state, null];
   }
 
@@ -233,7 +268,7 @@ class DriveHost {
   #session(caller: Caller): Session {
     const known = this.#sessions.get(caller);
     if (known !== undefined) return known;
-    const session: Session = { unstaged: new Map(), writers: new Map(), readers: new Map() };
+    const session: Session = { unstaged: new Map(), staged: new Map(), writers: new Map(), readers: new Map() };
     this.#sessions.set(caller, session);
     const end = (): void => {
       // What is not staged by now never will be: its writer stages on this connection or not at all.
@@ -244,6 +279,8 @@ class DriveHost {
           for (const transaction of transactions) await drive.settle(transaction).catch(() => undefined);
       };
       void drop();
+      for (const [drive, transactions] of session.staged)
+        for (const transaction of transactions) drive.abandon?.(transaction);
       for (const { reader } of session.readers.values()) reader.close();
       session.readers.clear();
     };
@@ -271,7 +308,7 @@ class DriveHost {
   }
 }
 
-async function stated(drive: Drive, work: (drive: Drive) => Promise<unknown>): Promise<unknown> {
+async function stated(drive: Drive, work: (drive: Drive) => Promise<unknown>): Promise<StatefulResponse> {
   const value = await work(drive);
   return [drive.state, value];
 }

@@ -24,10 +24,10 @@ export class Responder {
   /** @param plan has the answers taken when the turn ends, at the latest */
   constructor(
     private readonly plan: (write: () => OutgoingBatch<ResponseBatch>) => void,
-    { root, arena, isReadOnly }: ThreadData,
+    { root, arena, isReadOnly, writesParts }: ThreadData,
   ) {
     this.#root = root;
-    this.#calls = new ThreadCalls(root, arena, isReadOnly);
+    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts);
     // Says that it is there: calls' deadlines count from now on.
     this.#announce();
   }

@@ -30,14 +30,16 @@ import { Volumes } from './volumes.js';
 import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 import { Walks } from './walk/walks.js';
 
+/** Calls that write part files. */
+const WRITING_PARTS = new Set<CallName>(['writePart', 'closePart', 'abortPart']);
+
 /** Calls that change what is on the drive. */
 const WRITING = new Set<CallName>([
   'stage',
   'commit',
   'settle',
-  'writePart',
-  'closePart',
-  'abortPart',
+  ...WRITING_PARTS,
+  'reserveData',
   'commitPart',
   'writeFile',
   'remove',
@@ -70,17 +72,19 @@ export class ThreadCalls {
   /**
    * @param arena memory that calls may speak of places in, where they come from another thread
    * @param isReadOnly has calls that write refused
+   * @param writesParts see `ThreadData`
    */
   constructor(
     root: string,
     private readonly arena: SharedArrayBuffer = new SharedArrayBuffer(0),
     private readonly isReadOnly = false,
+    private readonly writesParts = false,
   ) {
     this.#root = new DriveRoot(root);
     this.#syncs = new Syncs(this.#root);
     this.#readers = new DataReaders(this.#root);
     this.#area = new WorkArea(this.#root);
-    this.#writers = new PartWriters(this.#root, this.#syncs, this.#area);
+    this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, writesParts);
     const tools = {
       root: this.#root,
       syncs: this.#syncs,
@@ -104,7 +108,7 @@ export class ThreadCalls {
   /** Carries out one call. Bytes in the result are views that the next call may overwrite. */
   answer(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
-    if (this.isReadOnly && WRITING.has(name))
+    if (this.isReadOnly && WRITING.has(name) && !(this.writesParts && WRITING_PARTS.has(name)))
       throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened read-only`, {
         drive: this.#root.path,
       });
@@ -134,6 +138,12 @@ export class ThreadCalls {
         return this.#writers.close(...args);
       case 'abortPart':
         return this.#writers.abort(...args);
+      case 'reserveData':
+        return this.#writers.reserve(...args);
+      case 'syncParts':
+        return this.#writers.sync(...args);
+      case 'dropParts':
+        return this.#writers.drop(...args);
       case 'openWalk':
         return new WalkResponse(this.#walks.open(...args));
       case 'nextWalk':

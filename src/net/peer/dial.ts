@@ -18,6 +18,7 @@ import {
   readExactly,
   VERDICT,
   VERDICT_BYTES,
+  WORKER_HEADER,
   type Hello,
 } from './handshake.js';
 import type { Lane } from './peer.js';
@@ -33,6 +34,8 @@ export interface PeerAddress {
   readonly scheme: 'http' | 'https';
   /** A socket of this machine, in place of host and port. */
   readonly socketPath?: string;
+  /** Asks for any request worker of the node. A node without workers responds from its only process. */
+  readonly isWorker?: boolean;
 }
 
 /** The other side, or this one, turned the connection down: not a matter of the network. */
@@ -111,7 +114,13 @@ function upgrade(
       path: PEER_PATH,
       agent: false,
       signal,
-      headers: { Host: address.node, Connection: 'Upgrade', Upgrade: PEER_PROTOCOL, [HELLO_HEADER]: hello },
+      headers: {
+        Host: address.node,
+        Connection: 'Upgrade',
+        Upgrade: PEER_PROTOCOL,
+        [HELLO_HEADER]: hello,
+        ...(address.isWorker === true && { [WORKER_HEADER]: '1' }),
+      },
     };
     // The proofs are bound to the TLS channel, so whose name is on the certificate does not matter.
     const request =

@@ -21,6 +21,8 @@ import type { Lane } from './peer.js';
 export const PEER_PATH = '/minio/mts/peer/v1';
 export const PEER_PROTOCOL = 'mts-peer';
 export const HELLO_HEADER = 'x-mts-peer';
+/** Marks the connection of a request worker, which a worker of the other node can serve itself. Not part of the proof. */
+export const WORKER_HEADER = 'x-mts-worker';
 /** Rises with every change that an older release could not understand. */
 export const PEER_VERSION = 1;
 

@@ -17,6 +17,6 @@ export { PeerError, type PeerFault } from './errors.js';
 export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export { connectPeer, type PeerOptions } from './remote-peer.js';
 export { channelOf, internodeKey, LOCAL_CHANNEL } from './handshake.js';
-export { isPeerUpgrade, PeerServer, type NodeOptions } from './server.js';
+export { isPeerUpgrade, isWorkerUpgrade, PeerServer, type NodeOptions } from './server.js';
 export type { PeerAddress } from './dial.js';
 export { sharedMemory } from './wire/shared-memory.js';

@@ -10,6 +10,8 @@ import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export interface PeerOptions extends NodeOptions {
   readonly address: PeerAddress;
   readonly random: Random;
+  /** One connection carries both lanes: for callers that send only short calls, or only data. */
+  readonly hasOneConnection?: boolean;
 }
 
 /** Begins to connect at once, and goes on until it is closed. */
@@ -45,7 +47,8 @@ class RemotePeer implements Peer {
         changed: () => this.#look(),
         clockSeen: (aheadMs, roundTripMs) => this.#clockSeen({ aheadMs, roundTripMs }),
       });
-    this.#lanes = { control: link('control'), data: link('data') };
+    const data = link('data');
+    this.#lanes = { control: options.hasOneConnection === true ? data : link('control'), data };
   }
 
   get state(): PeerState {

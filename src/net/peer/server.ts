@@ -19,6 +19,7 @@ import {
   PROOF_BYTES,
   readExactly,
   VERDICT,
+  WORKER_HEADER,
   type Hello,
 } from './handshake.js';
 import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './peer.js';
@@ -252,6 +253,11 @@ export class PeerServer implements PeerService {
 /** True for an upgrade request of another node. */
 export function isPeerUpgrade({ url, headers }: IncomingMessage): boolean {
   return url === PEER_PATH && headers.upgrade?.toLowerCase() === PEER_PROTOCOL;
+}
+
+/** True if such a request asks for a request worker. */
+export function isWorkerUpgrade({ headers }: IncomingMessage): boolean {
+  return headers[WORKER_HEADER] !== undefined;
 }
 
 /** `7.5 s ahead of` or `7.5 s behind`. */

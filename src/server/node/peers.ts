@@ -14,7 +14,7 @@ import {
   type OpenedDeployment,
 } from '../../cluster/index.js';
 import type { RootUser } from '../../iam/index.js';
-import { PeerServer, connectPeer, internodeKey, type Peer, type PeerState } from '../../net/index.js';
+import { PeerServer, connectPeer, internodeKey, type NodeOptions, type Peer, type PeerState } from '../../net/index.js';
 
 interface PeersOptions {
   readonly layout: ClusterLayout;
@@ -32,6 +32,22 @@ const TELL_MS = 1000;
 /** How long a starting node waits to learn which of the others are there. */
 const SETTLE_MS = 5000;
 
+/** How a process of this node identifies itself to other nodes. */
+export function internodeOptions(options: Omit<PeersOptions, 'random'>, processId: string): NodeOptions {
+  const { layout, former, clock, log } = options;
+  const own = layout.nodes.find(({ isThisNode }) => isThisNode);
+  assert(own !== undefined, 'this node is part of the layout');
+  return {
+    node: own.name,
+    processId,
+    key: internodeKey(options.accessKey, options.secretKey),
+    formerKey: former && internodeKey(former.accessKey, former.secretKey),
+    clock,
+    log,
+    facts: { own: () => layoutInfo(layout), check: (node, facts) => layoutDifference(layout, node, facts) },
+  };
+}
+
 export class Peers {
   readonly server: PeerServer;
   readonly #options: PeersOptions;
@@ -44,25 +60,12 @@ export class Peers {
 
   constructor(options: PeersOptions) {
     this.#options = options;
-    const { layout, clock, random, log } = options;
-    const own = layout.nodes.find(({ isThisNode }) => isThisNode);
-    assert(own !== undefined, 'this node is part of the layout');
-    this.#owner = { node: own.name, process: random.uuid() };
-    const common = {
-      node: own.name,
-      processId: this.#owner.process,
-      key: internodeKey(options.accessKey, options.secretKey),
-      formerKey: options.former && internodeKey(options.former.accessKey, options.former.secretKey),
-      clock,
-      log,
-      facts: {
-        own: () => layoutInfo(layout),
-        check: (node: string, facts: unknown) => layoutDifference(layout, node, facts),
-      },
-    };
+    const { layout, clock, random } = options;
+    const common = internodeOptions(options, random.uuid());
+    this.#owner = { node: common.node, process: common.processId };
     this.server = new PeerServer(common);
     const others = layout.nodes.filter(({ isThisNode }) => !isThisNode);
-    this.#table = new LockTable({ node: own.name, peers: others.map(({ name }) => name), clock });
+    this.#table = new LockTable({ node: common.node, peers: others.map(({ name }) => name), clock });
     serveLocks(this.server, this.#table);
     for (const node of others) {
       const address = { node: node.name, host: node.host, port: node.port, scheme: layout.scheme ?? 'http' };

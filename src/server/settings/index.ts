@@ -183,16 +183,16 @@ function durationMs(environment: Environment, name: string, otherwise: number): 
 }
 
 /**
- * How many processes serve requests, from MTS_REQUEST_WORKERS; 1 where it is not set. One is the server's only process; several stand beside
- * the one that has the drives. Throws a UsageError.
+ * How many processes serve requests, from MTS_REQUEST_WORKERS. 1 means the server's only process; more run beside the
+ * main process. Throws a UsageError.
  */
-export function requestWorkers(environment: Environment): number {
+export function requestWorkers(environment: Environment): number | 'auto' {
   const text = environment['MTS_REQUEST_WORKERS'] ?? '';
-  if (text === '') return 1;
+  if (text === '' || text === 'auto') return 'auto';
   if (/^[1-9]\d?$/.test(text)) return Number(text);
   throw new UsageError(
     `MTS_REQUEST_WORKERS is ${text}, which is not a valid number of processes`,
-    'set it to a number from 1 to 99, or unset it',
+    'set it to a number from 1 to 99, or to auto',
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * What the node's process asks its request workers, and what they tell it unasked, over the pipe that node:cluster has between them.
- * Drives and locks go the way that they go between nodes (node-door.ts).
+ * Drives and locks go the way that they go between nodes (node-endpoint.ts).
  */
 import type { Log, TraceEvent, TraceKind } from '../../base/index.js';
 import type { WorkerReport } from '../../admin/index.js';
@@ -17,6 +17,8 @@ export interface NodeAddress {
 export interface WorkerSettings extends S3Settings {
   /** From 1. */
   readonly number: number;
+  /** Workers of this node. */
+  readonly count: number;
   readonly node: NodeAddress;
   /** The node's, which all its workers listen on. */
   readonly address: ListenAddress;

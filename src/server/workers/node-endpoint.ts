@@ -9,7 +9,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import type { Clock, Log } from '../../base/index.js';
+import { UsageError, type Clock, type Log } from '../../base/index.js';
 import { LOCAL_CHANNEL, PeerServer, type RequestHandler } from '../../net/index.js';
 import type { NodeAddress } from './messages.js';
 import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
@@ -24,6 +24,26 @@ interface NodeDoorOptions {
   readonly peers: PeerServer | undefined;
   readonly clock: Clock;
   readonly log: Log;
+}
+
+/** Longer socket paths are truncated on macOS, and on Linux soon after. */
+const SOCKET_PATH_BYTES_MAX = 100;
+
+/** Thrown if there is no directory for the socket. */
+export class NoSocketError extends UsageError {}
+
+/** A container with a read-only root file system often has only `/dev/shm`. */
+async function createSocketFolder(): Promise<string> {
+  const parents = [...new Set([tmpdir(), '/tmp', '/dev/shm'])];
+  for (const parent of parents) {
+    if (Buffer.byteLength(join(parent, 'mts-node-XXXXXX/socket')) > SOCKET_PATH_BYTES_MAX) continue;
+    const folder = await mkdtemp(join(parent, 'mts-node-')).catch(() => undefined);
+    if (folder !== undefined) return folder;
+  }
+  throw new NoSocketError(
+    `request workers need a socket, which cannot be created in any of ${parents.join(', ')}`,
+    'set TMPDIR to a writable directory with a short path, or set MTS_REQUEST_WORKERS=1',
+  );
 }
 
 export class NodeEndpoint {
@@ -53,7 +73,7 @@ export class NodeEndpoint {
   }
 
   static async open(options: NodeDoorOptions): Promise<NodeEndpoint> {
-    const folder = await mkdtemp(join(tmpdir(), 'mts-node-'));
+    const folder = await createSocketFolder();
     const door = new NodeEndpoint({ socketPath: join(folder, 'socket'), key: randomBytes(32) }, options);
     await new Promise<void>((resolve, reject) => {
       door.#server.once('error', reject).listen(door.address.socketPath, resolve);

@@ -8,6 +8,7 @@ import {
   channelOf,
   clientOf,
   isPeerUpgrade,
+  isWorkerUpgrade,
   type ClientInfo,
   type UpgradeHandler,
 } from '../../net/index.js';
@@ -60,11 +61,13 @@ export function relayRequest(socketPath: string, message: IncomingMessage, respo
   message.pipe(asked);
 }
 
-/** Hands connections of other nodes on. */
-export function relayUpgrades(socketPath: string): UpgradeHandler {
+/** Relays the connections of other nodes' main processes. Those of their workers go to `workers`. */
+export function relayUpgrades(socketPath: string, workers: Pick<UpgradeHandler, 'upgrade'>): UpgradeHandler {
   return {
     isForPeers: isPeerUpgrade,
-    upgrade: ({ url, rawHeaders }: IncomingMessage, socket: Duplex, early: Buffer) => {
+    upgrade: (request: IncomingMessage, socket: Duplex, early: Buffer) => {
+      if (isWorkerUpgrade(request)) return workers.upgrade(request, socket, early);
+      const { url, rawHeaders } = request;
       const node = connect(socketPath);
       const end = (): void => {
         socket.destroy();

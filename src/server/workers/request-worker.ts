@@ -1,6 +1,6 @@
 /**
- * A process that serves S3 for its node, beside others. It is to its node what a node is to the cluster: it asks the node's process for
- * locks and for changes of drives, and reads the drives of its machine by itself.
+ * One of the processes that serve S3 for a node. It reads and writes shards itself, on local drives and over its own
+ * connections to other nodes, and asks the node's main process for locks and commits.
  */
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -8,20 +8,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
 
 import { isAdminPath, processReport, type WorkerReport } from '../../admin/index.js';
-import {
-  assert,
-  pause,
-  silentLog,
-  SystemClock,
-  systemRandom,
-  Tracer,
-  type Log,
-  type TraceKind,
-} from '../../base/index.js';
-import { NodeLocker, openDeployment, type DriveEndpoint, type OpenedDeployment } from '../../cluster/index.js';
+import { assert, silentLog, SystemClock, systemRandom, Tracer, type Log, type TraceKind } from '../../base/index.js';
+import { NodeLocker, type OpenedDeployment } from '../../cluster/index.js';
 import { NO_COUNTS, openKms, type Kms } from '../../content/index.js';
 import { targetNames } from '../../events/index.js';
-import { RemoteDrive, SharedDrive, type Drive } from '../../drive/index.js';
 import { connectPeer, listen, type Certificate, type Listener, type Peer } from '../../net/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
@@ -32,7 +22,6 @@ import { isHealthPath } from '../endpoints/health.js';
 import { openEventDispatcher } from '../endpoints/events.js';
 import { openS3 } from '../endpoints/s3.js';
 import { StartupHandler } from '../endpoints/starting.js';
-import { DRIVE_MONITOR } from '../node/deployment.js';
 import { regionIn } from '../settings/index.js';
 import { keysOf, openIdentities, type OpenIdentities } from '../node/identities.js';
 import { ServedSettings } from '../node/served-settings.js';
@@ -42,8 +31,8 @@ import { openTiers } from '../node/tiers.js';
 import type { ServedDeployment, WorkerCalls, WorkerMessage, WorkerSettings } from './messages.js';
 import { NODE_NAME } from './node-endpoint.js';
 import { relayRequest, relayUpgrades } from './relay.js';
+import { WorkerDrives } from './worker-drives.js';
 
-const START_PAUSE_MS = 50;
 /** A bucket's change is not answered before all know of it; who does not answer does not hold it up for longer. */
 const TELL_MS = 1000;
 
@@ -54,6 +43,7 @@ export class RequestWorker implements WorkerCalls {
   readonly #gate = new FreezeGate();
   readonly #log: Log;
   readonly #starting = new StartupHandler();
+  readonly #drives = new WorkerDrives();
   #settings: WorkerSettings | undefined;
   #listener: Listener | undefined;
   #node: Peer | undefined;
@@ -87,8 +77,10 @@ export class RequestWorker implements WorkerCalls {
       clock: this.#clock,
       random: systemRandom,
       log: silentLog,
+      // Locks and commits share a connection, so that no commit arrives after its lock was lost with the connection.
+      hasOneConnection: true,
     });
-    const upgrades = isClustered ? relayUpgrades(node.socketPath) : undefined;
+    const upgrades = isClustered ? relayUpgrades(node.socketPath, this.#drives) : undefined;
     this.#listener = await listen({
       address,
       certificate,
@@ -105,8 +97,12 @@ export class RequestWorker implements WorkerCalls {
     const settings = this.#settings;
     assert(node !== undefined && settings !== undefined, 'a worker listens before it serves');
     const common = { clock: this.#clock, random: systemRandom };
-    while (node.state.kind !== 'connected') await pause(START_PAUSE_MS, undefined);
-    this.#opened = await this.#openDeployment(deployment, node);
+    this.#opened = await this.#drives.open(settings, deployment, {
+      ...common,
+      node,
+      log: this.#log,
+      tracer: this.#tracer,
+    });
     const kms = await openKms(settings.kms);
     this.#kms = kms;
     const store: Store = createStore({
@@ -221,7 +217,7 @@ export class RequestWorker implements WorkerCalls {
     // Answered changes are still being tidied up on the drives.
     await this.#store?.idle();
     await this.#store?.healing.close();
-    await this.#opened?.close();
+    await this.#drives.close();
     await this.#node?.close();
     process.exit(0);
   }
@@ -236,38 +232,5 @@ export class RequestWorker implements WorkerCalls {
       (this.#settings?.hasConsole === true && isForConsole(request));
     if (isForNode) relayRequest(nodePath, request, response);
     else this.#starting.answer(request, response);
-  }
-
-  /** The node's process has formatted what was to be formatted; here all drives are those of somebody else. */
-  #openDeployment({ layout, ...classes }: ServedDeployment, peer: Peer): Promise<OpenedDeployment> {
-    const own = new Map(
-      layout.pools.flatMap(({ drives }) =>
-        drives.flatMap(({ name, path, node }) => (node?.isThisNode === false ? [] : [[name, path] as const])),
-      ),
-    );
-    const elsewhere = { name: NODE_NAME, host: '', port: 0, isThisNode: false };
-    const refuse = (): Promise<never> =>
-      Promise.reject(new Error('assertion failed: a request worker never creates or removes drive directories'));
-    return openDeployment({
-      ...classes,
-      layouts: layout.pools.map((pool) => ({
-        ...pool,
-        drives: pool.drives.map((drive) => ({ ...drive, node: elsewhere })),
-      })),
-      openDrive: ({ name }: DriveEndpoint): Drive => {
-        const folder = own.get(name);
-        const options = { peer, endpoint: name, path: name };
-        return folder === undefined
-          ? new RemoteDrive(options)
-          : new SharedDrive({ ...options, folder, tracer: this.#tracer });
-      },
-      makeFolder: refuse,
-      removeFolder: refuse,
-      waiting: { isFirst: false, missingNodes: () => '', pause: () => pause(START_PAUSE_MS, undefined) },
-      clock: this.#clock,
-      random: systemRandom,
-      log: silentLog,
-      monitor: DRIVE_MONITOR,
-    });
   }
 }

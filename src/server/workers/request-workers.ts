@@ -30,7 +30,7 @@ export interface RequestWorkersOptions {
   readonly tracer: Tracer;
 }
 
-type CommonSettings = Omit<WorkerSettings, 'number' | 'node' | 'isClustered'>;
+type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClustered'>;
 
 /** A worker that does not answer what it knows by heart within this does not hold up others. */
 const ANSWER_MS = 1000;
@@ -62,8 +62,8 @@ export class RequestWorkers implements Listener {
 
   /** Resolves when all listen. Throws a UsageError where the address cannot be had. */
   static async start(options: RequestWorkersOptions): Promise<RequestWorkers> {
-    // They accept by themselves: a connection that node:cluster hands to a worker which dies just then would never be answered nor closed.
-    cluster.schedulingPolicy = cluster.SCHED_NONE;
+    // If workers accepted connections themselves, the kernel would give most of them to the same one.
+    cluster.schedulingPolicy = cluster.SCHED_RR;
     cluster.setupPrimary({
       exec: fileURLToPath(new URL('./worker-process.js', import.meta.url)),
       args: [],
@@ -129,13 +129,14 @@ export class RequestWorkers implements Listener {
   }
 
   async #launch(number: number): Promise<void> {
-    const { log, tracer, gate, peers } = this.options;
+    const { log, tracer, gate, peers, count } = this.options;
     const link = new WorkerLink(cluster.fork(), { log, tracer });
     this.#links.set(number, link);
     void link.ended.then((how) => this.#replace(number, link, how));
     this.port = await link.ask('listen', {
       ...this.#settings,
       number,
+      count,
       node: this.door.address,
       isClustered: peers !== undefined,
     });

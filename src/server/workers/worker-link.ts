@@ -25,6 +25,7 @@ export class WorkerLink {
     worker.on('message', (message: WorkerMessage) => this.#receive(message));
     // A pipe that breaks belongs to a process that ends.
     worker.on('error', () => worker.process.kill('SIGKILL'));
+    closeUndelivered(worker);
     this.ended = new Promise((resolve) => {
       worker.once('exit', (code: number | null, signal: string | null) => {
         this.#hasEnded = true;
@@ -83,4 +84,18 @@ export class WorkerLink {
     this.#pending.delete(id);
     if (pending !== undefined) how(pending);
   }
+}
+
+/**
+ * node:cluster keeps a client connection open until the worker acknowledges it. If the worker dies first, the client
+ * would wait forever. A worker is offered one connection at a time, and closing an acknowledged one again does nothing.
+ */
+function closeUndelivered({ process: child }: Worker): void {
+  const send = child.send.bind(child) as (...args: unknown[]) => boolean;
+  let offered: { close?: () => void } | undefined;
+  child.send = (...args: unknown[]): boolean => {
+    if ((args[0] as { readonly act?: unknown }).act === 'newconn') offered = args[1] as typeof offered;
+    return send(...args);
+  };
+  child.once('exit', () => offered?.close?.());
 }

@@ -26,7 +26,8 @@ export class ShardReader {
 
   /** Pins the part files until `close`. */
   constructor({ drive, own, inline }: DriveShard, volume: string, path: string) {
-    this.#reader = inline === undefined ? drive.openData(volume, path, own.dataDir) : inlineReader(inline);
+    const onlyPart = own.parts.length === 1 ? own.parts[0]?.number : undefined;
+    this.#reader = inline === undefined ? drive.openData(volume, path, own.dataDir, onlyPart) : inlineReader(inline);
     this.#own = own;
   }
 

@@ -33,7 +33,8 @@ export class DataReaders {
 
   constructor(private readonly root: DriveRoot) {}
 
-  open(id: number, volume: string, path: string, dataDir: string): void {
+  /** @param openPart opened now, so that it stays readable if another process removes the directory */
+  open(id: number, volume: string, path: string, dataDir: string, openPart?: number): void {
     let folder: string;
     try {
       folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
@@ -43,8 +44,14 @@ export class DataReaders {
       this.#readers.set(id, { failure, driveId: this.root.id, volume, folder: '', files: new Map() });
       return;
     }
-    this.#readers.set(id, { driveId: this.root.id, volume, folder, files: new Map() });
+    const reader: Reader = { driveId: this.root.id, volume, folder, files: new Map() };
+    this.#readers.set(id, reader);
     this.#openFolders.set(folder, (this.#openFolders.get(folder) ?? 0) + 1);
+    try {
+      if (openPart !== undefined) this.#openPart(reader, openPart);
+    } catch {
+      // The first read tries again and reports the error.
+    }
   }
 
   /** Fills `target` (shared memory), or gives that many bytes as a view of scratch memory. */

@@ -25,11 +25,23 @@ export class PartWriters {
   /** Written to the end, not yet synced; by transaction. */
   readonly #unsynced = new Map<string, Set<number>>();
 
+  /** @param isReserved the drive's owner, another process, creates and removes the data directories */
   constructor(
     private readonly root: DriveRoot,
     private readonly syncs: Syncs,
     private readonly area: WorkArea,
+    private readonly isReserved: boolean,
   ) {}
+
+  /** Creates a data directory for the part files of another process. */
+  reserve(transaction: string, dataDir: string): void {
+    try {
+      this.root.check();
+      this.area.makeDataDir(transaction, dataDir);
+    } catch (error) {
+      throw driveFailure(error, `create the data directory of transaction ${transaction}`, this.root.path);
+    }
+  }
 
   async write(part: PartName, buffers: readonly Uint8Array[]): Promise<void> {
     const file = this.#open(part);
@@ -101,7 +113,7 @@ export class PartWriters {
     try {
       // On another disk in its place the file would pass for that one's, whose own has the same name and another shard.
       this.root.check();
-      this.area.makeDataDir(part.transaction, part.dataDir);
+      if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
       const file = new PartFile(this.#path(part), this.#memory, this.syncs);
       this.#writers.set(part.writer, { transaction: part.transaction, file });
       return file;

@@ -9,6 +9,7 @@ import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
 import { Outbox, type OutgoingMessage } from './outbox.js';
+import { readInPlace } from './read-in-place.js';
 import { RecordReader, RecordWriter, type SealKey } from './records.js';
 
 /** Memory of what is shorter is not worth the call that gives it back. */
@@ -38,6 +39,7 @@ export class Channel {
   readonly #inbox: Inbox;
   readonly #writer: RecordWriter;
   readonly #reader: RecordReader;
+  readonly #socket: Socket;
   readonly #timer: NodeJS.Timeout;
   #isPumping = false;
   #isClosed = false;
@@ -47,7 +49,7 @@ export class Channel {
     private readonly options: ChannelOptions,
     private readonly events: ChannelEvents,
   ) {
-    const { socket, keys, timeouts, clock } = options;
+    const { keys, timeouts, clock } = options;
     this.#inbox = new Inbox({
       message: (kind, id, head, data) => {
         if (!this.#isClosed) events.message(kind, id, head, data);
@@ -60,9 +62,14 @@ export class Channel {
     this.#writer = new RecordWriter(keys.out);
     this.#reader = new RecordReader(keys.in, (body) => this.#inbox.take(body));
     this.#heardMs = clock.monotonicMs();
-    socket.setNoDelay(true);
-    socket.setTimeout(0);
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
+    options.socket.setNoDelay(true);
+    options.socket.setTimeout(0);
+    const socket = readInPlace(options.socket, {
+      space: () => this.#reader.space(),
+      filled: (count) => this.#receive(count),
+      push: (chunk) => this.#receive(chunk),
+    });
+    this.#socket = socket;
     socket.on('drain', () => this.#pump());
     socket.on('error', (error) => this.close(error.message));
     socket.on('close', () => this.close('the peer closed the connection'));
@@ -103,7 +110,7 @@ export class Channel {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#timer);
-    this.options.socket.destroy();
+    this.#socket.destroy();
     this.#outbox.clear();
     this.#inbox.clear();
     this.events.closed(why);
@@ -113,7 +120,7 @@ export class Channel {
   finish(why: string): void {
     if (this.#isClosed) return;
     this.#pump();
-    this.options.socket.end(() => this.close(why));
+    this.#socket.end(() => this.close(why));
   }
 
   #schedule(): void {
@@ -127,7 +134,7 @@ export class Channel {
   }
 
   #pump(): void {
-    const { socket } = this.options;
+    const socket = this.#socket;
     while (!this.#isClosed && socket.writableLength < WRITING_BYTES_MAX) {
       const batch = this.#outbox.take();
       if (batch === undefined) return;
@@ -141,13 +148,15 @@ export class Channel {
     }
   }
 
-  #receive(chunk: Buffer): void {
+  /** @param bytes a chunk, or the number of bytes that were read into the record reader's buffer */
+  #receive(bytes: Buffer | number): void {
     this.#heardMs = this.options.clock.monotonicMs();
     if (this.#isClosed) return;
     try {
-      this.#reader.push(chunk);
+      if (typeof bytes === 'number') return this.#reader.filled(bytes);
+      this.#reader.push(bytes);
       // All that is needed of it was copied out.
-      if (chunk.length >= FREED_BYTES_MIN) freeMemory(chunk);
+      if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.close(`protocol error: ${error.message}`);

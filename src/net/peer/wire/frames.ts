@@ -48,8 +48,8 @@ export const MESSAGE_LENGTHS_BYTES = 8;
 export const RECORD_BYTES_MAX = 1024 * 1024;
 /** Short messages that are sealed together. */
 export const BATCH_BYTES = 64 * 1024;
-/** Piece of a long message: 256 KiB is where sealing and writing reach their full speed. */
-export const PIECE_BYTES = 256 * 1024;
+/** Piece of a long message. The shard of a block (512 KiB with two data shards) fits into one record. */
+export const PIECE_BYTES = 768 * 1024;
 /** Longest head: an xl.meta with thousands of versions has a few MiB. */
 export const HEAD_BYTES_MAX = 64 * 1024 * 1024;
 /** Most data of one message: drives are asked for 16 MiB at most. */

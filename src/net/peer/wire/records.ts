@@ -11,6 +11,8 @@ import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js
 const CIPHER = 'aes-256-gcm';
 const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
+/** Read beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
+const READ_AHEAD_BYTES = 32 * 1024;
 
 /** Key of one direction; undefined under TLS. */
 export type SealKey = Uint8Array | undefined;
@@ -44,11 +46,11 @@ export class RecordWriter {
 export class RecordReader {
   readonly #tagBytes: number;
   #count = 0;
-  /** The record that is coming in; used for each that does not lie whole in one chunk, and as large as the largest. */
-  #memory = Buffer.allocUnsafe(LENGTH_BYTES);
+  /** Reused for all records, and as large as the largest so far. Starts with the incomplete record, if there is one. */
+  #memory = Buffer.allocUnsafeSlow(READ_AHEAD_BYTES);
   #filledBytes = 0;
-  /** Of the record, its length and tag included; before its length is known, just the length. */
-  #wantedBytes = LENGTH_BYTES;
+  /** Size of the incomplete record, including its length and tag; 0 until its length has arrived. */
+  #wantedBytes = 0;
 
   /** @param take given each body that is proved right; a view that is valid until it returns */
   constructor(
@@ -58,45 +60,43 @@ export class RecordReader {
     this.#tagBytes = key === undefined ? 0 : TAG_BYTES;
   }
 
-  /** Takes bytes as they come. Throws a ProtocolError where they are not what the other side sealed. */
-  push(chunk: Buffer): void {
+  /** Where the next bytes belong: the rest of the incomplete record, and a little more. Valid until `filled`. */
+  space(): Buffer {
+    const end = Math.max(this.#wantedBytes, this.#filledBytes) + READ_AHEAD_BYTES;
+    if (end > this.#memory.length) {
+      const larger = Buffer.allocUnsafeSlow(end + READ_AHEAD_BYTES);
+      this.#memory.copy(larger, 0, 0, this.#filledBytes);
+      this.#memory = larger;
+    }
+    return this.#memory.subarray(this.#filledBytes, end);
+  }
+
+  /** `count` bytes were read into `space`. Throws a ProtocolError if they are not what the other side sealed. */
+  filled(count: number): void {
+    const memory = this.#memory;
+    const end = this.#filledBytes + count;
     let at = 0;
-    while (at < chunk.length) {
-      // Most small records lie whole in one chunk: no copy.
-      if (this.#filledBytes === 0 && chunk.length - at >= LENGTH_BYTES) {
-        const length = this.#checkLength(chunk.readUInt32BE(at));
-        if (chunk.length - at >= LENGTH_BYTES + length) {
-          this.#open(chunk.subarray(at, at + LENGTH_BYTES + length));
-          at += LENGTH_BYTES + length;
-          continue;
-        }
+    this.#wantedBytes = 0;
+    while (end - at >= LENGTH_BYTES) {
+      const size = LENGTH_BYTES + this.#checkLength(memory.readUInt32BE(at));
+      if (end - at < size) {
+        this.#wantedBytes = size;
+        break;
       }
-      at += this.#fill(chunk, at);
+      this.#open(memory.subarray(at, at + size));
+      at += size;
     }
+    if (at > 0) memory.copyWithin(0, at, end);
+    this.#filledBytes = end - at;
   }
 
-  #fill(chunk: Buffer, from: number): number {
-    const count = Math.min(chunk.length - from, this.#wantedBytes - this.#filledBytes);
-    chunk.copy(this.#memory, this.#filledBytes, from, from + count);
-    this.#filledBytes += count;
-    if (this.#filledBytes < this.#wantedBytes) return count;
-    if (this.#wantedBytes === LENGTH_BYTES) {
-      this.#wantedBytes = LENGTH_BYTES + this.#checkLength(this.#memory.readUInt32BE());
-      this.#grow(this.#wantedBytes);
-    } else {
-      const record = this.#memory.subarray(0, this.#wantedBytes);
-      this.#filledBytes = 0;
-      this.#wantedBytes = LENGTH_BYTES;
-      this.#open(record);
+  /** As `filled`, for bytes that were read into other memory. */
+  push(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length;) {
+      const count = chunk.copy(this.space(), 0, at);
+      at += count;
+      this.filled(count);
     }
-    return count;
-  }
-
-  #grow(size: number): void {
-    if (size <= this.#memory.length) return;
-    const larger = Buffer.allocUnsafeSlow(size);
-    this.#memory.copy(larger, 0, 0, this.#filledBytes);
-    this.#memory = larger;
   }
 
   #checkLength(length: number): number {

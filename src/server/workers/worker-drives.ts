@@ -1,0 +1,104 @@
+/** The drives of a request worker, its own connections to other nodes, and the connections that it serves for their workers. */
+import { randomUUID } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
+
+import { pause, silentLog, type Clock, type Log, type Random, type Tracer } from '../../base/index.js';
+import { openDeployment, type ClusterLayout, type DriveEndpoint, type OpenedDeployment } from '../../cluster/index.js';
+import { DiskThreads, PeerDrive, RemoteDrive, serveDrives, SharedDrive, type Drive } from '../../drive/index.js';
+import { connectPeer, PeerServer, type Peer } from '../../net/index.js';
+import { DRIVE_MONITOR } from '../node/deployment.js';
+import { ownFolders } from '../node/layout.js';
+import { internodeOptions } from '../node/peers.js';
+import type { ServedDeployment, WorkerSettings } from './messages.js';
+import { NODE_NAME } from './node-endpoint.js';
+
+const START_PAUSE_MS = 50;
+
+interface WorkerTools {
+  /** The connection to the node's main process. */
+  readonly node: Peer;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly tracer: Tracer;
+}
+
+export class WorkerDrives {
+  /** By node name. */
+  readonly #peers = new Map<string, Peer>();
+  #server: PeerServer | undefined;
+  #opened: OpenedDeployment | undefined;
+
+  /** The main process has formatted the drives, so the worker treats all of them as another node's. */
+  async open(
+    settings: WorkerSettings,
+    { layout, ...classes }: ServedDeployment,
+    tools: WorkerTools,
+  ): Promise<OpenedDeployment> {
+    const { node, clock, random, log, tracer } = tools;
+    while (node.state.kind !== 'connected') await pause(START_PAUSE_MS, undefined);
+    const threads = await DiskThreads.of(ownFolders(layout), settings.count);
+    // The main process logs the state of other nodes.
+    const quiet = { ...silentLog, error: log.error.bind(log) };
+    const internode =
+      layout.nodes.length === 0
+        ? undefined
+        : internodeOptions({ ...settings, layout, clock, log: quiet }, randomUUID());
+    for (const { name, host, port, isThisNode } of layout.nodes) {
+      if (internode === undefined || isThisNode) continue;
+      const address = { node: name, host, port, scheme: layout.scheme ?? 'http', isWorker: true };
+      this.#peers.set(name, connectPeer({ ...internode, address, random, hasOneConnection: true }));
+    }
+    const endpoints = new Map(endpointsOf(layout).map((endpoint) => [endpoint.name, endpoint]));
+    const viaNode = (name: string) => ({ peer: node, endpoint: name, path: name });
+    const elsewhere = { name: NODE_NAME, host: '', port: 0, isThisNode: false };
+    const opened = await openDeployment({
+      ...classes,
+      layouts: layout.pools.map((pool) => ({
+        ...pool,
+        drives: pool.drives.map((drive) => ({ ...drive, node: elsewhere })),
+      })),
+      openDrive: ({ name, path }): Drive => {
+        const peer = this.#peers.get(endpoints.get(name)?.node?.name ?? '');
+        return peer === undefined
+          ? new SharedDrive({ ...viaNode(name), folder: path, tracer, startThread: (data) => threads.start(data) })
+          : new PeerDrive({ ...viaNode(name), direct: { peer, path } });
+      },
+      makeFolder: refuse,
+      removeFolder: refuse,
+      waiting: { isFirst: false, missingNodes: () => '', pause: () => pause(START_PAUSE_MS, undefined) },
+      clock,
+      random,
+      log: silentLog,
+      monitor: DRIVE_MONITOR,
+    });
+    this.#opened = opened;
+    if (internode === undefined) return opened;
+    const own = endpointsOf(layout).filter((endpoint) => endpoint.node?.isThisNode === true);
+    const names = new Map(own.map(({ path, name }) => [path, name]));
+    this.#server = new PeerServer(internode);
+    serveDrives(this.#server, {
+      find: (path) => opened.findDrive(names.get(path) ?? ''),
+      openGuest: (path) => new RemoteDrive(viaNode(names.get(path) ?? '')),
+    });
+    return opened;
+  }
+
+  /** Takes the connection of another node's worker. Until the drives are open, that worker has to connect again. */
+  upgrade(request: IncomingMessage, socket: Duplex, early: Buffer): void {
+    if (this.#server === undefined) socket.destroy();
+    else this.#server.upgrade(request, socket, early);
+  }
+
+  async close(): Promise<void> {
+    this.#server?.close();
+    await this.#opened?.close();
+    await Promise.all([...this.#peers.values()].map((peer) => peer.close()));
+  }
+}
+
+const endpointsOf = ({ pools }: ClusterLayout): DriveEndpoint[] => pools.flatMap((pool) => pool.drives);
+
+const refuse = (): Promise<never> =>
+  Promise.reject(new Error('assertion failed: a request worker never creates or removes drive directories'));
