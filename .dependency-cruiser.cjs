@@ -40,7 +40,7 @@ const layers = {
   s3: belowApis,
   admin: [...belowApis, 's3'],
   web: [...belowApis, 's3', 'admin'],
-  server: [...belowApis, 's3', 'admin', 'web', 'tiers'],
+  server: [...belowApis, 's3', 'admin', 'web', 'operations', 'tiers'],
   view: [...base, 'hash', 'client', 'operations', 'offline'],
   tui: [...base, 'hash', 'client', 'operations', 'view'],
   offline: [...belowApis, 'client', 'operations'],

@@ -5,7 +5,7 @@ import {
   kindOf,
   list,
   loadFind,
-  parseAgeMs,
+  parseCutoff,
   parseSize,
   type Found,
   type Listed,
@@ -40,8 +40,8 @@ export default class Find extends MtsCommand<typeof Find> {
     ignore: Flags.string({ description: 'exclude full paths that match this pattern' }),
     larger: Flags.string({ description: 'larger than this size, e.g. 64MiB' }),
     smaller: Flags.string({ description: 'smaller than this size' }),
-    'older-than': Flags.string({ description: 'modified longer ago than this duration, e.g. 7d10h' }),
-    'newer-than': Flags.string({ description: 'modified within this duration, e.g. 7d10h' }),
+    'older-than': Flags.string({ description: 'modified longer ago than this duration or time, e.g. 7d10h' }),
+    'newer-than': Flags.string({ description: 'modified within this duration or since this time, e.g. 7d10h' }),
     maxdepth: Flags.integer({
       description: 'truncate paths to this many elements, counting the last element of the target',
       min: 0,
@@ -72,7 +72,7 @@ export default class Find extends MtsCommand<typeof Find> {
     if (flags.exec?.trim() === '') throw new UsageError('--exec requires a command.');
     if (flags.exec !== undefined) refuseEmptyFlags(flags, ['name', 'path', 'regex', 'ignore']);
     const ago = (text: string | undefined, flag: string): Date | undefined =>
-      text === undefined ? undefined : new Date(Date.now() - parseAgeMs(text, flag));
+      text === undefined ? undefined : parseCutoff(text, flag, Date.now());
     const fits = makeFilter({
       name: flags.name,
       path: flags.path,

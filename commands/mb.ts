@@ -7,7 +7,7 @@ import { UsageError } from '../src/base/index.js';
 
 export default class Mb extends MtsCommand<typeof Mb> {
   static override summary = 'Create buckets or local directories.';
-  static override description = EXIT_HELP;
+  static override description = `BUCKET/PREFIX creates the bucket if needed, and an empty object PREFIX/. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
     'ignore-existing': Flags.boolean({ char: 'p', description: 'succeed if the bucket already exists' }),
@@ -44,11 +44,6 @@ export default class Mb extends MtsCommand<typeof Mb> {
     if (bucket === '') throw new UsageError('Bucket name cannot be empty.');
     if (bucket.length < 3) throw new UsageError('Bucket name cannot be shorter than 3 characters');
     if (bucket.length > 63) throw new UsageError('Bucket name cannot be longer than 63 characters');
-    if (key !== '')
-      throw new UsageError(
-        'A bucket name cannot contain a slash.',
-        'Prefixes are created implicitly when you upload objects.',
-      );
     const {
       region,
       'with-lock': withLock,
@@ -58,8 +53,11 @@ export default class Mb extends MtsCommand<typeof Mb> {
     try {
       await s3.createBucket(bucket, { region, withLock });
     } catch (error) {
-      if (!mayExist || !isS3Error(error, 'BucketAlreadyOwnedByYou', 'BucketAlreadyExists')) throw error;
+      const exists = isS3Error(error, 'BucketAlreadyOwnedByYou', 'BucketAlreadyExists');
+      // Creating a prefix in an existing bucket does not require permission to create buckets.
+      if (key === '' ? !(exists && mayExist) : !(exists || isS3Error(error, 'AccessDenied'))) throw error;
     }
     if (withVersioning) await s3.setVersioning(bucket, 'Enabled');
+    if (key !== '') await s3.put(bucket, key.endsWith('/') ? key : `${key}/`, new Uint8Array(0));
   }
 }

@@ -26,7 +26,7 @@ export const ADMIN_ERRORS = {
   XMinioAdminNoSuchConfigTarget: { status: 400, message: 'No identity provider with this name exists.' },
   XMinioLDAPNotEnabled: { status: 501, message: 'LDAP is not configured on the server.' },
   XMinioAdminEntityExists: { status: 412, message: 'A user, group or policy with this name already exists.' },
-  XMinioAdminNoSuchAccessKey: { status: 404, message: 'The access key does not exist.' },
+  XMinioAdminNoSuchAccessKey: { status: 404, message: 'The specified access key does not exist.' },
   XMinioAdminNoSuchQuarantineItem: { status: 404, message: 'No quarantine entry with this ID exists.' },
   XMinioAdminNoSuchJob: { status: 404, message: 'No job with this ID exists.' },
   XMinioAdminJobConflict: { status: 409, message: 'The state of this job, or another job, prevents the operation.' },

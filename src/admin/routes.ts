@@ -47,6 +47,7 @@ import {
   createExternalUserKey,
   detachFromExternalUser,
   listExternalUserKeys,
+  listKeysOfExternalUser,
   externalEntities,
 } from './calls/ldap.js';
 import { listProvidersKeys } from './calls/openid.js';
@@ -208,6 +209,13 @@ export const ADMIN_CALLS: readonly Row[] = [
     name: 'AddServiceAccountLDAP',
     needs: [],
     call: createExternalUserKey,
+  },
+  {
+    method: 'GET',
+    path: 'idp/ldap/list-access-keys',
+    name: 'ListAccessKeysLDAP',
+    needs: [],
+    call: listKeysOfExternalUser,
   },
   {
     method: 'GET',

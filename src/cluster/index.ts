@@ -5,7 +5,7 @@
  */
 export { openDeployment, type OpenDeploymentOptions, type OpenedDeployment } from './pools/bootstrap.js';
 export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';
-export type { Hosts, NodeAddress } from './layout/node-addresses.js';
+export { UnresolvedHostError, type Hosts, type NodeAddress } from './layout/node-addresses.js';
 export type * from './locks/locker.js';
 export { LocalLocker } from './locks/local-locker.js';
 export type { PoolList } from './identity/known-pools.js';

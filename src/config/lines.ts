@@ -38,7 +38,7 @@ export function resetLines(stored: StoredSettings, text: string): Edit {
     for (const key of keys) if (settingNamed(place.subsystem, key) === undefined) throw unknownKey(place, key);
     if (place.target !== MAIN_TARGET && before[place.subsystem.name]?.[place.target] === undefined)
       throw new UsageError(
-        `${nameOf(place)} is not configured`,
+        `${nameOf(place)} is not configured: there is no target with this name`,
         'list the configured targets with `mts admin config get`',
       );
     return {

@@ -46,6 +46,7 @@ import {
   clientCaCertificates,
   configured,
   consoleAddress,
+  defaultBuckets,
   domains,
   encryptsAll,
   formerRoot,
@@ -60,6 +61,7 @@ import {
   type Environment,
   type OldConfig,
 } from './settings/index.js';
+import { createDefaultBuckets } from './upkeep/default-buckets.js';
 import { startHousekeeping } from './upkeep/housekeeping.js';
 import { sendLogs } from './upkeep/records.js';
 import { logUnsupportedRules } from './upkeep/unsupported.js';
@@ -126,6 +128,8 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
 
 function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }: ServerConfig): S3Settings {
   checkCompression(environment);
+  // Rejects an invalid list before any drive is touched.
+  defaultBuckets(environment);
   return {
     accessKey,
     secretKey,
@@ -158,7 +162,7 @@ async function openServices(
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
   const listening = { ...s3, address, certificate, clientAuthorities };
 
-  const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount: config.setDriveCount });
+  const layout = await readLayout(config.drives, { ...config, listen: address, scheme, log });
   const threads = await DiskThreads.of(ownFolders(layout));
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
@@ -251,7 +255,7 @@ async function openServices(
   const events = openEventDispatcher({ ...tools, ...place, targets, store, admin });
   later.events = events;
   const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
-  const web = await letIn(front, { ...endpoints, replication }, services);
+  const web = await letIn(front, { ...endpoints, replication, isReadOnly }, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
@@ -326,6 +330,7 @@ interface Doors extends Omit<
   'address' | 'certificate' | 'trustedProxies' | 'region' | 's3' | 's3Port'
 > {
   readonly config: ServerConfig;
+  readonly isReadOnly: boolean;
   readonly served: ServedSettings;
   readonly s3: S3Settings;
   readonly store: Store;
@@ -367,6 +372,8 @@ async function letIn(
         services,
       )
     : undefined;
+  if (!endpoints.isReadOnly)
+    services.defer(await createDefaultBuckets(defaultBuckets(environment), endpoints.store, endpoints.log));
   front.open({
     deployment,
     hasDefaultClasses: () => hasDefaultClasses(endpoints.served.latest),

@@ -8,6 +8,7 @@ import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './buckets/bucket-settings.js';
 import { Buckets } from './buckets/buckets.js';
+import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
 import { withLock, type HealNotices, type StoreContext } from './context.js';
@@ -143,6 +144,7 @@ export function createStore(options: StoreOptions): Store {
   return {
     makeBucket: activity.changing((bucket, make) => buckets.make(bucket, make)),
     listBuckets: () => buckets.list(),
+    capacity: async (bucket) => bucketCapacity({ deployment, objects }, bucket, await settings.read(bucket)),
     async bucketSettings(bucket) {
       await checked.check(bucket);
       return settings.read(bucket);

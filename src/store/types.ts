@@ -188,12 +188,22 @@ export interface CompletePart {
   readonly checksums?: ReadonlyMap<string, string>;
 }
 
+export interface BucketCapacity {
+  /** The quota, or the usable capacity of the deployment. */
+  readonly totalBytes: number;
+  /** As of the last scan cycle. */
+  readonly usedBytes: number;
+  /** Never more than the drives have free, whatever the quota allows. */
+  readonly availableBytes: number;
+}
+
 export interface ObjectStore {
   makeBucket(
     bucket: string,
     options: { readonly versioning?: Versioning; readonly objectLock?: boolean },
   ): Promise<void>;
   listBuckets(): Promise<BucketInfo[]>;
+  capacity(bucket: string): Promise<BucketCapacity>;
   /** Throws bucket-not-found. */
   bucketSettings(bucket: string): Promise<BucketSettings>;
   /** Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked where object lock forbids it. */

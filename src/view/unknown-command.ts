@@ -19,6 +19,12 @@ const MC_ON_MINIO = [
 /** Names that mc gave up. */
 const RENAMED: Readonly<Record<string, string>> = {
   policy: 'anonymous',
+  'config host': 'alias',
+  'config host add': 'alias set',
+  'config host list': 'alias list',
+  'config host ls': 'alias list',
+  'config host remove': 'alias remove',
+  'config host rm': 'alias remove',
   'admin policy add': 'admin policy create',
   'admin policy set': 'admin policy attach',
   'admin policy unset': 'admin policy detach',
@@ -26,7 +32,8 @@ const RENAMED: Readonly<Record<string, string>> = {
 };
 
 const unknownCommand: Hook<'command_not_found'> = function ({ id, config, argv = [] }) {
-  const typed = commandWords(id.split(':'), (topic) => config.findTopic(topic) !== undefined);
+  const isTopic = (topic: string): boolean => topic === 'config:host' || config.findTopic(topic) !== undefined;
+  const typed = commandWords(id.split(':'), isTopic);
   const names = config.commands
     .filter(({ id, hidden }) => hidden !== true && !DESTROYING.includes(id))
     .map((command) => command.id.replaceAll(':', ' '));

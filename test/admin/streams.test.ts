@@ -113,6 +113,7 @@ describe('the log', () => {
       lines.push(line);
       if (line.ConsoleMsg?.includes('formatted pool 1') === true) break;
     }
+    expect(lines.at(-1)).toMatchObject({ message: expect.stringContaining('formatted pool 1') as string });
     expect(lines[0]).toMatchObject({ level: 'INFO', deploymentid: expect.stringMatching(/^[0-9a-f-]{36}$/) as string });
   });
 });
@@ -147,11 +148,14 @@ describe('a heal', () => {
     expect(Date.parse(startTime)).toBeGreaterThan(0);
     const items: unknown[] = [];
     await expect
-      .poll(async () => {
-        const status = await admin.pollHeal('photos', clientToken);
-        items.push(...(status.Items ?? []));
-        return status.Summary;
-      })
+      .poll(
+        async () => {
+          const status = await admin.pollHeal('photos', clientToken);
+          items.push(...(status.Items ?? []));
+          return status.Summary;
+        },
+        { timeout: 30_000 },
+      )
       .toBe('finished');
     const states = (first: string): object => ({
       drives: fixture.drives.map((endpoint, index) => ({

@@ -77,6 +77,7 @@ test.each([
   ['admin inffo loc', '`admin inffo` is not a recognized command. Did you mean `mts admin info`?'],
   ['batch loc/bkt', 'mts does not support `batch`. Use the MinIO client: `mc batch`, with a MinIO server.'],
   ['od if=x', 'mts does not support `od`. Use the MinIO client: `mc od`.'],
+  ['config host add loc http://localhost a b', '`config host add` has been renamed. Use `mts alias set`.'],
   ['admin policy set loc readwrite', '`admin policy set` has been renamed. Use `mts admin policy attach`.'],
   ['rn loc/bkt', '`rn` is not a recognized command. '],
   ['undoing loc/bkt', '`undoing` is not a recognized command. Get help'],
@@ -90,6 +91,12 @@ test('a command without its arguments prints its help on stdout and fails', asyn
   const { code, stdout } = await harness.run('mb');
   expect(code).toBe(1);
   expect(stdout).toContain('$ mts mb');
+});
+
+test('mb BUCKET/PREFIX creates the bucket if needed, and the prefix', async () => {
+  expect((await harness.run('mb', 'loc/lake/raw/', 'loc/lake/clean')).code).toBe(0);
+  expect(untimed((await harness.run('ls', 'loc/lake')).stdout)).toBe('[T]     0B clean/\n[T]     0B raw/\n');
+  expect((await harness.run('rb', '--force', 'loc/lake')).code).toBe(0);
 });
 
 test('mb and rb make and remove buckets, and refuse what would lose data', async () => {

@@ -91,6 +91,15 @@ describe('mts server', () => {
     expect(existsSync(join(root, 'data/.minio.sys/format.json'))).toBe(true);
   });
 
+  it.each([
+    ['run.js', 'is empty', '.'],
+    ['minio.js', 'does not exist', 'certs'],
+  ])('%s serves plain HTTP with a warning if the certificate directory %s', async (bin, _, directory) => {
+    const server = start(['server', '-S', directory, ...ADDRESS, 'data'], KEYS, bin);
+    await server.says(/^API: http:/m);
+    await server.says(/public.crt and private.key were not found in .*: serving plain HTTP/);
+  });
+
   it('takes drives and flags from MINIO_VOLUMES and MINIO_OPTS, what is typed wins, and chosen keys are never shown', async () => {
     const server = start(['server', ...ADDRESS], {
       ...KEYS,

@@ -46,6 +46,9 @@ interface Upload {
 const PART_SIZE_MIN = 5 * 1024 * 1024;
 
 export class MemoryStore implements store.ObjectStore {
+  readonly capacity = (): never => {
+    throw new Error('a store in memory has no capacity: test this on drives');
+  };
   readonly buckets = new Map<string, Bucket>();
 
   /** @param nowMs the time that locks go by */

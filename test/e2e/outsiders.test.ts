@@ -1,12 +1,24 @@
 // @module-tag system
 /** A directory that an administrator names while the server runs: its users are let in by every request worker after a restart. */
+import { buffer } from 'node:stream/consumers';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
+import { S3Connection } from '../../src/client/s3-connection.js';
+import { unsealPayload } from '../../src/wire/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
-import { ServerProcess, temporaryFolder } from './server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
 const valueOf = (xml: string, name: string): string => new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1] ?? '';
+
+async function keysOfUser(url: string, userDN: string): Promise<unknown> {
+  const keys = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
+  const connection = new S3Connection({ name: 'srv', url, ...keys, api: 's3v4', path: 'auto', source: '' });
+  const plainPath = '/minio/admin/v3/idp/ldap/list-access-keys';
+  const sealed = await buffer((await connection.request({ method: 'GET', plainPath, query: { userDN } })).body);
+  connection.transport.close();
+  return JSON.parse((await unsealPayload(SECRET_KEY, sealed)).toString());
+}
 
 it('lets users of a directory in that mts idp named', async () => {
   using folder = temporaryFolder('outsiders');
@@ -61,6 +73,11 @@ it('lets users of a directory in that mts idp named', async () => {
       },
     });
     expect((await client.send(new ListBucketsCommand())).$metadata.httpStatusCode, xml).toBe(200);
+    if (times === 0)
+      expect(await keysOfUser(server.url, 'ada')).toMatchObject({
+        serviceAccounts: null,
+        stsKeys: [{ accessKey: valueOf(xml, 'AccessKeyId') }],
+      });
     if (times === 5) {
       await server.mts('idp', 'ldap', 'accesskey', 'sts-revoke', 'srv', 'ada', '--all');
       await expect(client.send(new ListBucketsCommand())).rejects.toThrow('does not exist');

@@ -157,8 +157,8 @@ describe('a change of identities', () => {
     const refusals: readonly [why: string, work: (draft: Draft) => Promise<unknown>][] = [
       ['attached to alice; detach it first', (draft) => removePolicy(draft, 'reads')],
       ['still has a member', (draft) => leaveGroup(draft, 'staff', [])],
-      ['user "nobody" does not exist', (draft) => joinGroup(draft, 'staff', ['nobody'])],
-      ['policy "none" does not exist', (draft) => attachPolicies(draft, { user: 'alice' }, ['none'])],
+      ['user does not exist: "nobody"', (draft) => joinGroup(draft, 'staff', ['nobody'])],
+      ['policy does not exist: "none"', (draft) => attachPolicies(draft, { user: 'alice' }, ['none'])],
       ['already attached', (draft) => attachPolicies(draft, { user: 'alice' }, ['reads'])],
       ['app is already an access key', (draft) => putUser(draft, 'app', { secretKey: 'long-enough', isEnabled: true })],
       [
@@ -250,7 +250,7 @@ describe('a change of identities', () => {
     const refused = await here.change((draft) => importIdentities(draft, validated(faulty)));
     expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
       ['root', expect.stringContaining('root user')],
-      ['staff', expect.stringContaining('user "nobody" does not exist')],
+      ['staff', expect.stringContaining('user does not exist: "nobody"')],
     ]);
   });
 
@@ -274,7 +274,7 @@ describe('a change of identities', () => {
     expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
     const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
     expect(await here.change((draft) => importIdentities(draft, validated(unknown)))).toMatchObject([
-      { outcome: { failure: expect.stringContaining('group "nobody" does not exist') as string } },
+      { outcome: { failure: expect.stringContaining('group does not exist: "nobody"') as string } },
     ]);
   });
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import { UsageError } from '../../src/base/index.js';
-import { parseAgeMs, parseDurationMs, parseRewind } from '../../src/operations/input/time-arguments.js';
+import { parseAgeMs, parseCutoff, parseDurationMs, parseRewind } from '../../src/operations/input/time-arguments.js';
 import { formatJsonTime, formatLongDuration, formatTime } from '../../src/view/output/time.js';
 import { formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
 
@@ -29,7 +29,8 @@ describe('a duration', () => {
 
   test.each(['', '7', 'd7', '7x', '-1h', '1 month', '7 days ago', '7dogs', 'h'])('is not %j', (text) => {
     expect(parseDurationMs(text)).toBeUndefined();
-    expect(() => parseAgeMs(text, '--older-than')).toThrow(UsageError);
+    expect(() => parseAgeMs(text, '--expire')).toThrow(UsageError);
+    expect(() => parseCutoff(text, '--older-than', 0)).toThrow(UsageError);
   });
 
   test('is taken back as it was shown', () => {
@@ -82,4 +83,11 @@ describe('a time', () => {
     process.env['TZ'] = 'Europe/Berlin';
     expect(() => parseRewind(text, 0)).toThrow(reason);
   });
+});
+
+test('--older-than and --newer-than take a duration or a time', () => {
+  const cutoff = (text: string): string => parseCutoff(text, '--older-than', 86_400_000).toISOString();
+  expect(cutoff('12h')).toBe('1970-01-01T12:00:00.000Z');
+  expect(cutoff('[2020-01-22 09:57:00 UTC]')).toBe('2020-01-22T09:57:00.000Z');
+  expect(() => cutoff('2020-02-30')).toThrow('out of range');
 });

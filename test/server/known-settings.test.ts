@@ -44,13 +44,13 @@ describe('settings of MinIO', () => {
         MINIO_LAMBDA_WEBHOOK_ENABLE_a: 'on',
         MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: 'http://127.0.0.1:1/',
         MINIO_SCANNER_SPEED: 'fast',
-        MINIO_DEFAULT_BUCKETS: 'of another image',
+        MINIO_DISTRIBUTED_NODES: 'of another image',
       }),
     ).toEqual({
       missed: [
         expect.stringMatching(/^MINIO_LAMBDA_WEBHOOK_ENABLE_a, MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: Object Lambda is/),
       ],
-      idle: ['MINIO_SCANNER_SPEED', 'MINIO_DEFAULT_BUCKETS'],
+      idle: ['MINIO_SCANNER_SPEED', 'MINIO_DISTRIBUTED_NODES'],
     });
   });
 

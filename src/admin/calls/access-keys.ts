@@ -78,7 +78,7 @@ export async function issueAccessKey(
   const { exp: _, accessKey: __, sessionPolicy: ___, ...claims } = who.claims;
   const owner = isOwn ? { user: who.user, groups: who.groups, claims } : await find(target);
   if (owner === undefined)
-    throw new StorageError('user-not-found', `The user ${JSON.stringify(target)} does not exist`);
+    throw new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(target)}`);
   const made = await changes.make((draft) =>
     addAccessKey(draft, {
       ...facts,
@@ -276,9 +276,9 @@ function demandToSee(request: AdminRequest, account: Account | undefined): void 
 
 const accountsOf = (all: ReadonlyMap<string, Account>, names: readonly string[]): Account[] =>
   names.flatMap((name) => all.get(name) ?? []).sort((a, b) => (a.accessKey < b.accessKey ? -1 : 1));
-const keysOf = (directory: Directory, user: string): Account[] =>
+export const keysOf = (directory: Directory, user: string): Account[] =>
   accountsOf(directory.accessKeys, directory.derivedFrom(user));
-const temporaryOf = (directory: Directory, user: string): Account[] =>
+export const temporaryOf = (directory: Directory, user: string): Account[] =>
   accountsOf(directory.temporary, directory.derivedFrom(user));
 
 export const wireKeys = (accounts: readonly Account[]): object[] | null =>

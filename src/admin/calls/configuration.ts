@@ -81,7 +81,11 @@ export async function showSettings(room: AdminContext, request: AdminRequest): P
   const settings = await latest(room);
   const { subsystem, target } = refusing(() => placeNamed(name));
   const targets = settings.targets(subsystem.name);
-  if (!targets.includes(target)) throw new AdminError('XMinioConfigError', `${name.slice(0, 100)} is not configured.`);
+  if (!targets.includes(target))
+    throw new AdminError(
+      'XMinioConfigError',
+      `${name.slice(0, 100)} is not configured: there is no target with this name.`,
+    );
   const shown = name.includes(':') ? [target] : targets;
   return sealedText(request, shown.map((one) => shownTarget(settings, { subsystem, target: one })).join(''));
 }

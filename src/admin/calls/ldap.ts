@@ -3,7 +3,8 @@ import { StorageError } from '../../base/index.js';
 import { holdersOf, normalName, readableName, type Directory, type LdapSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
-import { listKeysOf, issueAccessKey } from './access-keys.js';
+import { sealedJson } from '../sealed.js';
+import { keysOf, listKeysOf, issueAccessKey, temporaryOf, wireKeys } from './access-keys.js';
 import { entitiesResponse, associate, ATTACH, DETACH } from './policies.js';
 
 function ldapOf({ authority }: AdminContext): LdapSource {
@@ -33,7 +34,7 @@ export const detachFromExternalUser = (room: AdminContext, request: AdminRequest
 function nobody(kind: 'user' | 'group', name: string): never {
   throw new StorageError(
     `${kind}-not-found`,
-    `The ${kind} ${JSON.stringify(name)} does not exist in the LDAP directory`,
+    `The specified ${kind} does not exist in the LDAP directory: ${JSON.stringify(name)}`,
   );
 }
 
@@ -81,3 +82,20 @@ export const listExternalUserKeys = async (room: AdminContext, request: AdminReq
     shown: readableName,
   });
 };
+
+/** The access keys of one user: by default the requester. */
+export async function listKeysOfExternalUser(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const ldap = ldapOf(room);
+  const { query, who } = request;
+  const named = query.get('userDN') || who.user;
+  const listType = query.get('listType') || 'all';
+  request.demandForKeysOf(normalName(named) ?? named, 'ListServiceAccounts');
+  if (!['all', 'sts-only', 'svcacc-only'].includes(listType))
+    throw new AdminError('XMinioAdminInvalidArgument', 'The list type must be all, sts-only or svcacc-only.');
+  const user = (await ldap.userNamed(named)) ?? nobody('user', named);
+  const directory = await room.changes.latest();
+  return sealedJson(request, {
+    serviceAccounts: wireKeys(listType === 'sts-only' ? [] : keysOf(directory, user)),
+    stsKeys: wireKeys(listType === 'svcacc-only' ? [] : temporaryOf(directory, user)),
+  });
+}

@@ -163,11 +163,11 @@ export function logEntry(deploymentId: string, node: string, record: LogRecord):
     time: wireTime(timeMs),
     node,
   };
-  if (level === 'INFO')
-    return {
-      ...common,
-      ConsoleMsg: `${message}${texts.length === 0 ? '' : ` ${texts.map(([name, value]) => `${name}=${value}`).join(' ')}`}\n`,
-    };
+  if (level === 'INFO') {
+    const line = [message, ...texts.map(([name, value]) => `${name}=${value}`)].join(' ');
+    // mc prints `message`; MinIO's console prints `ConsoleMsg`.
+    return { ...common, message: line, ConsoleMsg: `${line}\n` };
+  }
   return {
     ...common,
     ConsoleMsg: '',

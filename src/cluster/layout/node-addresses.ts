@@ -27,6 +27,9 @@ export interface NodeOptions {
   readonly hosts: Hosts;
 }
 
+/** This node is not among the hosts that resolve, but it may be one of the others. */
+export class UnresolvedHostError extends UsageError {}
+
 interface Nodes {
   readonly nodes: readonly NodeAddress[];
   readonly nodeOf: (url: DriveUrl) => NodeAddress;
@@ -101,7 +104,7 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
   if (first !== undefined) return;
   const lost = places.find(({ failure }) => failure !== undefined);
   if (lost !== undefined)
-    throw new UsageError(
+    throw new UnresolvedHostError(
       `lookup ${lost.node.host}: ${lost.failure ?? ''}; none of the other hosts is this server`,
       'check the host names in the drive URLs, /etc/hosts and DNS',
     );

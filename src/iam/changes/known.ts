@@ -13,8 +13,12 @@ export function userOf({ directory, root }: Pick<Draft, 'directory' | 'root'>, n
   if (user !== undefined) return user;
   if (directory.account(name) !== undefined)
     throw new StorageError('identity-refused', `${name} is an access key, not a user`);
-  throw new StorageError('user-not-found', `The user ${JSON.stringify(name)} does not exist`);
+  throw userNotFound(name);
 }
+
+/** Provisioning tools recognize a deleted user, group, policy or access key by the first words of these messages. */
+export const userNotFound = (name: string): StorageError =>
+  new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(name)}`);
 
 export function refuseRoot({ root }: Pick<Draft, 'root'>, name: string, why: string): void {
   if (name === root) throw new StorageError('identity-refused', why);
@@ -24,7 +28,7 @@ export function refuseRoot({ root }: Pick<Draft, 'root'>, name: string, why: str
 export function knownGroup({ directory }: Known, group: string): Group {
   const known = directory.groups.get(group);
   if (known === undefined)
-    throw new StorageError('group-not-found', `The group ${JSON.stringify(group)} does not exist`);
+    throw new StorageError('group-not-found', `The specified group does not exist: ${JSON.stringify(group)}`);
   return known;
 }
 
@@ -36,12 +40,15 @@ export function accessKeyOf({ directory }: Known, accessKey: string): Account {
 }
 
 export const accessKeyNotFound = (accessKey: string): StorageError =>
-  new StorageError('access-key-not-found', `The access key ${JSON.stringify(accessKey)} does not exist`);
+  new StorageError(
+    'access-key-not-found',
+    `The specified service account is not found: the access key ${JSON.stringify(accessKey)} does not exist`,
+  );
 
 /** Throws policy-not-found. */
 export function policyOf({ directory }: Known, name: string): StoredPolicy {
   const policy = directory.policy(name);
   if (policy === undefined)
-    throw new StorageError('policy-not-found', `The policy ${JSON.stringify(name)} does not exist`);
+    throw new StorageError('policy-not-found', `The canned policy does not exist: ${JSON.stringify(name)}`);
   return policy;
 }

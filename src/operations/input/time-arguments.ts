@@ -106,7 +106,15 @@ export const zoneName = (date: Date): string =>
     .formatToParts(date)
     .find(({ type }) => type === 'timeZoneName')?.value ?? 'UTC';
 
-/** Reads `--older-than`, `--newer-than` and `--expire`; `flag` names it in the message. Throws UsageError. */
+/** Reads `--older-than` and `--newer-than`: a duration back from now, or a time as for `--rewind`. Throws UsageError. */
+export function parseCutoff(given: string, flag: string, nowMs: number): Date {
+  if (/^\s*\[?\d{4}[-.]\d{2}[-.]/.test(given)) return parseRewind(given, nowMs);
+  const duration = parseDurationMs(given.trim());
+  if (duration === undefined) throw new UsageError(`Unable to parse ${flag}=\`${given}\`.`, HOW_TO_WRITE);
+  return new Date(nowMs - duration);
+}
+
+/** Reads a duration such as `--expire`; `flag` names it in the message. Throws UsageError. */
 export function parseAgeMs(text: string, flag: string): number {
   const duration = parseDurationMs(text.trim());
   if (duration === undefined)

@@ -19,7 +19,13 @@ interface SignedPolicy {
  */
 export function authenticateForm(fields: ReadonlyMap<string, string>, context: AuthContext): SignedPolicy {
   const isVersion2 = fields.has('signature') || fields.has('awsaccesskeyid');
-  if (!isVersion2 && !fields.has('policy') && !fields.has('x-amz-signature')) throw new S3Error('AccessDenied');
+  // Fields after the file are ignored, so a missing key means that the file came too early.
+  required(fields, 'key');
+  if (!isVersion2 && !fields.has('policy') && !fields.has('x-amz-signature'))
+    throw new S3Error(
+      'AccessDenied',
+      'The form has no policy and signature. If they are specified, check the order of the fields: the file must be last.',
+    );
   const policy = required(fields, 'policy');
   const identity = isVersion2 ? verifyVersion2(fields, policy, context) : verifyVersion4(fields, policy, context);
   return { identity, policy };

@@ -17,9 +17,11 @@ import type { ReadParameters } from '../parameters/read.js';
 import { partNumber } from '../parameters/values.js';
 import { getArchived, headArchived } from './archive.js';
 import { asMethodNotAllowed } from './delete-marker.js';
+import { isVeeamObject, readVeeamObject } from './veeam.js';
 
 export const getObject: Handler<ReadParameters> = async (context, request, parameters) => {
   if (parameters.isInArchive) return getArchived(context, request, parameters);
+  if (isVeeamObject(request.key)) return readVeeamObject(context, request, parameters);
   const { bucket, key, permission } = request;
   const { customer, versionId } = parameters;
   const object = await context.store
@@ -54,6 +56,10 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
 
 export const headObject: Handler<ReadParameters> = async (context, request, parameters) => {
   if (parameters.isInArchive) return headArchived(context, request, parameters);
+  if (isVeeamObject(request.key)) {
+    const { status, headers } = await readVeeamObject(context, request, parameters);
+    return { status, headers };
+  }
   const { bucket, key, permission } = request;
   const { customer, versionId } = parameters;
   const info = await context.store

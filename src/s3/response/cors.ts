@@ -34,7 +34,7 @@ export function preflight(message: IncomingMessage, rules: readonly CorsRule[] |
     if (ruleFor(message, rules) === undefined) throw new S3Error('AccessForbidden');
     return { status: 200 };
   }
-  const wanted = message.headers['access-control-request-headers'];
+  const wanted = message.headers['access-control-request-headers']?.toLowerCase();
   return {
     status: 204,
     headers: {
@@ -85,6 +85,6 @@ function ruleFor(message: IncomingMessage, rules: readonly CorsRule[]): CorsRule
 }
 
 function wantedHeaders({ headers }: IncomingMessage): string[] {
-  const names = (headers['access-control-request-headers'] ?? '').split(',').map((name) => name.trim());
+  const names = (headers['access-control-request-headers'] ?? '').split(',').map((name) => name.trim().toLowerCase());
   return names.filter((name) => name !== '');
 }

@@ -14,6 +14,7 @@ import { readPoolList } from '../../store/index.js';
 import type { NodeDrives } from './drives.js';
 import { isFirst } from './layout.js';
 import type { Peers } from './peers.js';
+import { pauseUnless } from './stopping.js';
 
 export interface DeploymentSettings {
   /** MINIO_STORAGE_CLASS_STANDARD, MINIO_STORAGE_CLASS_RRS. */
@@ -38,9 +39,6 @@ interface Room {
   readonly random: Random;
   readonly log: Log;
 }
-
-/** Thrown where the server is stopped while it waits for other nodes. */
-export class StoppedError extends Error {}
 
 /** How drives are looked at that nobody uses. */
 export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleOnce };
@@ -79,18 +77,6 @@ export function openNodeDeployment(
     readPoolList: (pool) => readPoolList(pool, tools),
     monitor: DRIVE_MONITOR,
   });
-}
-
-async function pauseUnless(stopped: Promise<unknown> | undefined, pauseMs: number): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const isStopped = await Promise.race([
-    new Promise<false>((resolve) => {
-      timer = setTimeout(() => resolve(false), pauseMs);
-    }),
-    stopped?.then(() => true) ?? new Promise<never>(() => {}),
-  ]);
-  clearTimeout(timer);
-  if (isStopped) throw new StoppedError('the server was stopped while it waited for other nodes');
 }
 
 function scheduleOnce(callback: () => void, delayMs: number): () => void {

@@ -1,29 +1,54 @@
 /** Which drives this server is given, judged before anything of them is touched. */
-import { UsageError } from '../../base/index.js';
+import { UsageError, type Log } from '../../base/index.js';
 import {
   checkSubmounts,
   mountTable,
   parseDriveArguments,
+  UnresolvedHostError,
   type ClusterLayout,
   type DriveEndpoint,
 } from '../../cluster/index.js';
 import { systemHosts, type ListenAddress } from '../../net/index.js';
+import { pauseUnless } from './stopping.js';
+
+const LOOKUP_AGAIN_MS = 1000;
+const LOOKUPS_PER_WARNING = 30;
 
 interface LayoutOptions {
   readonly listen: ListenAddress;
   readonly scheme: 'http' | 'https';
-  readonly setDriveCount: string | undefined;
+  readonly setDriveCount?: string | undefined;
+  /** Resolves when the server is stopped. Without it, a host name that does not resolve is an error at once. */
+  readonly stopped?: Promise<unknown> | undefined;
+  readonly log: Log;
 }
 
-/** Throws a UsageError. */
-export async function readLayout(
-  drives: readonly string[],
-  { listen, scheme, setDriveCount }: LayoutOptions,
-): Promise<ClusterLayout> {
-  const layout = await parseDriveArguments(drives, { listen, hosts: systemHosts, setDriveCount });
-  checkScheme(layout, scheme);
+/** Throws a UsageError or a StoppedError. */
+export async function readLayout(drives: readonly string[], options: LayoutOptions): Promise<ClusterLayout> {
+  const layout = await parseWhenResolved(drives, options);
+  checkScheme(layout, options.scheme);
   checkSubmounts(await mountTable(), ownFolders(layout));
   return layout;
+}
+
+/** In a StatefulSet, a pod's name resolves only some time after its container has started. */
+async function parseWhenResolved(
+  drives: readonly string[],
+  { listen, setDriveCount, stopped, log }: LayoutOptions,
+): Promise<ClusterLayout> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await parseDriveArguments(drives, { listen, hosts: systemHosts, setDriveCount });
+    } catch (error) {
+      if (!(error instanceof UnresolvedHostError) || stopped === undefined) throw error;
+      if (attempt % LOOKUPS_PER_WARNING === 0)
+        log.warn(
+          `waiting for this node's host name to resolve: ${error.message}. If this continues, check the host names ` +
+            'in the drive URLs, /etc/hosts and DNS',
+        );
+    }
+    await pauseUnless(stopped, LOOKUP_AGAIN_MS);
+  }
 }
 
 /** The folders of this node's drives. */

@@ -1,4 +1,5 @@
 /** The life of a `mts server` process: settings, banner, log, signals, exit code. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Log } from '../../base/index.js';
@@ -9,7 +10,7 @@ import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
 import { rateLimitedLog } from './rate-limited-log.js';
-import { StoppedError } from '../node/deployment.js';
+import { StoppedError } from '../node/stopping.js';
 import { openServer, type OpenServer } from '../server.js';
 import { VERSION } from '../version.js';
 import {
@@ -35,6 +36,8 @@ interface RunOptions {
   readonly address?: string | undefined;
   /** Default ~/.minio/certs, as MinIO looks there. */
   readonly certsDir?: string | undefined;
+  /** True for the `minio` command, which also accepts a `certsDir` that does not exist. */
+  readonly isMinioCommand: boolean;
   /** MinIO's folder for certificates and an old `config.json`. Default ~/.minio. */
   readonly configDir?: string | undefined;
   readonly isJson: boolean;
@@ -118,7 +121,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   const { environment, isJson, isQuiet } = options;
   const keys = await rootKeys(environment);
   const judgement = judgeSettings(environment, { changes: !options.isReadOnly });
-  const found = await findCertificate(options, environment['MINIO_CERT_PASSWD']);
+  const found = await findCertificate(options, environment['MINIO_CERT_PASSWD'], log);
   const server = await openServer({
     drives: driveArguments(options.drives, environment),
     address,
@@ -158,7 +161,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   return { server, certificate: found };
 }
 
-type CertificateOptions = Pick<RunOptions, 'certsDir' | 'configDir'>;
+type CertificateOptions = Pick<RunOptions, 'certsDir' | 'configDir' | 'isMinioCommand'>;
 
 const certificatesFolder = ({ certsDir, configDir }: CertificateOptions): string =>
   certsDir ?? join(settingsFolder(configDir), 'certs');
@@ -169,14 +172,20 @@ interface LoadedCertificate {
   readonly load: () => Promise<Certificate | undefined>;
 }
 
-/** undefined: plain http. Throws a UsageError where somebody named a folder that has none. */
+/** undefined: plain HTTP. Throws a UsageError if --certs-dir looks mistyped. */
 async function findCertificate(
   options: CertificateOptions,
   password: string | undefined,
+  log: Log,
 ): Promise<LoadedCertificate | undefined> {
   const folder = certificatesFolder(options);
   const load = (): Promise<Certificate | undefined> => loadCertificate(folder, password);
-  const certificate = options.certsDir === undefined ? await load() : await requireCertificate(folder, password);
+  const isNamed = options.certsDir !== undefined;
+  // Helm charts pass the flag even when TLS is off.
+  const isRequired = isNamed && !options.isMinioCommand && !existsSync(folder);
+  const certificate = isRequired ? await requireCertificate(folder, password) : await load();
+  if (isNamed && certificate === undefined)
+    log.warn(`public.crt and private.key were not found in ${folder}: serving plain HTTP`);
   return certificate && { folder, certificate, load };
 }
 

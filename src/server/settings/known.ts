@@ -74,6 +74,10 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
     ['MINIO_BROWSER_REDIRECT_URL', 'public URL of the web console behind a reverse proxy'],
     ['MINIO_SERVER_URL', 'public URL of the S3 API, used in the presigned URLs that the web console creates'],
     ['MINIO_CONSOLE_ADDRESS', 'separate `HOST:PORT` for the web console'],
+    [
+      'MINIO_DEFAULT_BUCKETS',
+      'buckets to create at startup, each with optional anonymous access: `logs,assets:download`',
+    ],
     ['MINIO_DOMAIN', 'comma-separated domains for virtual-hosted-style requests'],
     ['MINIO_ERASURE_SET_DRIVE_COUNT', 'number of drives per erasure set'],
     ['MINIO_KMS_SECRET_KEY', 'static key for server-side encryption, `NAME:BASE64`'],

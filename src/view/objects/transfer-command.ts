@@ -6,7 +6,7 @@ import { UsageError } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
 import {
   loadTransfers,
-  parseAgeMs,
+  parseCutoff,
   parseRewind,
   type CopyItem,
   type RunOptions,
@@ -35,8 +35,8 @@ export const writeFlags = {
 };
 
 export const ageFlags = {
-  'older-than': Flags.string({ description: 'include only objects older than this duration, e.g. 7d10h31s' }),
-  'newer-than': Flags.string({ description: 'include only objects newer than this duration, e.g. 7d10h31s' }),
+  'older-than': Flags.string({ description: 'include only objects older than this duration or time, e.g. 7d10h31s' }),
+  'newer-than': Flags.string({ description: 'include only objects newer than this duration or time, e.g. 7d10h31s' }),
 };
 
 /** Of everything that copies many things. */
@@ -94,8 +94,8 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
   } {
     const [older, newer] = [flags['older-than'], flags['newer-than']];
     return {
-      beforeMs: older === undefined ? undefined : Date.now() - parseAgeMs(older, '--older-than'),
-      afterMs: newer === undefined ? undefined : Date.now() - parseAgeMs(newer, '--newer-than'),
+      beforeMs: older === undefined ? undefined : parseCutoff(older, '--older-than', Date.now()).getTime(),
+      afterMs: newer === undefined ? undefined : parseCutoff(newer, '--newer-than', Date.now()).getTime(),
     };
   }
 

@@ -217,7 +217,8 @@ describe('a form is refused', () => {
   const denied = (says: string) => ({ status: 403, code: 'AccessDenied', says });
 
   it('without a signature, with a wrong one, or without a key', async () => {
-    await refused({ key: 'no' }, denied(''));
+    await refused({ key: 'no' }, denied('order of the fields'));
+    await refused({}, { status: 400, code: 'InvalidArgument', says: 'order of the fields' });
     await refused(
       { ...allowed({ key: 'no' }), 'x-amz-signature': '0'.repeat(64) },
       { status: 403, code: 'SignatureDoesNotMatch' },

@@ -47,7 +47,7 @@ onEachStore((backend) => {
         'access-control-allow-origin': 'https://edit.example.com',
         'access-control-allow-credentials': 'true',
         'access-control-allow-methods': 'PUT, GET',
-        'access-control-allow-headers': 'X-Amz-Date',
+        'access-control-allow-headers': 'x-amz-date',
         'access-control-expose-headers': 'ETag',
         'access-control-max-age': '60',
       },

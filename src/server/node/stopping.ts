@@ -1,0 +1,17 @@
+/** Waits during startup that a signal can interrupt. */
+
+/** Thrown where the server is stopped while it waits for other nodes. */
+export class StoppedError extends Error {}
+
+/** Throws a StoppedError. */
+export async function pauseUnless(stopped: Promise<unknown> | undefined, pauseMs: number): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const isStopped = await Promise.race([
+    new Promise<false>((resolve) => {
+      timer = setTimeout(() => resolve(false), pauseMs);
+    }),
+    stopped?.then(() => true) ?? new Promise<never>(() => {}),
+  ]);
+  clearTimeout(timer);
+  if (isStopped) throw new StoppedError('the server was stopped while it waited for other nodes');
+}

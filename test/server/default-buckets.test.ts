@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+
+import { StorageError, silentLog } from '../../src/base/index.js';
+import { defaultBuckets } from '../../src/server/settings/index.js';
+import { createDefaultBuckets } from '../../src/server/upkeep/default-buckets.js';
+import { openDoorOn, override, openDoor } from '../s3/api-fixture.js';
+
+it('creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {
+  const door = await openDoorOn('drives');
+  await door.store.makeBucket('existing', {});
+  const buckets = defaultBuckets({ MINIO_DEFAULT_BUCKETS: 'logs, assets:download;existing:public' });
+  const stop = await createDefaultBuckets(buckets, door.store, silentLog);
+  const statuses = [];
+  for (const { name } of await door.store.listBuckets())
+    statuses.push([name, (await fetch(`http://127.0.0.1:${door.port}/${name}`)).status]);
+  await stop();
+  await door.close();
+  expect(Object.fromEntries(statuses)).toEqual({ assets: 200, existing: 403, logs: 403 });
+});
+
+it('does not prevent startup if a bucket cannot be created yet', async () => {
+  const door = await openDoor();
+  const store = override(door.store, {
+    makeBucket: () => Promise.reject(new StorageError('write-quorum', 'no quorum')),
+  });
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (message: string) => void warnings.push(message) };
+  const stop = await createDefaultBuckets([{ name: 'logs', access: 'private' }], store, log);
+  await stop();
+  await door.close();
+  expect(warnings).toEqual(['creating the default bucket logs failed; retrying in 5 s']);
+});
+
+it.each(['Logs', 'logs:readable', 'logs:public:yes', ':public'])('rejects MINIO_DEFAULT_BUCKETS=%s', (text) => {
+  expect(() => defaultBuckets({ MINIO_DEFAULT_BUCKETS: text })).toThrow(`contains "${text}"`);
+});
