@@ -21,8 +21,6 @@ export interface JobContext {
   readonly objects: JobDocuments;
   /** This node's `host:port`; empty on a single server. */
   readonly node: string;
-  /** Wakes the job runners of the other nodes. They also poll, so a lost message only causes a delay. */
-  readonly announce: () => Promise<void>;
 }
 
 export const JOBS_PREFIX = 'mts/jobs/';

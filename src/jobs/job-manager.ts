@@ -27,7 +27,11 @@ export class JobManager implements Jobs {
   #isRoundMissed = false;
 
   constructor(
-    private readonly context: JobContext & { readonly random: Random },
+    private readonly context: JobContext & {
+      readonly random: Random;
+      /** Wakes the job runners of the other nodes. They also poll, so a lost message only causes a delay. */
+      readonly announce: () => Promise<void>;
+    },
     private readonly throttle: Throttle,
   ) {
     this.#runner = new PeriodicTask(

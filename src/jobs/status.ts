@@ -16,9 +16,18 @@ export interface SetRecord<State = unknown> {
 /** A running task saves every few seconds. After this long without a save, its node is presumed to be down. */
 const STALE_MS = 60_000;
 
-export function jobStatus(header: JobHeader, sets: readonly SetRecord[], nowMs: number): JobStatus {
-  const { id, kind, description, state, startedBy, startedMs, endedMs, total } = header;
+type Derived = 'state' | 'startedBy' | 'error';
+
+/** Without a `state` in the header, it follows from `endedMs` and the tasks' failures. */
+export function jobStatus(
+  header: Omit<JobHeader, Derived> & Partial<Pick<JobHeader, Derived>>,
+  sets: readonly SetRecord[],
+  nowMs: number,
+): JobStatus {
+  const { id, kind, description, startedBy = '', startedMs, endedMs, total, error = '' } = header;
   const records = sets.map(({ record }) => record);
+  const outcome = records.some(hasFailed) ? 'failed' : 'completed';
+  const state = header.state ?? (endedMs === undefined ? 'running' : outcome);
   const isLive = ({ phase, updatedMs }: TaskRecord): boolean =>
     endedMs === undefined && phase === 'running' && nowMs - updatedMs < STALE_MS;
   const sum = (amounts: readonly Amount[]): Amount => amounts.reduce(plus, NOTHING);
@@ -44,9 +53,9 @@ export function jobStatus(header: JobHeader, sets: readonly SetRecord[], nowMs: 
     etaMs: etaMs(total, plus(done, failed), rate),
     counters: Object.fromEntries(counters),
     failures: records.flatMap((record) => record.failures).slice(0, FAILURES_MAX),
-    error: header.error || (records.find(({ error }) => error !== '')?.error ?? ''),
+    error: error || (records.find((record) => record.error !== '')?.error ?? ''),
     tasks: sets.map(({ poolIndex, setIndex, record }): TaskStatus => {
-      const { node, position, error } = record;
+      const { node, position } = record;
       const ended = hasFailed(record) ? 'failed' : 'completed';
       return {
         poolIndex,
@@ -57,7 +66,7 @@ export function jobStatus(header: JobHeader, sets: readonly SetRecord[], nowMs: 
         failed: record.failed,
         bucket: position?.bucket ?? '',
         key: position?.key ?? '',
-        error,
+        error: record.error,
       };
     }),
   };

@@ -25,6 +25,10 @@ interface TaskGroupOptions<State> {
   readonly throttle: Throttle;
   /** Checked under a task's lease, because this node may have missed the end of the run. */
   readonly isCurrent: () => Promise<boolean>;
+  /** This node runs all tasks without waiting for other nodes. */
+  readonly isAlone?: boolean;
+  /** Called before each checkpoint is written; false skips it. */
+  readonly beforeSave?: (() => Promise<boolean>) | undefined;
   readonly work: (task: Task<State>) => Promise<void>;
   /** Called when a task of this node has ended. */
   readonly onEnded: () => void;
@@ -44,8 +48,8 @@ export class TaskGroup<State = unknown> {
   readonly #live = new Map<GroupSet, TaskRun<State>>();
   /** Ended tasks do not change within an attempt, so they are not read again. */
   readonly #ended = new Map<GroupSet, TaskRecord<State>>();
-  /** Records of this node that could not be saved. */
-  readonly #unsaved = new Map<GroupSet, TaskRecord<State>>();
+  /** How this node's tasks stopped. It outlasts a failed save. */
+  readonly #last = new Map<GroupSet, TaskRecord<State>>();
   #rounds = 0;
 
   constructor(
@@ -68,12 +72,12 @@ export class TaskGroup<State = unknown> {
 
   /** Starts the tasks that this node should run. Returns all records if every task has ended. Throws read-quorum. */
   async round(): Promise<SetRecord<State>[] | undefined> {
-    const { sets } = this.options;
-    const records = await this.records();
+    const { sets, isAlone = false } = this.options;
+    await this.records();
     const open = sets.filter((one) => !this.#ended.has(one));
-    if (open.length === 0) return records.every(({ record }) => record.phase === 'ended') ? records : this.records();
+    if (open.length === 0) return this.records();
     const waiting = open.filter((one) => !this.#running.has(one));
-    const own = waiting.filter((one) => isPreferredHere(one.set, sets.indexOf(one)));
+    const own = waiting.filter((one) => isAlone || isPreferredHere(one.set, sets.indexOf(one)));
     const others = this.#rounds++ < TAKEOVER_ROUNDS ? [] : waiting.filter((one) => !own.includes(one));
     // Rotated, so that tasks which are leased elsewhere or keep failing do not hide the rest.
     for (const one of [...rotated(own, this.#rounds - 1), ...rotated(others, this.#rounds)]) {
@@ -113,20 +117,21 @@ export class TaskGroup<State = unknown> {
     const ended = this.#ended.get(one);
     if (ended !== undefined) return ended;
     const stored = await readJson<TaskRecord<State>>(this.context, taskPath(name, one));
-    const [latest = newRecord<State>(run, attempt)] = [this.#unsaved.get(one), stored]
+    const [latest = newRecord<State>(run, attempt)] = [this.#last.get(one), stored]
       .filter((record): record is TaskRecord<State> => record?.run === run)
       .sort((a, b) => b.updatedMs - a.updatedMs);
     let record = latest.attempt < attempt ? resumed(latest, attempt) : latest;
     if (one.set === undefined && record.phase !== 'ended')
       record = { ...record, phase: 'ended', error: `Pool ${one.poolIndex + 1} is no longer part of the deployment` };
-    if (record.phase === 'ended') this.#ended.set(one, record);
+    // A task of this node is complete only after its last save.
+    if (record.phase === 'ended' && !this.#live.has(one)) this.#ended.set(one, record);
     return record;
   }
 
   /** Never rejects. */
   async #attempt(one: GroupSet): Promise<void> {
     const { context } = this;
-    const { name, throttle } = this.options;
+    const { name, throttle, beforeSave } = this.options;
     const { signal } = this.#stopped;
     const { set } = one;
     const lease = await tryLease(context.locker, this.#leaseName(one), signal).catch(() => undefined);
@@ -134,15 +139,17 @@ export class TaskGroup<State = unknown> {
     try {
       const from = await this.#read(one);
       if (from.phase === 'ended' || set === undefined || !(await this.options.isCurrent())) return;
-      const write = (record: TaskRecord<State>): Promise<void> => writeJson(context, taskPath(name, one), record);
+      const write = async (record: () => TaskRecord<State>): Promise<void> => {
+        if ((await beforeSave?.()) === false) return;
+        await writeJson(context, taskPath(name, one), record());
+      };
       const task = new TaskRun({ ...context, set, lease, signal, throttle, from, write });
       this.#live.set(one, task);
+      this.#last.delete(one);
       await this.#perform(task);
       const record = task.record();
-      await task.save().then(
-        () => this.#unsaved.delete(one),
-        () => this.#unsaved.set(one, record),
-      );
+      this.#last.set(one, record);
+      await task.save().catch(() => undefined);
       if (record.phase === 'ended') this.#ended.set(one, record);
     } catch (error) {
       if (!isTransient(error)) context.log.warn('a job checkpoint cannot be read', { name, reason: reasonOf(error) });

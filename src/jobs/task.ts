@@ -29,8 +29,9 @@ export interface TaskRecord<State = unknown> {
 export const NOTHING: Amount = { objects: 0, bytes: 0 };
 export const FAILURES_MAX = 100;
 const REASON_LENGTH_MAX = 500;
-/** A crash repeats at most this much work. */
-const SAVE_EVERY_MS = 5000;
+/** Checkpoints are saved every tenth of the task's running time, within these bounds. */
+const SAVE_MIN_MS = 1000;
+const SAVE_MAX_MS = 5000;
 /** The rate covers between one and two of these intervals. */
 const RATE_INTERVAL_MS = 30_000;
 
@@ -50,7 +51,8 @@ interface TaskRunOptions<State> extends Pick<JobContext, 'clock' | 'schedule' | 
   readonly throttle: Throttle;
   /** The checkpoint to continue from. */
   readonly from: TaskRecord<State>;
-  readonly write: (record: TaskRecord<State>) => Promise<void>;
+  /** Must serialize the record in the same step in which it takes it: `state` keeps changing. */
+  readonly write: (record: () => TaskRecord<State>) => Promise<void>;
 }
 
 interface Sample {
@@ -122,7 +124,7 @@ export class TaskRun<State = unknown> implements Task<State> {
     const saved = this.#saving.then(async () => {
       // A node that lost the lease must not overwrite its successor's checkpoint.
       await lease.check();
-      await write(this.record());
+      await write(() => this.record());
     });
     this.#saving = saved.catch(() => undefined);
     return saved;
@@ -149,10 +151,11 @@ export class TaskRun<State = unknown> implements Task<State> {
 
   /** Runs `work` and saves checkpoints meanwhile. A failed save does not stop work, which may be what frees space. */
   async perform(work: () => Promise<void>): Promise<void> {
-    const { schedule, throttle } = this.options;
+    const { clock, schedule, throttle } = this.options;
+    const beganMs = clock.monotonicMs();
     const saver = new PeriodicTask(
       schedule,
-      SAVE_EVERY_MS,
+      () => Math.min(Math.max((clock.monotonicMs() - beganMs) / 10, SAVE_MIN_MS), SAVE_MAX_MS),
       () => this.save(),
       () => undefined,
     );

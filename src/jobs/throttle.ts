@@ -15,14 +15,18 @@ export interface ThrottleOptions {
   readonly schedule: Schedule;
   readonly isBusy: () => boolean;
   readonly speed: () => Speed;
+  /** For cheap items: a slice lasts for at least this many, or a second. */
+  readonly sliceItems?: number;
 }
 
 /** Work continues for this long between pauses. */
 const SLICE_MS = 50;
+const SLICE_MAX_MS = 1000;
 
 /** All tasks that share a throttle pause together, so the share does not grow with their number or concurrency. */
 export class Throttle {
   #tasks = 0;
+  #items = 0;
   #sliceStartMs = 0;
   #pauseEndMs = 0;
   #pause: Promise<void> | undefined;
@@ -33,7 +37,7 @@ export class Throttle {
   /** Registers a task until the result is called. Time without any task does not count as work. */
   enter(): () => void {
     if (this.#tasks++ === 0) {
-      this.#sliceStartMs = this.options.clock.monotonicMs();
+      this.#beginSlice();
       this.#idle = new AbortController();
     }
     return () => {
@@ -43,13 +47,13 @@ export class Throttle {
 
   /** The pause that is due, if any. It never rejects. */
   pause(): Promise<void> | undefined {
-    const { clock, isBusy, speed } = this.options;
+    const { clock, isBusy, speed, sliceItems = 0 } = this.options;
     const nowMs = clock.monotonicMs();
     const workedMs = nowMs - this.#sliceStartMs;
-    if (workedMs < SLICE_MS) return undefined;
+    if (workedMs < (++this.#items < sliceItems ? SLICE_MAX_MS : SLICE_MS)) return undefined;
     const { pauseFactor, pauseMaxMs, isAlways = false } = speed();
     if (this.#pause === undefined && (pauseFactor === 0 || !(isAlways || isBusy()))) {
-      this.#sliceStartMs = nowMs;
+      this.#beginSlice();
       return undefined;
     }
     // A caller that arrives during a pause has been working until now, which extends the pause.
@@ -58,7 +62,7 @@ export class Throttle {
   }
 
   async #wait(startMs: number): Promise<void> {
-    const { clock, schedule } = this.options;
+    const { schedule } = this.options;
     const { signal } = this.#idle;
     let sleptUntilMs = startMs;
     do {
@@ -66,7 +70,12 @@ export class Throttle {
       sleptUntilMs = this.#pauseEndMs;
       await sleep(schedule, delayMs, signal).catch(() => undefined);
     } while (sleptUntilMs < this.#pauseEndMs && !signal.aborted);
-    this.#sliceStartMs = clock.monotonicMs();
+    this.#beginSlice();
     this.#pause = undefined;
+  }
+
+  #beginSlice(): void {
+    this.#sliceStartMs = this.options.clock.monotonicMs();
+    this.#items = 0;
   }
 }

@@ -36,6 +36,7 @@ import { SystemDocuments } from './node/system-documents.js';
 import { fsDeployment, fsNotice } from './node/fs-drive.js';
 import { startJobs } from './node/jobs.js';
 import { openNodeKms } from './node/kms.js';
+import { pacing } from './node/pacing.js';
 import { isFirst, ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
 import { openReplication } from './node/replication.js';
@@ -55,13 +56,13 @@ import {
   lifecycleDayMs,
   publicUrls,
   regionIn,
-  scannerCycleMs,
   sharesPublicOrigin,
   trustedProxies,
   type Environment,
   type OldConfig,
 } from './settings/index.js';
 import { createDefaultBuckets } from './upkeep/default-buckets.js';
+import { jobSpeed } from './settings/speeds.js';
 import { startHousekeeping } from './upkeep/housekeeping.js';
 import { sendLogs } from './upkeep/records.js';
 import { logUnsupportedRules } from './upkeep/unsupported.js';
@@ -202,8 +203,8 @@ async function openServices(
     workers,
     services,
     onExpired: async (expired) => later.events && publishExpiration(later.events, expired),
-    scannerCycleMs: () => scannerCycleMs(served.latest),
     lifecycleDayMs: dayMs,
+    ...pacing({ ...tools, served, jobs: jobSpeed(environment), workers, peers }),
   });
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
@@ -310,9 +311,10 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
     deployment: opened.deployment,
     announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
     announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
-    cluster: peers && { node: peers.self, announceJobs: () => peers.tell('jobs.changed', undefined) },
+    cluster: peers && { node: peers.self, announce: (what) => peers.tell(`${what}.changed`, undefined) },
   });
   peers?.server.handle('jobs.changed', () => store.jobs.wake());
+  peers?.server.handle('scanner.changed', () => store.healing.wakeScanner());
   services.defer(async () => {
     await store.healing.close();
     // Answered changes are still being tidied up on the drives.

@@ -32,4 +32,5 @@ export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
+export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';

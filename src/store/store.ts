@@ -13,7 +13,7 @@ import { Quotas } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
 import { withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
-import { StoreHealing } from './heal/healing.js';
+import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
 import { partsAfter } from './multipart/resume.js';
@@ -26,6 +26,8 @@ import { openObject, statObject } from './read/get.js';
 import { Latency } from './read/latency.js';
 import { expiryIn } from './scan/bucket-expiry.js';
 import type { ScanHook } from './scan/hooks.js';
+import { openVisitors } from './scan/visitors.js';
+import { DEFAULT_SPEEDS } from './speeds.js';
 import { systemObjects } from './system-objects.js';
 import { importVersion, type ImportOptions } from './transfer/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
@@ -36,7 +38,7 @@ import { setLock } from './write/set-lock.js';
 import { updateMetadata } from './write/update-metadata.js';
 import { updateReplica } from './write/update-replica.js';
 
-export interface StoreOptions {
+export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'> {
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly clock: Clock;
@@ -46,8 +48,6 @@ export interface StoreOptions {
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */
   readonly announceDrives?: () => Promise<void>;
-  /** In a cluster: this node's `host:port`, and how it wakes the job runners of the other nodes. */
-  readonly cluster?: { readonly node: string; readonly announceJobs: () => Promise<void> } | undefined;
   /** Timers of the background's work; the process's own where it is left out. */
   readonly schedule?: Schedule;
   /** Who heals what operations notice; the store itself where it is left out. */
@@ -115,16 +115,15 @@ export function createStore(options: StoreOptions): Store {
   };
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
-  const jobContext = {
-    ...context,
-    schedule,
-    objects,
-    node: options.cluster?.node ?? '',
-    announce: async () => options.cluster?.announceJobs(),
-  };
-  const speed = { pauseFactor: 3, pauseMaxMs: 5000 };
-  const throttle = new Throttle({ clock, schedule, isBusy: () => activity.isBusy, speed: () => speed });
-  const hooks: ScanHook[] = [];
+  const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
+  const jobs = new JobManager(
+    { ...context, schedule, objects, node: cluster?.node ?? '', announce: async () => cluster?.announce('jobs') },
+    new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs }),
+  );
+  const expiryOf = expiryIn(context, settings, activity.working(expire));
+  const hooks: ScanHook[] = [
+    (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail)),
+  ];
   const healing = new StoreHealing({
     context,
     notices,
@@ -134,12 +133,10 @@ export function createStore(options: StoreOptions): Store {
     activity,
     announceDrives: options.announceDrives,
     cycleMs: options.scannerCycleMs,
-    hooksOf: async (scan) => {
-      if (hooks.length === 0) return [];
-      const full = { ...scan, settings: await settings.read(scan.bucket) };
-      return (await Promise.all(hooks.map(async (hook) => hook(full)))).filter((visitor) => visitor !== undefined);
-    },
-    expiryOf: expiryIn(context, settings, activity.working(expire)),
+    cluster,
+    isBusy,
+    speeds,
+    visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
   });
   return {
     makeBucket: activity.changing((bucket, make) => buckets.make(bucket, make)),
@@ -197,7 +194,7 @@ export function createStore(options: StoreOptions): Store {
 
     rememberPools: () => rememberPools(context),
     healing,
-    jobs: new JobManager(jobContext, throttle),
+    jobs,
     addScanHook: (hook) => void hooks.push(hook),
     async recover(options) {
       const report = await recover(context, options);

@@ -43,14 +43,14 @@ describe('settings of MinIO', () => {
       judge({
         MINIO_LAMBDA_WEBHOOK_ENABLE_a: 'on',
         MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: 'http://127.0.0.1:1/',
-        MINIO_SCANNER_SPEED: 'fast',
+        MINIO_HEAL_MAX_IO: '50',
         MINIO_DISTRIBUTED_NODES: 'of another image',
       }),
     ).toEqual({
       missed: [
         expect.stringMatching(/^MINIO_LAMBDA_WEBHOOK_ENABLE_a, MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: Object Lambda is/),
       ],
-      idle: ['MINIO_SCANNER_SPEED', 'MINIO_DISTRIBUTED_NODES'],
+      idle: ['MINIO_HEAL_MAX_IO', 'MINIO_DISTRIBUTED_NODES'],
     });
   });
 

@@ -86,12 +86,14 @@ export const SCANNER = subsystem(
   'background scanner for healing, usage and lifecycle rules',
   { isLive: true },
   [
-    idle('speed', 'fastest|fast|default|slow|slowest', 'default', 'scanner speed'),
-    idle('idle_speed', 'on|off', '', 'set to `off` to throttle the scanner only under load', { isFormer: true }),
+    setting('speed', 'fastest|fast|default|slow|slowest', 'default', 'scanner speed'),
+    setting('idle_speed', 'on|off', '', 'set to `on` to throttle the scanner on an idle server too', {
+      isFormer: true,
+    }),
     idle('alert_excess_versions', 'number', '100', 'number of versions per object that triggers a warning'),
     idle('alert_excess_folders', 'number', '50000', 'number of subfolders per prefix that triggers a warning'),
-    idle('delay', 'string', '', 'scanner delay multiplier (MinIO until 2022)', { isFormer: true }),
-    idle('max_wait', 'duration', '', 'maximum scanner delay (MinIO until 2022)', { isFormer: true }),
+    setting('delay', 'string', '', 'scanner delay multiplier (MinIO until 2022)', { isFormer: true }),
+    setting('max_wait', 'duration', '', 'maximum scanner delay (MinIO until 2022)', { isFormer: true }),
     setting('cycle', 'duration', '', 'delay between scan cycles; if empty, scans run after changes and twice a day', {
       isFormer: true,
     }),
@@ -100,9 +102,9 @@ export const SCANNER = subsystem(
 
 export const HEAL = subsystem('heal', 'object healing', { isLive: true }, [
   idle('bitrotscan', 'on|off|months', 'off', 'bitrot scans: `on`, `off`, or an interval in months'),
-  idle('max_sleep', 'duration', '250ms', 'maximum delay between objects'),
+  setting('max_sleep', 'duration', '250ms', 'maximum pause of a drive rebuild under load'),
   idle('max_io', 'number', '100', 'number of concurrent requests above which healing is throttled'),
-  idle('drive_workers', 'count', '', 'number of workers per drive rebuild'),
+  setting('drive_workers', 'count', '', 'number of workers per drive rebuild'),
 ]);
 
 export const DRIVE = subsystem('drive', 'drive timeouts', { isLive: true }, [

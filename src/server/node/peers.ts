@@ -155,7 +155,7 @@ export class Peers {
 
   /** Tells all nodes that answer; resolves when they know. */
   async tell(
-    what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'settings'}.changed`,
+    what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'scanner' | 'settings'}.changed`,
     payload: unknown,
   ): Promise<void> {
     const connected = [...this.#peers.values()].filter((peer) => peer.state.kind === 'connected');

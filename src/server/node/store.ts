@@ -12,7 +12,7 @@ import {
 } from '../../store/index.js';
 import { convertHint } from './fs-drive.js';
 
-export interface StoreOptions {
+export interface StoreOptions extends Pick<Parameters<typeof createStore>[0], 'cluster' | 'isBusy' | 'speeds'> {
   /** undefined where the drives have erasure coding. */
   readonly fsDrive: FsDrive | undefined;
   readonly isReadOnly: boolean;
@@ -22,7 +22,6 @@ export interface StoreOptions {
   readonly announceBucket: ((bucket: string) => Promise<void>) | undefined;
   /** The same for a drive that has been healed. */
   readonly announceDrives: (() => Promise<void>) | undefined;
-  readonly cluster: { readonly node: string; readonly announceJobs: () => Promise<void> } | undefined;
   readonly onExpired: (expired: Expired) => Promise<void>;
   /** Pause between walks over all objects. */
   readonly scannerCycleMs: () => number | undefined;
@@ -47,6 +46,8 @@ export function openStore(options: StoreOptions): Store {
     ...(announceDrives && { announceDrives }),
     ...(isReadOnly && { schedule: never }),
     cluster: options.cluster,
+    isBusy: options.isBusy,
+    speeds: options.speeds,
     onExpired: options.onExpired,
     scannerCycleMs: options.scannerCycleMs,
     lifecycleDayMs: options.lifecycleDayMs,

@@ -1,7 +1,7 @@
-/** What the server does from time to time, whatever the requests. */
+/** Periodic cleanup: stale multipart uploads and interrupted writes. */
 import type { Log, Random } from '../../base/index.js';
+import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
 
-/** The part of the store that needs it. */
 interface TidyStore {
   /** Removes uploads begun longer ago than this. */
   expireUploads(olderThanMs: number): Promise<unknown>;
@@ -9,62 +9,38 @@ interface TidyStore {
 }
 
 const HOUR_MS = 3_600_000;
-
-/** A change that nobody has touched for so long was cut off by a server or a drive that went away: it takes less than a second. */
+/** A transaction takes less than a second. One that is untouched for this long lost its server or a drive. */
 const ABANDONED_MS = 60_000;
-/** How often that is looked for: nearly always the work areas are empty, and reading them costs nothing to speak of. */
-const TIDY_PAUSE_MS = 10_000;
+/** The staging directories are nearly always empty, so reading them is cheap. */
+const RECOVERY_PAUSE_MS = 10_000;
 
 interface HousekeepingOptions {
-  /** The age at which an upload that nobody completed is given up. */
+  /** The age at which an incomplete upload is aborted. */
   readonly staleUploadMs: () => number;
-  /** How long a day lasts in the rules of buckets, which end uploads too; undefined where it is none. */
+  /** The length of a day in lifecycle rules, which also abort uploads; undefined outside test mode. */
   readonly lifecycleDayMs?: number | undefined;
   readonly random: Random;
   readonly log: Log;
 }
 
-/** Begins; the result stops it and waits for what is under way. */
+/** The result stops the loops and waits for them. */
 export function startHousekeeping(store: TidyStore, options: HousekeepingOptions): () => Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  let running: Promise<void> | undefined;
-  let isStopped = false;
-  const plan = (): void => {
-    if (isStopped) return;
-    // Servers that were started together shall not all work at the same minute.
-    const delayMs =
-      Math.min(HOUR_MS, (options.lifecycleDayMs ?? Infinity) / 4) * (0.75 + options.random.fraction() / 2);
-    timer = setTimeout(() => void (running = run()), delayMs);
-    timer.unref();
-  };
-  const run = async (): Promise<void> => {
-    try {
-      await store.expireUploads(options.staleUploadMs());
-    } catch (error) {
-      options.log.warn('removing stale uploads failed; retrying in an hour', {
-        reason: error instanceof Error ? error.message : String(error),
-      });
-    }
-    plan();
-  };
-  const tidy = async (): Promise<void> => {
-    try {
-      await store.recover({ abandonedMs: ABANDONED_MS });
-    } catch (error) {
-      options.log.warn('recovery of interrupted writes failed; retrying shortly', {
-        reason: error instanceof Error ? error.message : String(error),
-      });
-    }
-  };
-  let tidying: Promise<void> | undefined;
-  // A look that waits for locks or drives is not overtaken by the next.
-  const tidyTimer = setInterval(() => void (tidying ??= tidy().finally(() => (tidying = undefined))), TIDY_PAUSE_MS);
-  tidyTimer.unref();
-  plan();
-  return async () => {
-    isStopped = true;
-    clearTimeout(timer);
-    clearInterval(tidyTimer);
-    await Promise.all([running, tidying]);
-  };
+  const { lifecycleDayMs = Infinity, random, log } = options;
+  const loops = [
+    new PeriodicTask(
+      scheduleByTimers,
+      // Jitter keeps servers that started together from working in the same minute.
+      () => Math.min(HOUR_MS, lifecycleDayMs / 4) * (0.75 + random.fraction() / 2),
+      async () => void (await store.expireUploads(options.staleUploadMs())),
+      (error) => log.warn('removing stale uploads failed; retrying in an hour', { reason: reasonOf(error) }),
+    ),
+    new PeriodicTask(
+      scheduleByTimers,
+      RECOVERY_PAUSE_MS,
+      async () => void (await store.recover({ abandonedMs: ABANDONED_MS })),
+      (error) => log.warn('recovery of interrupted writes failed; retrying shortly', { reason: reasonOf(error) }),
+    ),
+  ];
+  for (const loop of loops) loop.start({ isDelayed: true });
+  return async () => void (await Promise.all(loops.map((loop) => loop.close())));
 }

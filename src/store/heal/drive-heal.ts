@@ -1,14 +1,29 @@
 /**
- * The heal of a whole drive: one that is new, was emptied, or missed too much. The tracker on the drive says what is done; it
- * is saved from time to time, and a heal that was interrupted goes on where it was saved. What other servers' release does with
- * the tracker holds here too: until it is finished, what the drive lacks proves nothing, and afterwards it stays as a record.
+ * The rebuild of a drive that is new, was erased, or missed too many writes. It is a task whose checkpoint is MinIO's
+ * healing tracker on the drive itself, so it needs no write quorum and MinIO can continue it. Until the tracker is
+ * finished, an object's absence from the drive proves nothing.
  */
 import { StorageError, type Clock, type Log, type Random, type StorageErrorCode } from '../../base/index.js';
-import type { ErasureSet, LockHandle, Locker } from '../../cluster/index.js';
+import type { ErasureSet, Locker } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { SYSTEM_VOLUME, encodeObjectPath, msToNs, type HealingTracker } from '../../format/index.js';
-import { inOrder } from '../in-order.js';
-import { keysOfSet } from '../list/set-keys.js';
+import {
+  SYSTEM_VOLUME,
+  encodeObjectPath,
+  msToNs,
+  type HealingCounter,
+  type HealingTracker,
+} from '../../format/index.js';
+import {
+  TaskRun,
+  newRecord,
+  reasonOf,
+  tryLease,
+  type Schedule,
+  type Task,
+  type TaskRecord,
+  type Throttle,
+} from '../../jobs/index.js';
+import { walkRange, type RemainingRange } from '../list/walk-set.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { fullTooSoon, capacityOf, tooSmall } from './drive-capacity.js';
 import { driveOf, type DriveProblems } from './drive-problems.js';
@@ -21,6 +36,11 @@ export interface DriveHealOptions {
   readonly random: Random;
   readonly log: Log;
   readonly locker: Locker;
+  readonly schedule: Schedule;
+  readonly node: string;
+  readonly throttle: Throttle;
+  /** Objects that are healed concurrently. */
+  readonly workers: () => number;
   readonly queue: HealQueue;
   readonly troubles: DriveProblems;
   /** Newest first. Throws read-quorum. */
@@ -41,18 +61,14 @@ export interface DriveHealOptions {
   readonly total: () => { readonly objects: number; readonly bytes: number };
 }
 
-/** Saved at least this often: what a crash makes it do again. */
-const SAVE_EVERY_MS = 10_000;
-const OBJECTS_AT_ONCE = 16;
 const FAILURES_MAX = 100;
-const LOCK_WAIT_MS = 1000;
 /** What servers keep for themselves comes first; named as real servers name it in their trackers. */
 const SYSTEM_QUEUE = [`${SYSTEM_VOLUME}/config`, `${SYSTEM_VOLUME}/buckets`];
 
 export class DriveHeal {
   readonly failures: HealFailure[] = [];
   #tracker: HealingTracker | undefined;
-  #savedAtMs = 0;
+  #task: TaskRun | undefined;
 
   constructor(
     private readonly options: DriveHealOptions,
@@ -65,21 +81,19 @@ export class DriveHeal {
     return this.#tracker;
   }
 
+  get record(): TaskRecord | undefined {
+    return this.#task?.record();
+  }
+
   /** True where the drive is done. False where it must wait: another drive of the set is healed, or drives went away. Throws aborted. */
   async run(signal: AbortSignal): Promise<boolean> {
     const { locker, log, troubles } = this.options;
-    let lock: LockHandle;
-    try {
-      // One drive of a set at a time, whichever server owns it.
-      lock = await locker.acquire(
-        [`${SYSTEM_VOLUME}/new-drive-healing/${this.set.poolIndex}/${this.set.setIndex}`],
-        'write',
-        { timeoutMs: LOCK_WAIT_MS, signal },
-      );
-    } catch (error) {
-      if (error instanceof StorageError && error.code !== 'aborted') return false;
-      throw error;
-    }
+    const { set } = this;
+    // One drive of a set at a time, whichever node owns it.
+    const lease = await tryLease(locker, `new-drive-healing/${set.poolIndex}/${set.setIndex}`, signal);
+    if (lease === undefined) return false;
+    const task = new TaskRun({ ...this.options, set, lease, signal, from: newRecord(''), write: () => this.#save() });
+    this.#task = task;
     try {
       await this.#begin();
       if (!troubles.isBlocked(this.drive))
@@ -88,10 +102,12 @@ export class DriveHeal {
           queued: this.#known.queuedBuckets.length,
         });
       await this.#foresee();
-      await this.#healQueued(AbortSignal.any([signal, lock.signal]));
+      await task.perform(() => this.#healQueued(task));
       await this.#finish();
+      task.stop('ended');
       return true;
     } catch (error) {
+      task.stop('interrupted', reasonOf(error));
       if (!(error instanceof StorageError)) throw error;
       if (this.drive.state === 'online') await this.#save().catch(() => undefined);
       if (signal.aborted) throw error;
@@ -108,7 +124,7 @@ export class DriveHeal {
       });
       return false;
     } finally {
-      lock.release();
+      lease.release();
     }
   }
 
@@ -149,7 +165,7 @@ export class DriveHeal {
       this.options.troubles.block(drive, { kind: 'small', reason });
   }
 
-  async #healQueued(signal: AbortSignal): Promise<void> {
+  async #healQueued(task: Task): Promise<void> {
     for (let name = this.#known.queuedBuckets[0]; name !== undefined; name = this.#known.queuedBuckets[0]) {
       const [volume = '', prefix = ''] = name.startsWith(`${SYSTEM_VOLUME}/`)
         ? [SYSTEM_VOLUME, `${name.slice(SYSTEM_VOLUME.length + 1)}/`]
@@ -158,7 +174,7 @@ export class DriveHeal {
         this.#stopIfBlocked([await this.options.healBucket(volume)], ['file-access-denied']);
       const from = this.#known.bucket === name ? this.#known.object : '';
       this.#tracker = { ...this.#known, bucket: name, object: from };
-      await this.#healKeys(volume, prefix, from, signal);
+      await this.#healKeys(task, { pass: 0, bucket: volume, prefix, from });
       const { queuedBuckets, healedBuckets } = this.#known;
       this.#tracker = {
         ...this.#known,
@@ -166,13 +182,13 @@ export class DriveHeal {
         healedBuckets: [...healedBuckets, name],
         object: '',
       };
-      await this.#save();
+      await task.save();
     }
   }
 
-  async #healKeys(volume: string, prefix: string, from: string, signal: AbortSignal): Promise<void> {
+  async #healKeys(task: Task, range: RemainingRange): Promise<void> {
     const { set, drive } = this;
-    const { queue, heal, clock } = this.options;
+    const { queue, heal, workers } = this.options;
     const whole = set.drives.filter((other): other is Drive => other?.state === 'online' && !set.isHealing(other));
     if (whole.length === 0 && (await this.#areAllNew())) return;
     const online = set.drives.filter((other): other is Drive => other?.state === 'online');
@@ -182,28 +198,33 @@ export class DriveHeal {
     // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
     // the heal continues from all of them for as long as every object can be healed.
     if (isShort && (online.length < set.size || whole.length === 0)) throw tooFew();
-    const keys = keysOfSet(set, volume, { prefix, from, drives: isShort ? online : whole, signal });
     const { startedNs } = this.#known;
-    const heals = inOrder(keys, OBJECTS_AT_ONCE, async ({ key }) => {
-      const path = encodeObjectPath(key);
-      return {
-        key,
-        path,
-        items: await queue.run(set, 'drive', () =>
-          this.#healOne(() => heal(set, volume, path, startedNs, signal), volume, key),
-        ),
-      };
+    await walkRange(task, range, {
+      concurrency: workers(),
+      drives: isShort ? online : whole,
+      work: async ({ key }) => {
+        const path = encodeObjectPath(key);
+        const items = await queue.run(set, 'drive', () =>
+          this.#healOne(() => heal(set, range.bucket, path, startedNs, task.signal), range.bucket, key),
+        );
+        if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
+        // No later object would fit either. The rebuild is retried when there is free space.
+        if (!('reason' in items)) this.#stopIfBlocked(items);
+        if (isShort && ('reason' in items || items.some(({ outcome }) => outcome === 'failed'))) throw tooFew();
+        const result = tally(items, this.slot);
+        // The journal retries a failed object, so a few failures never restart the rebuild.
+        if (result.failures.length > 0)
+          await onEachDrive(set, (each) => each.noteMissed([this.slot], { volume: range.bucket, path }));
+        return result;
+      },
+      commit: ({ key }, { counts, failures }) => {
+        this.#tracker = { ...counts.reduce(counted, this.#known), object: key };
+        for (const { BytesDone, BytesSkipped } of counts)
+          task.done({ objects: 1, bytes: BytesDone ?? BytesSkipped ?? 0 });
+        this.failures.push(...failures);
+        this.failures.splice(0, this.failures.length - FAILURES_MAX);
+      },
     });
-    for await (const { key, path, items } of heals) {
-      if (signal.aborted) throw new StorageError('aborted', 'The heal was stopped');
-      if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
-      // Nothing that comes after it would fit. It is tried again when there is room.
-      if (!('reason' in items)) this.#stopIfBlocked(items);
-      if (isShort && ('reason' in items || items.some(({ outcome }) => outcome === 'failed'))) throw tooFew();
-      await this.#count(volume, path, items);
-      this.#tracker = { ...this.#known, object: key };
-      if (clock.monotonicMs() - this.#savedAtMs >= SAVE_EVERY_MS) await this.#save();
-    }
   }
 
   /**
@@ -235,41 +256,10 @@ export class DriveHeal {
     }
   }
 
-  async #count(volume: string, path: string, result: readonly HealItem[] | HealFailure): Promise<void> {
-    const failed: HealFailure[] = [];
-    if ('reason' in result) {
-      failed.push(result);
-      this.#tracker = counted(this.#known, { ItemsFailed: 1 });
-    } else {
-      for (const item of result) {
-        const { before, after, reason } = item.drives[this.slot] ?? { before: 'unknown', after: 'unknown' };
-        if (item.outcome === 'skipped' || item.outcome === 'dangling')
-          this.#tracker = counted(this.#known, { ItemsSkipped: 1, BytesSkipped: item.size });
-        else if (after === 'ok' && (item.outcome !== 'failed' || before !== 'ok'))
-          this.#tracker = counted(this.#known, { ItemsHealed: 1, BytesDone: item.size });
-        else {
-          this.#tracker = counted(this.#known, { ItemsFailed: 1, BytesFailed: item.size });
-          failed.push({
-            bucket: item.bucket,
-            object: item.object,
-            versionId: item.versionId,
-            reason: reason ?? item.reason,
-          });
-        }
-      }
-    }
-    if (failed.length === 0) return;
-    this.failures.push(...failed);
-    this.failures.splice(0, this.failures.length - FAILURES_MAX);
-    // The journal tries it again by itself: a few failures never make the drive begin anew. The drive notes it too: it may have had what it lacks.
-    await onEachDrive(this.set, (drive) => drive.noteMissed([this.slot], { volume, path }));
-  }
-
   async #save(): Promise<void> {
     const { clock } = this.options;
     this.#tracker = { ...this.#known, lastUpdateNs: msToNs(clock.now()) };
     await writeTracker(this.drive, this.#tracker);
-    this.#savedAtMs = clock.monotonicMs();
   }
 
   async #finish(): Promise<void> {
@@ -288,4 +278,27 @@ export class DriveHeal {
       { drive: this.drive.endpoint },
     );
   }
+}
+
+interface Tally {
+  /** One entry for each version. */
+  readonly counts: Partial<Record<HealingCounter, number>>[];
+  readonly failures: HealFailure[];
+}
+
+/** What the heal of one key did for the drive in `slot`. */
+function tally(result: readonly HealItem[] | HealFailure, slot: number): Tally {
+  if ('reason' in result) return { counts: [{ ItemsFailed: 1 }], failures: [result] };
+  const { counts, failures }: Tally = { counts: [], failures: [] };
+  for (const { drives, outcome, size, bucket, object, versionId, reason } of result) {
+    const drive = drives[slot];
+    if (outcome === 'skipped' || outcome === 'dangling') counts.push({ ItemsSkipped: 1, BytesSkipped: size });
+    else if (drive?.after === 'ok' && (outcome !== 'failed' || drive.before !== 'ok'))
+      counts.push({ ItemsHealed: 1, BytesDone: size });
+    else {
+      counts.push({ ItemsFailed: 1, BytesFailed: size });
+      failures.push({ bucket, object, versionId, reason: drive?.reason ?? reason });
+    }
+  }
+  return { counts, failures };
 }

@@ -3,9 +3,10 @@ import { StorageError } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
-import { Scanner, type ScannerOptions } from '../scan/scanner.js';
+import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
+import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
 import type { SystemObjects } from '../system-objects.js';
-import { PeriodicTask, sleep, type Schedule } from '../../jobs/index.js';
+import { PeriodicTask, Throttle, type JobStatus, type Schedule } from '../../jobs/index.js';
 import { BackgroundHeals } from './background.js';
 import type { DamageNotices } from './damage-notices.js';
 import { DriveHeals } from './drive-heals.js';
@@ -31,7 +32,21 @@ import type {
   ScannerStatus,
 } from './types.js';
 
-export interface HealingOptions extends Pick<ScannerOptions, 'expiryOf' | 'hooksOf' | 'cycleMs'> {
+/** This node among the others. */
+export interface JobCluster {
+  /** `host:port`. */
+  readonly node: string;
+  /** Wakes the job runners or the scanners of the other nodes. Never rejects. */
+  readonly announce: (what: 'jobs' | 'scanner') => Promise<void>;
+}
+
+export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
+  /** A fixed pause between scan cycles. */
+  readonly cycleMs?: (() => number | undefined) | undefined;
+  readonly speeds?: (() => Speeds) | undefined;
+  /** True while foreground requests are being served; by default, those of this store. */
+  readonly isBusy?: (() => boolean) | undefined;
+  readonly cluster?: JobCluster | undefined;
   readonly context: StoreContext;
   /** Where operations tell what they notice. */
   readonly notices: DamageNotices;
@@ -50,10 +65,10 @@ const SET_OBJECTS_AT_ONCE = 16;
 /** A drive that is back has what it missed soon after: within this and the time to notice that it is back. */
 const JOURNAL_PAUSE_MS = 5000;
 const DRIVES_PAUSE_MS = 10_000;
-const SCAN_PAUSE_MS = 60_000;
 /** An old copy of a drive is recognized when it is older than this. */
 const RAISE_PAUSE_MS = 60_000;
-const YIELD_MS_MAX = 250;
+/** The scanner pauses at most once for this many keys. */
+const SCAN_SLICE_KEYS = 200;
 
 export class StoreHealing implements Healing {
   readonly quarantine: DriveQuarantine;
@@ -73,7 +88,9 @@ export class StoreHealing implements Healing {
 
   /** Each part is given what was opened before it. */
   constructor(private readonly options: HealingOptions) {
-    const { context, notices, schedule, objects, activity, expiryOf, cycleMs } = options;
+    const { context, notices, schedule, objects, activity, cycleMs, cluster } = options;
+    const { speeds = () => DEFAULT_SPEEDS, isBusy = () => activity.isBusy } = options;
+    const node = cluster?.node ?? '';
     const { deployment, log, clock, random, locker } = context;
     const queue = this.#queue;
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
@@ -116,10 +133,13 @@ export class StoreHealing implements Healing {
       },
       onLosses: (set, slot) => healer.losses(set, slot, 'many objects'),
       changes: () => activity.changes,
-      isBusy: () => activity.isBusy,
-      expiryOf,
-      hooksOf: options.hooksOf,
-      cycleMs,
+      throttle: new Throttle({ clock, schedule, isBusy, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
+      timing: () => ({ cycleMs: cycleMs?.(), pollMs: speeds().scanPollMs, restFactor: speeds().scanRestFactor }),
+      visitorsOf: options.visitorsOf,
+      random,
+      node,
+      announce: async () => cluster?.announce('scanner'),
+      onFailure,
     }));
     const driveHeals = (this.#driveHeals = new DriveHeals(deployment, {
       clock,
@@ -130,19 +150,19 @@ export class StoreHealing implements Healing {
       troubles,
       listBuckets,
       healBucket: (bucket) => healer.bucket(bucket),
-      heal: async (set, volume, path, modTimeMaxNs, signal) => {
-        const startedMs = clock.monotonicMs();
-        const items = await healer.inBackground(
-          { set, volume, path },
-          { scan: 'normal', modTimeMaxNs, signal, isLikely: true },
-        );
-        // Requests get at least half of what the drives can do.
-        if (activity.isBusy) await sleep(schedule, Math.min(clock.monotonicMs() - startedMs, YIELD_MS_MAX), signal);
-        return items;
-      },
+      heal: (set, volume, path, modTimeMaxNs, signal) =>
+        healer.inBackground({ set, volume, path }, { scan: 'normal', modTimeMaxNs, signal, isLikely: true }),
+      throttle: new Throttle({ clock, schedule, isBusy, speed: () => speeds().heal }),
+      workers: () => speeds().healWorkers,
+      schedule,
+      node,
       onFilled: (set, slot, drive) => generations.catchUp(set, slot, drive),
       onWhole: async () => options.announceDrives?.(),
-      total: () => totalOf(scanner.usage(), deployment),
+      total: () => {
+        const { objects: versions, bytes } = totalOf(scanner.usage());
+        const setCount = allSets(deployment).length;
+        return { objects: Math.round(versions / setCount), bytes: Math.round(bytes / setCount) };
+      },
     }));
     const journal = (this.#journal = new Journal({
       deployment,
@@ -153,7 +173,7 @@ export class StoreHealing implements Healing {
       heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
       healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
     }));
-    const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
+    const rounds = (pauseMs: number, round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
       new PeriodicTask(schedule, pauseMs, round, onFailure);
     this.#rounds = [
       rounds(JOURNAL_PAUSE_MS, async (signal) => {
@@ -162,10 +182,6 @@ export class StoreHealing implements Healing {
       }),
       rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
       rounds(RAISE_PAUSE_MS, () => generations.raise()),
-      rounds(
-        () => cycleMs?.() ?? SCAN_PAUSE_MS,
-        (signal) => scanner.round(signal),
-      ),
       ...allSets(deployment).map((set) => rounds(DRIVES_PAUSE_MS, (signal) => driveHeals.round(set, signal))),
     ];
   }
@@ -192,6 +208,18 @@ export class StoreHealing implements Healing {
     return this.#scanner.status();
   }
 
+  scannerJob(): Promise<JobStatus | undefined> {
+    return this.#scanner.job();
+  }
+
+  wakeScanner(): void {
+    this.#scanner.wake();
+  }
+
+  driveHealJobs(): JobStatus[] {
+    return this.#driveHeals.jobs();
+  }
+
   usage(): DataUsage {
     return this.#scanner.usage();
   }
@@ -209,12 +237,14 @@ export class StoreHealing implements Healing {
   start(): void {
     this.#boot ??= this.#healBuckets();
     for (const rounds of this.#rounds) rounds.start();
+    this.#scanner.start();
   }
 
   async close(): Promise<void> {
+    // Tasks are aborted first, so that they take the closed queue for an interruption.
+    const loops = [this.#scanner, ...this.#rounds].map((loop) => loop.close());
     this.#queue.close();
-    await Promise.all([this.#boot, ...this.#rounds.map((rounds) => rounds.close()), this.noticed.close()]);
-    this.#scanner.close();
+    await Promise.all([this.#boot, ...loops, this.noticed.close()]);
   }
 
   async #newestFirst(): Promise<string[]> {
@@ -237,16 +267,4 @@ export class StoreHealing implements Healing {
     for (const set of allSets(this.#deployment))
       for (const bucket of await missingFolders(set)) await this.#healer.bucket(bucket);
   }
-}
-
-/** What a set holds of what was counted, about. */
-function totalOf({ buckets }: DataUsage, deployment: Deployment): { readonly objects: number; readonly bytes: number } {
-  const setCount = allSets(deployment).length;
-  let objects = 0;
-  let bytes = 0;
-  for (const usage of buckets.values()) {
-    objects += usage.versions + usage.deleteMarkers;
-    bytes += usage.size;
-  }
-  return { objects: Math.round(objects / setCount), bytes: Math.round(bytes / setCount) };
 }

@@ -5,6 +5,7 @@
 
 import type { StorageErrorCode } from '../../base/index.js';
 import type { BucketUsage } from '../../format/index.js';
+import type { JobStatus } from '../../jobs/index.js';
 
 /**
  * `normal` looks at metadata, and at the existence and size of part files; `deep` checks every bitrot hash; `parity` compares every stripe
@@ -147,16 +148,18 @@ export interface BackgroundHealStatus {
 }
 
 export interface ScannerStatus {
-  /** True where this server is the one that scans. */
+  /** True on the node that starts cycles and publishes their results. */
   readonly isLeader: boolean;
   readonly isRunning: boolean;
   /** Cycles done, all servers and starts included. */
   readonly cycle: number;
   readonly startedMs: number | undefined;
   readonly finishedMs: number | undefined;
-  /** Where the cycle is. */
+  /** When the last few cycles finished, oldest first. */
+  readonly history?: readonly number[] | undefined;
+  /** The bucket that this node is scanning. */
   readonly bucket: string;
-  /** Versions met and versions checked on all their drives, in this cycle. */
+  /** Keys that this node has visited in this cycle, and those that it has checked on all drives. */
   readonly scanned: number;
   readonly checked: number;
 }
@@ -218,6 +221,12 @@ export interface Healing {
   troubles(): DriveProblem[];
   background(): BackgroundHealStatus;
   scanner(): ScannerStatus;
+  /** The scan cycle in progress on all nodes, else the last one; undefined before the first. Throws read-quorum. */
+  scannerJob(): Promise<JobStatus | undefined>;
+  /** Another node has started or finished a scan cycle, or its part of one. */
+  wakeScanner(): void;
+  /** The rebuilds of this node's drives. */
+  driveHealJobs(): JobStatus[];
   usage(): DataUsage;
   /** What drives miss, as far as the drives of this server know. */
   journal(): Promise<JournalStatus[]>;

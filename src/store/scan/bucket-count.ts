@@ -1,53 +1,71 @@
-/** Counts what a bucket holds, key by key. */
+/** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
 import { isStorageError } from '../../base/index.js';
 import { decodeVersion, sizeRange, versionRange, type BucketUsage, type XlVersionEntry } from '../../format/index.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
-import type { Visitor } from './walk.js';
 
-export class BucketCount implements Visitor {
-  #size = 0;
-  #objects = 0;
-  #versions = 0;
-  #deleteMarkers = 0;
-  readonly #sizes = new Map<string, number>();
-  readonly #counts = new Map<string, number>();
+export interface BucketCount {
+  readonly bucket: string;
+  size: number;
+  objects: number;
+  versions: number;
+  deleteMarkers: number;
+  readonly sizes: Record<string, number>;
+  readonly versionCounts: Record<string, number>;
+}
 
-  /** Where the drives disagree on a key, the heal tells what there is. Free versions do not count. */
-  visit({ isSame, versions }: SetKey, items: readonly HealItem[] | undefined): undefined {
-    this.#add(
-      items === undefined || isSame
-        ? versions.filter(({ header }) => !header.isFreeVersion).map(sizeOf)
-        : items
-            .filter(({ isFreeVersion }) => isFreeVersion !== true)
-            .filter(({ outcome }) => outcome === 'ok' || outcome === 'healed' || outcome === 'failed')
-            .map(({ isDeleteMarker, size }) => (isDeleteMarker ? undefined : size)),
-    );
+export function emptyCount(bucket: string): BucketCount {
+  return { bucket, size: 0, objects: 0, versions: 0, deleteMarkers: 0, sizes: {}, versionCounts: {} };
+}
+
+/**
+ * Adds a key and returns its share. Free versions do not count.
+ * @param items the result of the key's heal, if any; it is used where the drives disagree
+ */
+export function countKey(
+  count: BucketCount,
+  { isSame, versions }: SetKey,
+  items: readonly HealItem[] | undefined,
+): { readonly objects: number; readonly bytes: number } {
+  // Undefined for delete markers and unreadable records.
+  const sizes =
+    items === undefined || isSame
+      ? versions.filter(({ header }) => !header.isFreeVersion).map(sizeOf)
+      : items
+          .filter(({ isFreeVersion }) => isFreeVersion !== true)
+          .filter(({ outcome }) => outcome === 'ok' || outcome === 'healed' || outcome === 'failed')
+          .map(({ isDeleteMarker, size }) => (isDeleteMarker ? undefined : size));
+  const objects = sizes.filter((size) => size !== undefined);
+  const bytes = objects.reduce((sum, size) => sum + size, 0);
+  if (objects.length > 0) count.objects++;
+  count.versions += objects.length;
+  count.deleteMarkers += sizes.length - objects.length;
+  count.size += bytes;
+  for (const size of objects) raise(count.sizes, sizeRange(size), 1);
+  if (sizes.length > 0) raise(count.versionCounts, versionRange(sizes.length), 1);
+  return { objects: sizes.length, bytes };
+}
+
+/** The usage of these buckets, from the counts of all sets. */
+export function usageOf(buckets: readonly string[], counts: readonly BucketCount[]): Map<string, BucketUsage> {
+  const sums = new Map(buckets.map((bucket) => [bucket, emptyCount(bucket)]));
+  for (const count of counts) {
+    const sum = sums.get(count.bucket);
+    if (sum === undefined) continue;
+    for (const field of ['size', 'objects', 'versions', 'deleteMarkers'] as const) sum[field] += count[field];
+    for (const field of ['sizes', 'versionCounts'] as const)
+      for (const [range, value] of Object.entries(count[field])) raise(sum[field], range, value);
   }
-
-  /** A key by its versions' sizes, undefined for delete markers and what cannot be read. */
-  #add(sizes: readonly (number | undefined)[]): void {
-    const objects = sizes.filter((size) => size !== undefined);
-    if (objects.length > 0) this.#objects++;
-    this.#versions += objects.length;
-    this.#deleteMarkers += sizes.length - objects.length;
-    for (const size of objects) {
-      this.#size += size;
-      raise(this.#sizes, sizeRange(size));
-    }
-    if (sizes.length > 0) raise(this.#counts, versionRange(sizes.length));
-  }
-
-  get usage(): BucketUsage {
-    return {
-      size: this.#size,
-      objects: this.#objects,
-      versions: this.#versions,
-      deleteMarkers: this.#deleteMarkers,
-      sizeHistogram: this.#sizes,
-      versionHistogram: this.#counts,
-    };
-  }
+  return new Map(
+    [...sums.values()].map(({ bucket, sizes, versionCounts, ...totals }) => [
+      bucket,
+      {
+        ...totals,
+        sizeHistogram: new Map(Object.entries(sizes)),
+        versionHistogram: new Map(Object.entries(versionCounts)),
+      },
+    ]),
+  );
 }
 
 function sizeOf(entry: XlVersionEntry): number | undefined {
@@ -61,6 +79,6 @@ function sizeOf(entry: XlVersionEntry): number | undefined {
   }
 }
 
-function raise(counts: Map<string, number>, name: string): void {
-  counts.set(name, (counts.get(name) ?? 0) + 1);
+function raise(counts: Record<string, number>, name: string, by: number): void {
+  counts[name] = (counts[name] ?? 0) + by;
 }

@@ -18,7 +18,7 @@ import { objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
-import type { Visitor } from './walk.js';
+import type { BucketScan, ScanVisitor } from './hooks.js';
 
 /** Keys whose versions are deleted concurrently. */
 const AT_ONCE = 8;
@@ -30,6 +30,7 @@ interface BucketExpiryOptions {
   readonly remove: ObjectStore['delete'];
   readonly settings: Pick<BucketSettingsFile, 'read'>;
   readonly context: StoreContext;
+  readonly fail: BucketScan['fail'] | undefined;
 }
 
 /** The visitor that expires a bucket's objects; undefined where the bucket has no lifecycle rules. */
@@ -37,22 +38,23 @@ export function expiryIn(
   context: StoreContext,
   settings: BucketExpiryOptions['settings'],
   remove: ObjectStore['delete'],
-): (bucket: string, nowMs: number) => Promise<BucketExpiry | undefined> {
-  return async (bucket, nowMs) => {
+): (bucket: string, nowMs: number, fail?: BucketScan['fail']) => Promise<BucketExpiry | undefined> {
+  return async (bucket, nowMs, fail) => {
     try {
       const current = await settings.read(bucket);
       if (expiryRules(current).length === 0) return undefined;
-      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings });
+      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings, fail });
     } catch (error) {
       if (!isStorageError(error)) throw error;
       const { message: reason } = error;
       context.log.warn('lifecycle expiration is skipped for a bucket whose rules cannot be read', { bucket, reason });
+      fail?.({ bucket, key: '', reason });
       return undefined;
     }
   };
 }
 
-export class BucketExpiry implements Visitor {
+class BucketExpiry implements ScanVisitor {
   readonly #underWay = new Set<Promise<void>>();
   /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
@@ -125,6 +127,7 @@ export class BucketExpiry implements Visitor {
       if (isStorageError(error, 'precondition-failed')) return;
       this.#failed++;
       this.#reason = error instanceof Error ? error.message : String(error);
+      this.options.fail?.({ bucket: this.options.bucket, key, reason: this.#reason });
     }
   }
 

@@ -9,7 +9,6 @@ import type { HealQueue } from '../heal/heal-queue.js';
 import type { HealItem, HealScan } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 import { isBehind } from '../read/missed-by.js';
-import type { Visitor } from './walk.js';
 
 /** Cycles after which every object was looked at on all drives. */
 const CHECK_CYCLES = 16;
@@ -38,7 +37,7 @@ export interface DriveCheckOptions {
   readonly onLosses: (set: ErasureSet, slot: number) => Promise<void>;
 }
 
-export class DriveCheck implements Visitor {
+export class DriveCheck {
   readonly #losses = new Map<number, number>();
 
   constructor(
@@ -62,8 +61,8 @@ export class DriveCheck implements Visitor {
     return queue.run(this.set, 'scanner', () => heal(this.set, volume, encodeObjectPath(key), scan, signal));
   }
 
-  /** Counts what drives lacked. */
-  async visit(_key: SetKey, items: readonly HealItem[] = []): Promise<void> {
+  /** Starts the rebuild of a drive that lacks many objects. */
+  async countLosses(items: readonly HealItem[]): Promise<void> {
     for (const slot of lackingSlots(items)) {
       const losses = (this.#losses.get(slot) ?? 0) + 1;
       this.#losses.set(slot, losses);

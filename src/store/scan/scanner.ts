@@ -1,94 +1,112 @@
 /**
- * Walks all keys of all drives from time to time (walk.ts): heals what drives disagree on (drive-check.ts) and counts what the buckets hold
- * (bucket-count.ts). One server of a deployment does it. It begins only where something changed, or when nothing was looked at for long.
+ * Scan cycles. One node, the leader, decides when a cycle is due and publishes its result. Each erasure set is a task
+ * (set-scan.ts) that any node can run and that continues at its checkpoint after an interruption.
  */
-import { StorageError, isStorageError, type Log } from '../../base/index.js';
-import { allSets, type Deployment, type ErasureSet, type LockHandle, type Locker } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
-import { SYSTEM_VOLUME, decodeUsageJson, encodeUsageJson, type BucketUsage } from '../../format/index.js';
-import { SYSTEM_PREFIXES } from '../heal/system-prefixes.js';
-import type { DataUsage, HealItem, ScannerStatus } from '../heal/types.js';
-import type { SetKey } from '../list/set-keys.js';
+import { StorageError, isStorageError, type Random } from '../../base/index.js';
+import { allSets, type LockHandle } from '../../cluster/index.js';
+import { decodeUsageJson, encodeUsageJson, type BucketUsage } from '../../format/index.js';
+import {
+  PeriodicTask,
+  TaskGroup,
+  jobStatus,
+  sleep,
+  tryLease,
+  type Amount,
+  type JobContext,
+  type JobStatus,
+  type SetRecord,
+  type Throttle,
+} from '../../jobs/index.js';
+import type { DataUsage, ScannerStatus } from '../heal/types.js';
 import { outcomeOf } from '../outcomes.js';
-import type { SystemObjects } from '../system-objects.js';
-import { BucketCount } from './bucket-count.js';
-import type { BucketExpiry } from './bucket-expiry.js';
-import { DEEP_STEPS, DriveCheck, type CyclePlan, type DriveCheckOptions } from './drive-check.js';
-import type { BucketScan, ScanVisitor } from './hooks.js';
+import { usageOf, type BucketCount } from './bucket-count.js';
+import { changeMark, isSingleNode } from './change-mark.js';
+import { DEEP_STEPS } from './drive-check.js';
 import { STATE_PATH, USAGE_PATH } from './last-count.js';
-import { walkKeys, type Pace, type Visitor } from './walk.js';
+import { DAY_MS, NOTHING_SCANNED, canResume, clockDoubt, type RunningCycle, type ScanState } from './scan-state.js';
+import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
 
-export interface ScannerOptions extends DriveCheckOptions, Pace {
-  readonly deployment: Deployment;
-  readonly locker: Locker;
-  readonly log: Log;
-  readonly objects: SystemObjects;
-  /** Throws read-quorum. */
-  readonly listBuckets: () => Promise<readonly string[]>;
-  /** Changes that this server made since it started. */
+export interface ScanTiming {
+  /** A fixed pause between cycles, whether or not anything changed. */
+  readonly cycleMs: number | undefined;
+  /** Otherwise: how often changes are looked for, and for how many times its duration the scanner rests after a cycle. */
+  readonly pollMs: number;
+  readonly restFactor: number;
+}
+
+export interface ScannerOptions extends JobContext, SetScanOptions {
+  readonly random: Random;
+  readonly throttle: Throttle;
+  readonly timing: () => ScanTiming;
+  /** The number of changes that this node has made since it started. */
   readonly changes: () => number;
-  /** Who removes what the rules of a bucket let go at that time; undefined where it has none. */
-  readonly expiryOf: (bucket: string, nowMs: number) => Promise<BucketExpiry | undefined>;
-  readonly hooksOf: (scan: Omit<BucketScan, 'settings'>) => Promise<readonly ScanVisitor[]>;
-  /** Pause between walks, whether anything changed or not; undefined: as it is worth while. */
-  readonly cycleMs?: (() => number | undefined) | undefined;
+  /** Wakes the scanners of the other nodes. */
+  readonly announce: () => Promise<void>;
+  readonly onFailure: (error: unknown) => void;
 }
 
-const LEADER_LOCK = `${SYSTEM_VOLUME}/leader.lock`;
-const LOCK_WAIT_MS = 1000;
-/** Every bitrot hash is checked in steps of an hour. */
+type ScanGroup = TaskGroup<BucketCount[]>;
+type ScanRecords = readonly SetRecord<BucketCount[]>[];
+
+export const SCANNER_JOB = 'scanner';
+/** Bitrot hashes are checked in steps of an hour. */
 const DEEP_STEP_MS = 3_600_000;
-/** Nothing changed: rot and what people do to drives by hand is looked for twice a day. */
+/** Without changes, the scanner looks for bitrot and manual changes twice a day. */
 const IDLE_CYCLE_MS = 12 * 3_600_000;
-/** Rules let objects go at midnight (UTC). */
-const DAY_MS = 24 * 3_600_000;
-/** After a cycle the drives rest for this many times what it took, whatever changes. */
-const REST_FACTOR = 10;
-
-/** Walks come twice a day. A clock that is further ahead of the last one may be wrong: nothing expires for a day, so that it can be set right. */
-const AHEAD_MAX_MS = 30 * 24 * 3_600_000;
-const DOUBT_MS = 24 * 3_600_000;
-
-interface ScanState {
-  readonly cycle: number;
-  /** 0 before the first. */
-  readonly finishedMs: number;
-  /** Until when deep looks were made, and the step that comes next. */
-  readonly deepMs: number;
-  readonly deepStep: number;
-  /** Until when the clock is in doubt. */
-  readonly doubtMs?: number | undefined;
-}
-
-const NOTHING_SCANNED: ScanState = { cycle: 0, finishedMs: 0, deepMs: 0, deepStep: 0 };
+const TASK_POLL_MS = 2000;
+/** A node that scans alone saves no checkpoint for fewer keys: repeating them costs less. */
+const CHECKPOINT_KEYS_MIN = 200;
+const HISTORY_MAX = 16;
 
 const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
 
 export class Scanner {
+  readonly #loop: PeriodicTask;
   #lock: LockHandle | undefined;
-  #isRunning = false;
-  #state: ScanState | undefined;
-  #startedMs: number | undefined;
+  #state: ScanState = NOTHING_SCANNED;
   #usage: DataUsage = { lastUpdateMs: undefined, buckets: new Map() };
-  #bucket = '';
-  #scanned = 0;
-  #checked = 0;
+  /** The cycle that this node takes part in. */
+  #current: { readonly cycle: RunningCycle; readonly group: ScanGroup } | undefined;
+  #activity: ScanActivity = { bucket: '', scanned: 0, checked: 0 };
+  #startedMs: number | undefined;
   #seenChanges = '';
   #tookMs = 0;
+  /** Aborted to check the tasks without delay. */
+  #woken = new AbortController();
 
-  constructor(private readonly options: ScannerOptions) {}
+  constructor(private readonly options: ScannerOptions) {
+    const { schedule, timing, onFailure } = options;
+    const pauseMs = (): number => timing().cycleMs ?? timing().pollMs;
+    this.#loop = new PeriodicTask(schedule, pauseMs, (signal) => this.#round(signal), onFailure);
+  }
+
+  start(): void {
+    this.#loop.start();
+  }
+
+  /** Another node has started or finished a cycle, or ended a task. */
+  wake(): void {
+    this.#woken.abort();
+    if (!this.#isLeader) this.#loop.wake();
+  }
+
+  /** Saves the checkpoints, and lets another node lead. */
+  async close(): Promise<void> {
+    await this.#loop.close();
+    this.#lock?.release();
+    this.#lock = undefined;
+  }
 
   status(): ScannerStatus {
-    const { cycle = 0, finishedMs } = this.#state ?? {};
+    const { cycle, finishedMs, history } = this.#state;
     return {
       isLeader: this.#isLeader,
-      isRunning: this.#isRunning,
+      isRunning: this.#current !== undefined,
       cycle,
       startedMs: this.#startedMs,
       finishedMs: finishedMs === 0 ? undefined : finishedMs,
-      bucket: this.#bucket,
-      scanned: this.#scanned,
-      checked: this.#checked,
+      history,
+      ...this.#activity,
     };
   }
 
@@ -96,197 +114,264 @@ export class Scanner {
     return this.#usage;
   }
 
-  /** One look at whether a cycle is due, and the cycle. Throws aborted. */
-  async round(signal: AbortSignal): Promise<void> {
+  /** The cycle in progress, else the last one; undefined before the first. Throws read-quorum. */
+  async job(): Promise<JobStatus | undefined> {
+    const current = this.#current;
+    if (current !== undefined) return this.#statusOf(current.cycle, await current.group.records());
+    const { running, last } = this.#isLeader ? this.#state : await this.#readState();
+    return running === undefined ? last : this.#statusOf(running, await this.#groupOf(running, false).records());
+  }
+
+  /** Loads the last result from the drives, if they have a quorum. */
+  async learn(): Promise<void> {
+    await outcomeOf(this.#load());
+  }
+
+  async #round(signal: AbortSignal): Promise<void> {
     try {
+      if (!this.#isLeader) await this.#follow(signal);
       const lock = await this.#lead(signal);
-      // Another server scans: its count is everybody's.
-      if (lock === undefined) return await this.learn();
-      this.#state = await this.#load();
-      if (await this.#isDue()) await this.#cycle(AbortSignal.any([signal, lock.signal]));
+      if (lock === undefined) return;
+      await this.#load();
+      if (this.#resumable !== undefined || (await this.#isDue()))
+        await this.#runCycle(AbortSignal.any([signal, lock.signal]));
     } catch (error) {
       if (!(error instanceof StorageError) || signal.aborted) throw error;
       this.options.log.warn('the scanner stopped and will restart later', { reason: error.message });
     } finally {
-      this.#isRunning = false;
+      this.#current = undefined;
+      this.#activity.bucket = '';
     }
-  }
-
-  /** Lets another server scan. */
-  close(): void {
-    this.#lock?.release();
-    this.#lock = undefined;
   }
 
   get #isLeader(): boolean {
     return this.#lock?.signal.aborted === false;
   }
 
-  /** The leader's lock, kept from round to round so that one server's memory decides what changed; undefined where another has it. */
+  /** True if no other node has a share in the scan. */
+  get #isSole(): boolean {
+    const { deployment } = this.options;
+    return allSets(deployment).length === 1 || isSingleNode(deployment);
+  }
+
+  get #layout(): string {
+    return this.options.deployment.pools.map(({ commandLine }) => commandLine).join(' ');
+  }
+
+  get #resumable(): RunningCycle | undefined {
+    const { running } = this.#state;
+    return running !== undefined && canResume(running, this.#layout, this.options.clock.now()) ? running : undefined;
+  }
+
+  /** The lock is kept between rounds, so that one node's memory decides what has changed. */
   async #lead(signal: AbortSignal): Promise<LockHandle | undefined> {
     if (this.#isLeader) return this.#lock;
     this.#lock?.release();
     this.#lock = undefined;
-    try {
-      this.#lock = await this.options.locker.acquire([LEADER_LOCK], 'write', { timeoutMs: LOCK_WAIT_MS, signal });
-    } catch (error) {
-      if (!isStorageError(error, 'timed-out', 'write-quorum')) throw error;
-    }
+    this.#lock = await tryLease(this.options.locker, 'leader.lock', signal);
     return this.#lock;
   }
 
-  /** Takes the last count from the drives. */
-  async learn(): Promise<void> {
-    const state = await outcomeOf(this.#load());
-    if (state.ok) this.#state = state.value;
+  /** Takes part in a cycle that another node began. */
+  async #follow(signal: AbortSignal): Promise<void> {
+    await this.learn();
+    const cycle = this.#resumable;
+    if (cycle === undefined || this.#isSole) return;
+    await this.#takePart(cycle, this.#groupOf(cycle, false), signal, () => this.#isStored(cycle));
+    this.#current = undefined;
   }
 
   async #isDue(): Promise<boolean> {
-    const { clock, cycleMs } = this.options;
-    const finishedMs = this.#state?.finishedMs ?? 0;
+    const { clock, timing, deployment, changes } = this.options;
+    const { finishedMs } = this.#state;
     const idleMs = clock.now() - finishedMs;
     return (
-      cycleMs?.() !== undefined ||
+      timing().cycleMs !== undefined ||
       idleMs >= IDLE_CYCLE_MS ||
       // The clock was set back.
       idleMs < 0 ||
-      // Of a walk that midnight came upon, a part was before it.
+      // Objects expire at midnight UTC, and part of a cycle that spanned midnight ran before it.
       dayOf(clock.now()) > dayOf(this.#startedMs ?? finishedMs) ||
-      (idleMs >= this.#tookMs * REST_FACTOR && (await this.#changeMark()) !== this.#seenChanges)
+      (idleMs >= this.#tookMs * timing().restFactor && (await changeMark(deployment, changes)) !== this.#seenChanges)
     );
   }
 
-  /** Differs where something may have changed: what other servers do shows in the space that drives have left. */
-  async #changeMark(): Promise<string> {
-    const drives = allSets(this.options.deployment).flatMap((set) =>
-      set.drives.filter((drive): drive is Drive => drive?.state === 'online'),
-    );
-    const states = drives.map((drive) => drive.endpoint).join();
-    // What people do to a drive by hand shows in the folders of its buckets.
-    const volumes = await Promise.all(drives.map((drive) => outcomeOf(drive.listVolumes())));
-    const folders = volumes
-      .map((list) => (list.ok ? Math.max(0, ...list.value.map(({ modifiedMs = 0 }) => modifiedMs)) : ''))
-      .join();
-    if (this.#isAlone()) return `${this.options.changes()} ${states} ${folders}`;
-    const infos = await Promise.all(drives.map((drive) => outcomeOf(drive.info())));
-    return `${states} ${folders} ${infos.map((info) => (info.ok ? `${info.value.freeBytes}/${info.value.freeInodes}` : '')).join()}`;
+  async #runCycle(signal: AbortSignal): Promise<void> {
+    const { clock, deployment, changes, announce } = this.options;
+    const beganMs = clock.monotonicMs();
+    const resumed = this.#resumable;
+    const cycle = resumed ?? this.#newCycle();
+    const mark = await changeMark(deployment, changes);
+    // On full drives the leader scans alone: lifecycle expiration may be what frees space.
+    const isShared = !this.#isSole && (await outcomeOf(this.#store(cycle))).ok;
+    if (isShared) await announce();
+    const records = await this.#takePart(cycle, this.#groupOf(cycle, !isShared), signal, () => Promise.resolve(true));
+    if (records === undefined) return;
+    this.#tookMs = clock.monotonicMs() - beganMs;
+    const { error, counters } = await this.#publish(cycle, records);
+    await announce();
+    // A resumed cycle has not seen what changed before its checkpoints.
+    if (resumed !== undefined || error !== '' || counters[RETRY_COUNTER] !== undefined) this.#seenChanges = '';
+    // In a cluster the scanner's own writes show in the drives' free space.
+    else this.#seenChanges = isSingleNode(deployment) ? mark : await changeMark(deployment, changes);
   }
 
-  #isAlone(): boolean {
-    return allSets(this.options.deployment).every(({ drives }) => drives.every((drive) => drive?.isLocal !== false));
-  }
-
-  async #cycle(signal: AbortSignal): Promise<void> {
-    const { clock, deployment, listBuckets, expiryOf } = this.options;
-    const before = this.#state ?? NOTHING_SCANNED;
-    const deepMs = before.deepMs === 0 ? clock.now() : before.deepMs;
-    const hours = Math.max(0, Math.floor((clock.now() - deepMs) / DEEP_STEP_MS));
-    const plan = { cycle: before.cycle, firstDeep: before.deepStep, deepCount: Math.min(hours, DEEP_STEPS) };
-    this.#isRunning = true;
-    this.#startedMs = clock.now();
-    const monotonicMs = clock.monotonicMs();
-    this.#scanned = 0;
-    this.#checked = 0;
-    const doubtMs = this.#doubt(before);
-    const mark = await this.#changeMark();
-    for (const prefix of SYSTEM_PREFIXES)
-      for (const set of allSets(deployment)) await this.#walk(set, SYSTEM_VOLUME, prefix, plan, [], signal);
-    const counts = new Map<string, BucketUsage>();
-    for (const bucket of await listBuckets()) {
-      const count = new BucketCount();
-      const expiry = doubtMs === undefined ? await expiryOf(bucket, clock.now()) : undefined;
-      const visitors = expiry === undefined ? [count] : [count, expiry];
-      try {
-        for (const set of allSets(deployment)) {
-          const fail: BucketScan['fail'] = (item) =>
-            this.options.log.warn('the scanner skipped an object', { ...item });
-          const scan = { bucket, set, nowMs: clock.now(), isClockSuspect: doubtMs !== undefined, signal, fail };
-          const hooked = await this.options.hooksOf(scan);
-          try {
-            await this.#walk(set, bucket, '', plan, [...visitors, ...hooked], signal);
-          } finally {
-            for (const visitor of hooked) await visitor.end?.();
-          }
-        }
-      } finally {
-        await expiry?.end();
-      }
-      counts.set(bucket, count.usage);
-    }
-    this.#bucket = '';
-    this.#tookMs = clock.monotonicMs() - monotonicMs;
-    this.#state = {
-      cycle: before.cycle + 1,
-      finishedMs: clock.now(),
-      deepMs: deepMs + hours * DEEP_STEP_MS,
-      deepStep: (before.deepStep + plan.deepCount) % DEEP_STEPS,
-      doubtMs,
-    };
-    await this.#save(counts);
-    // What the scanner wrote itself is no change; beside other servers it shows in the drives' space.
-    this.#seenChanges = this.#isAlone() ? mark : await this.#changeMark();
-  }
-
-  /** Until when nothing expires, as the clock went far ahead; undefined where it can be relied on. */
-  #doubt({ finishedMs, doubtMs = 0 }: ScanState): number | undefined {
-    const { clock, log } = this.options;
+  #newCycle(): RunningCycle {
+    const { clock, random, log } = this.options;
+    const before = this.#state;
     const nowMs = clock.now();
-    // MinIO tells of its last walk by the count that it left.
-    const lastMs = finishedMs || (this.#usage.lastUpdateMs ?? 0);
-    if (lastMs > 0 && nowMs - lastMs > AHEAD_MAX_MS) {
-      const until = new Date(nowMs + DOUBT_MS).toISOString();
-      log.warn(
-        `the clock is ${Math.round((nowMs - lastMs) / DOUBT_MS)} days ahead of the last scan cycle: lifecycle ` +
-          `expiration is paused until ${until}. Correct the clock if it is wrong`,
-      );
-      return nowMs + DOUBT_MS;
-    }
-    return doubtMs > nowMs && doubtMs - nowMs <= DOUBT_MS ? doubtMs : undefined;
-  }
-
-  async #walk(
-    set: ErasureSet,
-    volume: string,
-    prefix: string,
-    plan: CyclePlan,
-    visitors: readonly Visitor[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    this.#bucket = volume;
-    const check = new DriveCheck(this.options, set, plan);
-    const look = async (key: SetKey): Promise<readonly HealItem[] | undefined> => {
-      const scan = check.turnOf(key);
-      if (scan === undefined) return undefined;
-      this.#checked++;
-      return check.look(volume, key, scan, signal);
+    const deepMs = before.deepMs === 0 ? nowMs : before.deepMs;
+    const hours = Math.max(0, Math.floor((nowMs - deepMs) / DEEP_STEP_MS));
+    // After MinIO, the time of the last cycle is that of the usage count.
+    const lastMs = before.finishedMs || (this.#usage.lastUpdateMs ?? 0);
+    return {
+      run: random.uuid(),
+      startedMs: nowMs,
+      plan: { cycle: before.cycle, firstDeep: before.deepStep, deepCount: Math.min(hours, DEEP_STEPS) },
+      deepMs: deepMs + hours * DEEP_STEP_MS,
+      doubtMs: clockDoubt(lastMs, before.doubtMs, nowMs, log),
+      layout: this.#layout,
     };
-    const progress: Visitor = { visit: () => void this.#scanned++ };
-    await walkKeys({ set, volume, prefix, look, visitors: [progress, check, ...visitors], signal }, this.options);
   }
 
-  async #load(): Promise<ScanState> {
-    const { objects } = this.options;
-    const usage = await outcomeOf(objects.read(USAGE_PATH).then(decodeUsageJson));
+  /** @param isAlone this node runs every task, and stores the cycle only once a checkpoint is worth keeping */
+  #groupOf(cycle: RunningCycle, isAlone: boolean): ScanGroup {
+    const { options } = this;
+    const isWorthStoring = async (): Promise<boolean> => {
+      if (this.#state.running?.run !== cycle.run && this.#activity.scanned < CHECKPOINT_KEYS_MIN) return false;
+      await this.#store(cycle);
+      return true;
+    };
+    return new TaskGroup(options, {
+      name: SCANNER_JOB,
+      run: cycle.run,
+      attempt: 0,
+      sets: allSets(options.deployment).map((set) => ({ poolIndex: set.poolIndex, setIndex: set.setIndex, set })),
+      throttle: options.throttle,
+      isAlone,
+      beforeSave: isAlone ? isWorthStoring : undefined,
+      isCurrent: async () => isAlone || this.#isStored(cycle),
+      work: (task) => new SetScan(options, task, cycle, this.#activity).run(),
+      onEnded: () => {
+        this.#woken.abort();
+        if (!isAlone) void options.announce();
+      },
+    });
+  }
+
+  /** Runs this node's tasks. Returns all records when every task has ended, undefined if the cycle was superseded. */
+  async #takePart(
+    cycle: RunningCycle,
+    group: ScanGroup,
+    signal: AbortSignal,
+    isCurrent: () => Promise<boolean>,
+  ): Promise<ScanRecords | undefined> {
+    if (this.#startedMs !== cycle.startedMs) this.#activity = { bucket: '', scanned: 0, checked: 0 };
+    this.#current = { cycle, group };
+    this.#startedMs = cycle.startedMs;
+    const wake = (): void => {
+      void group.stop();
+      this.#woken.abort();
+    };
+    signal.addEventListener('abort', wake);
+    try {
+      do {
+        if (signal.aborted) throw new StorageError('aborted', 'The scan was stopped');
+        this.#woken = new AbortController();
+        const records = await group.round();
+        if (records !== undefined) return records;
+        await sleep(this.options.schedule, TASK_POLL_MS, this.#woken.signal).catch(() => undefined);
+      } while (await isCurrent());
+      return undefined;
+    } finally {
+      signal.removeEventListener('abort', wake);
+      await group.stop();
+    }
+  }
+
+  /** Stores the usage count and the end of the cycle. A task that failed leaves the previous count in place. */
+  async #publish(cycle: RunningCycle, records: ScanRecords): Promise<JobStatus> {
+    const { clock, log, listBuckets } = this.options;
+    const nowMs = clock.now();
+    const before = this.#state;
+    const last = this.#statusOf(cycle, records, nowMs);
+    if (last.error !== '') {
+      log.warn('the scanner stopped and will restart later', { reason: last.error });
+      await this.#writeState({ ...before, running: undefined, last });
+      return last;
+    }
+    const counts = records.flatMap(({ record }) => record.state ?? []);
+    await this.#writeUsage(usageOf(await listBuckets(), counts));
+    await this.#writeState({
+      cycle: before.cycle + 1,
+      finishedMs: nowMs,
+      deepMs: cycle.deepMs,
+      deepStep: (cycle.plan.firstDeep + cycle.plan.deepCount) % DEEP_STEPS,
+      doubtMs: clockDoubt(cycle.startedMs, undefined, nowMs, log) ?? cycle.doubtMs,
+      last,
+      history: [...(before.history ?? []), nowMs].slice(-HISTORY_MAX),
+    });
+    return last;
+  }
+
+  #statusOf({ plan, startedMs }: RunningCycle, records: ScanRecords, endedMs?: number): JobStatus {
+    const header = {
+      id: SCANNER_JOB,
+      kind: SCANNER_JOB,
+      description: `scan cycle ${plan.cycle + 1}`,
+      startedMs,
+      endedMs,
+      total: totalOf(this.#usage),
+    };
+    return jobStatus(header, records, this.options.clock.now());
+  }
+
+  async #isStored({ run }: RunningCycle): Promise<boolean> {
+    return (await this.#readState()).running?.run === run;
+  }
+
+  async #store(cycle: RunningCycle): Promise<void> {
+    if (this.#state.running?.run !== cycle.run) await this.#writeState({ ...this.#state, running: cycle });
+  }
+
+  async #load(): Promise<void> {
+    // The usage is written first, so in this order it is never older than the state.
+    const state = await this.#readState();
+    const usage = await outcomeOf(this.options.objects.read(USAGE_PATH).then(decodeUsageJson));
     if (usage.ok) this.#usage = usage.value;
     else if (!isStorageError(usage.error, 'object-not-found', 'metadata-corrupt')) throw usage.error;
-    const state = await outcomeOf(objects.read(STATE_PATH));
-    if (!state.ok) {
-      if (isStorageError(state.error, 'object-not-found')) return NOTHING_SCANNED;
-      throw state.error;
-    }
-    return JSON.parse(Buffer.from(state.value).toString()) as ScanState;
+    this.#state = state;
   }
 
-  async #save(buckets: ReadonlyMap<string, BucketUsage>): Promise<void> {
-    const { objects, clock } = this.options;
-    const isNew = JSON.stringify([...buckets].map(flat)) !== JSON.stringify([...this.#usage.buckets].map(flat));
-    this.#usage = { lastUpdateMs: clock.now(), buckets };
-    // A count that did not change is not written again: idle drives stay idle.
-    if (isNew) await objects.write(USAGE_PATH, encodeUsageJson({ lastUpdateMs: clock.now(), buckets }));
-    await objects.write(STATE_PATH, Buffer.from(JSON.stringify(this.#state)));
+  async #readState(): Promise<ScanState> {
+    const stored = await outcomeOf(this.options.objects.read(STATE_PATH));
+    if (stored.ok) return JSON.parse(Buffer.from(stored.value).toString()) as ScanState;
+    if (isStorageError(stored.error, 'object-not-found')) return NOTHING_SCANNED;
+    throw stored.error;
+  }
+
+  async #writeState(state: ScanState): Promise<void> {
+    await this.#lock?.check();
+    await this.options.objects.write(STATE_PATH, Buffer.from(JSON.stringify(state)));
+    this.#state = state;
+  }
+
+  async #writeUsage(buckets: ReadonlyMap<string, BucketUsage>): Promise<void> {
+    const usage = { lastUpdateMs: this.options.clock.now(), buckets };
+    const encode = (counts: typeof buckets): Uint8Array => encodeUsageJson({ lastUpdateMs: 0, buckets: counts });
+    const isSame = Buffer.compare(encode(buckets), encode(this.#usage.buckets)) === 0;
+    this.#usage = usage;
+    if (!isSame) await this.options.objects.write(USAGE_PATH, encodeUsageJson(usage));
   }
 }
 
-function flat([name, { size, objects, versions, deleteMarkers }]: readonly [string, BucketUsage]): unknown {
-  return [name, size, objects, versions, deleteMarkers];
+/** All versions and delete markers, and their bytes, as last counted. */
+export function totalOf({ buckets }: DataUsage): Amount {
+  let objects = 0;
+  let bytes = 0;
+  for (const usage of buckets.values()) {
+    objects += usage.versions + usage.deleteMarkers;
+    bytes += usage.size;
+  }
+  return { objects, bytes };
 }

@@ -37,8 +37,6 @@ export function healingOf(life: Life): StoreHealing {
     schedule: hurry,
     objects,
     activity: new Activity(life.context.clock),
-    hooksOf: () => Promise.resolve([]),
-    expiryOf: () => Promise.resolve(undefined),
   });
 }
 

@@ -1,0 +1,28 @@
+/** Detects whether anything may have changed since the last scan cycle, without walking. */
+import { allSets, type Deployment } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import { outcomeOf } from '../outcomes.js';
+
+export function isSingleNode(deployment: Deployment): boolean {
+  return allSets(deployment).every(({ drives }) => drives.every((drive) => drive?.isLocal !== false));
+}
+
+/**
+ * A value that differs after a change. Writes through other nodes show in the drives' free space, and manual changes
+ * in the modification times of bucket directories.
+ * @param changes the number of changes that this node has made
+ */
+export async function changeMark(deployment: Deployment, changes: () => number): Promise<string> {
+  const drives = allSets(deployment).flatMap((set) =>
+    set.drives.filter((drive): drive is Drive => drive?.state === 'online'),
+  );
+  const states = drives.map((drive) => drive.endpoint).join();
+  const volumes = await Promise.all(drives.map((drive) => outcomeOf(drive.listVolumes())));
+  const folders = volumes
+    .map((list) => (list.ok ? Math.max(0, ...list.value.map(({ modifiedMs = 0 }) => modifiedMs)) : ''))
+    .join();
+  if (isSingleNode(deployment)) return `${changes()} ${states} ${folders}`;
+  const infos = await Promise.all(drives.map((drive) => outcomeOf(drive.info())));
+  const space = infos.map((info) => (info.ok ? `${info.value.freeBytes}/${info.value.freeInodes}` : '')).join();
+  return `${states} ${folders} ${space}`;
+}
