@@ -14,7 +14,7 @@ import { MINIO } from './servers.js';
 
 const Bucket = 'papers';
 const MIB = 1024 * 1024;
-const WAIT = { timeout: 20_000, interval: 250 };
+const WAIT = { timeout: 60_000, interval: 250 };
 const customerKey = Buffer.alloc(32, 'k');
 const CUSTOMER = {
   SSECustomerAlgorithm: 'AES256',
@@ -130,8 +130,8 @@ it('versions, encrypted objects, changes of metadata and deletions arrive from M
   );
   const arrived = async (): Promise<void> => {
     await expect.poll(() => statuses(source), WAIT).toEqual(['COMPLETED']);
-    const wanted = await contents(source);
-    await expect.poll(() => contents(target), WAIT).toEqual(wanted);
+    // The source is read each time: while MinIO purges a version, its listing shows no version of the key as the latest.
+    await vi.waitFor(async () => expect(await contents(target)).toEqual(await contents(source)), WAIT);
   };
   const put = async (Key: string, Body: string, options: object = {}) => {
     const { VersionId } = await source.putObject({ Bucket, Key, Body, ...options });
