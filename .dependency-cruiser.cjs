@@ -41,8 +41,9 @@ const layers = {
   admin: [...belowApis, 's3'],
   web: [...belowApis, 's3', 'admin'],
   server: [...belowApis, 's3', 'admin', 'web', 'operations', 'tiers'],
-  view: [...base, 'hash', 'client', 'operations', 'offline'],
+  view: [...base, 'hash', 'client', 'operations', 'offline', 'doctor'],
   tui: [...base, 'hash', 'client', 'operations', 'view'],
+  doctor: [...base, 'zip', 'config', 'format', 'content', 'iam', 'client', 'operations', 'server', 'offline'],
   offline: [...belowApis, 'client', 'operations'],
 };
 
@@ -83,7 +84,7 @@ module.exports = {
       comment: 'every command loads view, which must not pull in the engine',
       severity: 'error',
       from: { path: '^src/view/' },
-      to: { path: '^src/offline/', dependencyTypesNot: ['type-only'] },
+      to: { path: '^src/(offline|doctor)/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'pages-take-pure-modules',

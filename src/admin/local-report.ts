@@ -40,6 +40,7 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     processReport(),
     facts.workers(),
     soon(healing.journal()),
+    soon(healing.unreadable.refresh()),
   ]);
   const hasJournal = journal !== undefined && journal !== 'late';
   const ids = new Set(drives.map(({ id }) => id));
@@ -64,6 +65,7 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     background: healing.background(),
     scanner: healing.scanner(),
     journal: hasJournal ? journal : [],
+    unreadable: healing.unreadable.list(),
     peerTraffic: facts.peerTraffic?.() ?? { receivedBytes: 0, sentBytes: 0 },
   };
 }

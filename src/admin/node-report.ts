@@ -14,6 +14,7 @@ import type {
   HealTarget,
   JournalStatus,
   ScannerStatus,
+  UnreadableObject,
 } from '../store/index.js';
 
 export interface DriveSpace {
@@ -126,6 +127,8 @@ export interface NodeReport {
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
   readonly journal: readonly JournalStatus[];
+  /** Absent where the node did not answer. */
+  readonly unreadable?: readonly UnreadableObject[];
   /** Bytes exchanged with other nodes. */
   readonly peerTraffic: { readonly receivedBytes: number; readonly sentBytes: number };
 }

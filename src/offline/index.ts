@@ -4,6 +4,7 @@
  */
 export { convertDrives, type ConvertReport } from './convert/index.js';
 export { rootCredential } from './convert/iam.js';
+export { openSource, type OpenedSource } from './convert/open-drives.js';
 export { contentKeysFrom } from './content/keys.js';
 export type { ConvertListener } from './convert/run.js';
 export { localCluster } from './inspect/local-cluster.js';

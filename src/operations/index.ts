@@ -54,6 +54,7 @@ export { saveArchive } from './cluster/archive-file.js';
 export {
   accessOf,
   accessRules,
+  anonymousGrants,
   getBucketPolicy,
   putBucketPolicy,
   SETTABLE_ACCESS,

@@ -3,5 +3,5 @@
  * shutdown order, and nothing about objects.
  */
 export { runServer } from './process/run-server.js';
-export { withFiles, wordsOf } from './settings/index.js';
+export { givenVariables, withFiles, wordsOf } from './settings/index.js';
 export { startServer, type RunningServer, type StartServerOptions } from './start-server.js';

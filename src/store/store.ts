@@ -14,6 +14,7 @@ import { RecentlyChecked } from './buckets/recently-checked.js';
 import { withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
+import { reportingUnreadable } from './heal/unreadable-objects.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
 import { partsAfter } from './multipart/resume.js';
@@ -113,6 +114,8 @@ export function createStore(options: StoreOptions): Store {
     await options.onExpired?.({ bucket, key, asked: wanted.versionId, result });
     return result;
   };
+  const reading = <Args extends readonly unknown[], Result>(read: (...args: Args) => Promise<Result>) =>
+    activity.reading(reportingUnreadable(context, read));
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
@@ -158,8 +161,8 @@ export function createStore(options: StoreOptions): Store {
     }),
 
     put: activity.changing(admission.put),
-    stat: activity.reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
-    open: activity.reading((bucket, key, open) => openObject(context, bucket, key, open)),
+    stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
+    open: reading((bucket, key, open) => openObject(context, bucket, key, open)),
     updateMetadata: activity.changing((bucket, key, version, change) =>
       updateMetadata(context, bucket, key, version, (current) => keepingLock(current, change(current))),
     ),
@@ -174,11 +177,11 @@ export function createStore(options: StoreOptions): Store {
     }),
     delete: activity.changing(admission.delete),
 
-    async list(bucket, list) {
+    list: reportingUnreadable(context, async (bucket, list) => {
       const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
       return listObjects(deployment, bucket, { ...list, mayHoldDeleteMarkers });
-    },
-    listVersions: activity.reading((bucket, list) => listObjectVersions(deployment, bucket, list)),
+    }),
+    listVersions: reading((bucket, list) => listObjectVersions(deployment, bucket, list)),
 
     createUpload: admission.createUpload,
     uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,

@@ -7,6 +7,7 @@ export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
 export { infoText } from './admin/admin-info.js';
 /** Renderers that need packages which most commands do without. */
 export const loadClusterView = () => import('./admin/cluster-status.js');
+export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadTraceView = () => import('./admin/trace.js');
 export { drivesSentence, formatPercent, usageSentence, verdict } from './admin/cluster-words.js';

@@ -36,6 +36,7 @@ describe('the report of a node', () => {
       workers: () => Promise.resolve([]),
       healing: {
         journal,
+        unreadable: { list: () => [], refresh: () => Promise.resolve() },
         troubles: () => [],
         driveHeals: () => [],
         background: () => undefined,

@@ -141,6 +141,7 @@ function server(room: AdminContext, request: AdminRequest, report: NodeReport, r
       scanner: report.scanner,
       background: report.background,
       journal: report.journal,
+      ...((report.unreadable ?? []).length > 0 && { unreadable: report.unreadable }),
     },
   };
 }

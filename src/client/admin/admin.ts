@@ -90,6 +90,7 @@ interface CallOptions {
 
 /** Bit of the admin API's metrics that asks for the scanner's. */
 const SCANNER_METRICS = 1;
+const OS_METRICS = 4;
 /** Polls are repeated anyway: one that fails is not tried again behind its caller's back. */
 const ONE_ATTEMPT = 1;
 
@@ -175,6 +176,26 @@ export class Admin {
     >)
       return answer.aggregated?.scanner;
     return undefined;
+  }
+
+  /** The time on each node of a MinIO cluster, in milliseconds. mts reports clock offsets with its info instead. */
+  async nodeTimes(signal?: AbortSignal): Promise<Map<string, number>> {
+    const query = { types: String(OS_METRICS), n: '1', interval: '1s', 'by-host': 'true' };
+    for await (const metrics of this.#stream('metrics', query, signal)) {
+      const { by_host: hosts = {} } = metrics as { by_host?: Record<string, { os?: { collected: string } }> };
+      return new Map(Object.entries(hosts).flatMap(([host, { os }]) => (os ? [[host, Date.parse(os.collected)]] : [])));
+    }
+    return new Map();
+  }
+
+  /** The command lines of a MinIO cluster's processes. Throws if it reports none. */
+  async commandLines(signal?: AbortSignal): Promise<string[]> {
+    for await (const health of this.#stream('healthinfo', { sysprocess: 'true', deadline: '10s' }, signal)) {
+      const processes = (health as { sys?: { procinfo?: { cmd_line?: string }[] } }).sys?.procinfo ?? [];
+      // The first report has only the node that was asked.
+      if (processes.length > 0) return processes.map((one) => one.cmd_line ?? '');
+    }
+    throw new Error('the server does not report its command line');
   }
 
   /** Metrics in Prometheus' text format. */

@@ -33,6 +33,9 @@ export interface WireDrive {
   readonly rootDisk?: boolean;
   readonly healing?: boolean;
   readonly scanning?: boolean;
+  /** The device of its file system. */
+  readonly major?: number;
+  readonly minor?: number;
   readonly totalspace?: number;
   readonly usedspace?: number;
   readonly availspace?: number;
@@ -76,6 +79,13 @@ export interface WireScannerMetrics {
   readonly life_time_ops?: Readonly<Record<string, number>>;
 }
 
+/** Damaged on more drives than parity covers. */
+export interface UnreadableObject {
+  readonly bucket: string;
+  readonly key: string;
+  readonly reason: string;
+}
+
 export interface WireServer {
   readonly state: string;
   readonly endpoint: string;
@@ -86,7 +96,10 @@ export interface WireServer {
   readonly drives?: readonly WireDrive[];
   readonly poolNumber?: number;
   readonly poolNumbers?: readonly number[];
+  /** Secrets are redacted. */
+  readonly minio_env_vars?: Readonly<Record<string, string>>;
   readonly mts?: {
+    readonly unreadable?: readonly UnreadableObject[];
     readonly time?: string;
     readonly clockOffset?: number;
     readonly roundTrip?: number;

@@ -30,6 +30,8 @@ interface OpenedStore<T> {
 
 export interface OpenedSource extends OpenedStore<SourceStore> {
   readonly system: SystemFiles;
+  /** False for an FS drive. */
+  readonly isErasureCoded: boolean;
 }
 
 interface OpenedDrives extends OpenedStore<Store> {
@@ -46,12 +48,14 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
     return {
       store: new FsStore(resolve(only)),
       close: () => Promise.resolve(),
+      isErasureCoded: false,
       system: plainFiles(join(resolve(only), SYSTEM_VOLUME)),
     };
   const opened = await openDrives(paths, true, log, await setSizeOf(paths));
   const { store } = opened;
   return {
     ...opened,
+    isErasureCoded: true,
     system: systemObjects(store),
     store: {
       listBuckets: () => store.listBuckets(),

@@ -35,9 +35,9 @@ const READ = ['s3:GetObject'];
 const WRITE = ['s3:AbortMultipartUpload', 's3:DeleteObject', 's3:ListMultipartUploadParts', 's3:PutObject'];
 
 /** The document; undefined where the bucket has none. */
-export async function getBucketPolicy(s3: S3, bucket: string): Promise<BucketPolicy | undefined> {
+export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSignal): Promise<BucketPolicy | undefined> {
   try {
-    const { body } = await s3.request({ method: 'GET', bucket, query: { policy: '' } });
+    const { body } = await s3.request({ method: 'GET', bucket, query: { policy: '' }, signal });
     return JSON.parse(await readText(body)) as BucketPolicy;
   } catch (error) {
     if (isS3Error(error, 'NoSuchBucketPolicy')) return undefined;
@@ -87,6 +87,15 @@ export function accessRules(
       const key = path.slice(bucket.length + 1).replace(/\*$/, '');
       return { resource: path, access: accessOf(policy, bucket, key) };
     });
+}
+
+/** The statements that allow anything to anonymous clients. One with `NotAction` counts as allowing every action. */
+export function anonymousGrants(
+  policy: BucketPolicy | undefined,
+): { readonly actions: readonly string[]; readonly isConditional: boolean }[] {
+  return statementsIn(policy)
+    .filter(isForEverybody)
+    .map((statement) => ({ actions: listOf(statement.Action ?? '*'), isConditional: !isUnconditional(statement) }));
 }
 
 /** The policy with this access for everybody to the keys that begin with `prefix`; undefined when nothing is left of it. */

@@ -6,6 +6,7 @@ import type {
   BackgroundHeal,
   ServerInfo,
   StorageInfo,
+  UnreadableObject,
   WireDrive,
   WireHealInfo,
   WireServer,
@@ -97,6 +98,8 @@ export interface NodeView {
   readonly uptimeMs: number;
   /** Its clock minus that of the node that was asked; undefined where nobody measured. */
   readonly clockOffsetMs: number | undefined;
+  /** The offset is what `reason` reports. */
+  readonly isClockSkewed?: true;
   readonly drivesOnline: number;
   readonly drivesTotal: number;
   /** From 1, as people count. */
@@ -120,6 +123,8 @@ export interface ClusterState {
   readonly rawUsedBytes: number;
   /** About the configuration; they do not affect `health`. Absent where there are none. */
   readonly warnings?: readonly string[];
+  /** Those that the server has come across, at most 100 per node. Absent where there are none. */
+  readonly unreadable?: readonly UnreadableObject[];
 }
 
 export interface ClusterInfo {
@@ -151,6 +156,9 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       }),
     ),
   );
+  const unreadable = new Map(
+    servers.flatMap(({ mts }) => mts?.unreadable ?? []).map((object) => [`${object.bucket}/${object.key}`, object]),
+  );
   const isCounted = info.objects?.error === undefined;
   return summarize({
     deploymentId: info.deploymentID ?? '',
@@ -165,22 +173,20 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
     objects: isCounted ? info.objects?.count : undefined,
     usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
     ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
+    ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
   });
 }
 
 /** The cluster from its parts: what is counted over all of them. */
 export function summarize(
-  parts: Pick<
-    ClusterState,
-    'deploymentId' | 'nodes' | 'sets' | 'strays' | 'parity' | 'buckets' | 'objects' | 'usedByObjectsBytes' | 'warnings'
-  >,
+  parts: Omit<ClusterState, 'drivesOnline' | 'drivesOffline' | 'health' | 'rawTotalBytes' | 'rawUsedBytes'>,
 ): ClusterState {
   const slots = parts.sets.flatMap(({ drives }) => drives);
   const drivesOnline = slots.filter(isOnline).length;
   const hasNodeInTrouble = parts.nodes.some(({ state, reason }) => state !== 'online' || reason !== '');
   const order: readonly SetHealth[] = ['healthy', 'degraded', 'no-writes', 'no-reads'];
   const worst = Math.max(
-    hasNodeInTrouble || parts.strays.length > 0 ? 1 : 0,
+    hasNodeInTrouble || parts.strays.length > 0 || parts.unreadable !== undefined ? 1 : 0,
     ...parts.sets.map(({ health }) => order.indexOf(health)),
   );
   return {
@@ -437,6 +443,8 @@ function healingOf(info: WireHealInfo | undefined, nowMs: number): DriveHealing 
 
 /** Nodes of a cluster answer within a millisecond or two. One that takes this long at best makes every request wait. */
 const SLOW_NODE_MS = 100;
+/** Object lock, lifecycle rules and temporary credentials depend on the clocks. */
+const SKEWED_CLOCK_MS = 60_000;
 
 function nodeView(server: WireServer, drives: readonly DriveView[]): NodeView {
   const roundTripMs = (server.mts?.roundTrip ?? 0) / 1e6;
@@ -445,14 +453,21 @@ function nodeView(server: WireServer, drives: readonly DriveView[]): NodeView {
       ? ''
       : `${Math.round(roundTripMs)} ms round trip from the queried node: check the network between the nodes and ` +
         'the load on both';
+  const clockOffsetMs = server.mts?.clockOffset === undefined ? undefined : server.mts.clockOffset / 1e6;
+  const skewMs = Math.abs(clockOffsetMs ?? 0);
+  const skew =
+    skewMs < SKEWED_CLOCK_MS
+      ? undefined
+      : `its clock differs from the queried node's by ${Math.round(skewMs / 1000)} s: enable NTP on both`;
   const own = drives.filter(({ node }) => node === server.endpoint);
   return {
     endpoint: server.endpoint,
     state: server.state === 'online' || server.state === 'initializing' ? server.state : 'offline',
-    reason: server.mts?.reason ?? slowness,
+    reason: server.mts?.reason ?? skew ?? slowness,
     version: server.version ?? '',
     uptimeMs: (server.uptime ?? 0) * 1000,
-    clockOffsetMs: server.mts?.clockOffset === undefined ? undefined : server.mts.clockOffset / 1e6,
+    clockOffsetMs,
+    ...(skew !== undefined && server.mts?.reason === undefined && { isClockSkewed: true }),
     drivesOnline: own.filter(isOnline).length,
     drivesTotal: own.length,
     pools: server.poolNumbers ?? (server.poolNumber === undefined ? [] : [server.poolNumber]),

@@ -27,16 +27,25 @@ interface Given {
   readonly name: string;
   readonly value: string;
   readonly known: KnownSetting | undefined;
+  /** The value asks for what mts does anyway. */
+  readonly isFulfilled: boolean;
+}
+
+/** The variables that an operator has set for MinIO, each with its treatment. */
+export function givenVariables(environment: Environment): Given[] {
+  return Object.entries(environment).flatMap(([name, text = '']): Given[] => {
+    const value = text.trim();
+    if (!/^_?MINIO_/i.test(name) || value === '' || OF_ORCHESTRATOR.test(name)) return [];
+    const known = knownSetting(name);
+    return [{ name, value, known, isFulfilled: isFulfilled(known, value) }];
+  });
 }
 
 /** @param changes false where nothing on the drives can be changed. Throws a UsageError that names all that is refused. */
 export function judgeSettings(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
-  const given = Object.entries(environment).flatMap(([name, value = '']): Given[] => {
-    if (!/^_?MINIO_/i.test(name) || value.trim() === '' || OF_ORCHESTRATOR.test(name)) return [];
-    return [{ name, value: value.trim(), known: knownSetting(name) }];
-  });
+  const given = givenVariables(environment);
   for (const { name, value } of given) refuseAskedValue(name, value);
-  const wanted = given.filter(({ known, value }) => !isFulfilled(known, value));
+  const wanted = given.filter((one) => !one.isFulfilled);
   refuse(wanted.filter(({ known }) => known?.treatment === 'refused' && (changes || known.isAboutChanges !== true)));
   const mistyped = wanted.flatMap(({ name, known }) => {
     const meant = known?.name === name ? undefined : closest(name.toUpperCase(), EXACT_NAMES);

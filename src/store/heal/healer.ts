@@ -19,11 +19,13 @@ import type { HealSubject } from './survey.js';
 import { isListingCache } from './system-prefixes.js';
 import { healWholeDrive } from './tracker-file.js';
 import type { HealItem, HealOptions } from './types.js';
+import type { UnreadableObjects } from './unreadable-objects.js';
 
 export interface HealerOptions {
   readonly context: StoreContext;
   readonly quarantine: DriveQuarantine;
   readonly troubles: DriveProblems;
+  readonly unreadable: UnreadableObjects;
 }
 
 export class Healer {
@@ -106,6 +108,7 @@ export class Healer {
     const { context, troubles } = this.options;
     const items = await healObject({ ...place, context, onLostBucket: this.#onLostBucket }, options);
     if (!options.isDryRun) troubles.learn(place.set, `${place.volume}/${place.path}`, items);
+    this.options.unreadable.learn(place, options.scan, items);
     return items;
   }
 }

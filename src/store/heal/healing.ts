@@ -31,6 +31,7 @@ import type {
   JournalStatus,
   ScannerStatus,
 } from './types.js';
+import { UnreadableObjects } from './unreadable-objects.js';
 
 /** This node among the others. */
 export interface JobCluster {
@@ -72,6 +73,7 @@ const SCAN_SLICE_KEYS = 200;
 
 export class StoreHealing implements Healing {
   readonly quarantine: DriveQuarantine;
+  readonly unreadable: UnreadableObjects;
   /** Heals what operations noticed. */
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
@@ -102,7 +104,8 @@ export class StoreHealing implements Healing {
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);
     const troubles = (this.#troubles = new DriveProblems(log));
-    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, troubles }));
+    const unreadable = (this.unreadable = new UnreadableObjects(context));
+    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, troubles, unreadable }));
     this.#requested = new RequestedHeals(healer, deployment, listBuckets);
     const noticed = (this.noticed = new BackgroundHeals({
       notices,

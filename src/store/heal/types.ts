@@ -94,6 +94,13 @@ export interface HealFailure {
   readonly reason: string;
 }
 
+/** An object that clients cannot read although all drives are online. */
+export interface UnreadableObject {
+  readonly bucket: string;
+  readonly key: string;
+  readonly reason: string;
+}
+
 /** The heal of a whole drive, as its tracker has it; also of finished ones until the drive leaves. */
 export interface DriveHealStatus {
   readonly endpoint: string;
@@ -231,6 +238,8 @@ export interface Healing {
   /** What drives miss, as far as the drives of this server know. */
   journal(): Promise<JournalStatus[]>;
   readonly quarantine: Quarantine;
+  /** Objects damaged beyond parity that requests or the scanner have come across. `refresh` checks them again. */
+  readonly unreadable: { list(): UnreadableObject[]; refresh(): Promise<void> };
   /** Begins the background's work, after `recover`. */
   start(): void;
   /** Stops it and waits for what is under way. */

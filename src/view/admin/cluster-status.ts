@@ -1,5 +1,6 @@
 /** `cluster status`: a cluster as text for a terminal of some width, and as an object. */
 import stringWidth from 'string-width';
+import { sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
 import { drivesSentence, formatPercent, usageSentence, verdict } from './cluster-words.js';
 import { formatCallTime, formatRemaining, formatRoughDuration, plural } from '../output/short-time.js';
@@ -20,6 +21,7 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
         .map((line) => paint.bad(line))
         .join('\n'),
     ),
+    ...(state.unreadable === undefined ? [] : [unreadableLines(state.unreadable, paint).join('\n')]),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
     ...state.sets.map((set) => setLines(set, width, paint).join('\n')),
     ...(state.strays.length === 0 ? [] : [['Unassigned drives', ...driveLines(state.strays, width, paint)].join('\n')]),
@@ -32,6 +34,13 @@ function headLines(state: ClusterState, paint: Palette): string[] {
     `${healthPaint(state.health, paint)(drivesSentence(state))}${state.parity > 0 ? `, EC:${state.parity}` : ''}`,
     verdict(state),
     ...(usage === '' ? [] : [usage]),
+  ];
+}
+
+function unreadableLines(objects: NonNullable<ClusterState['unreadable']>, paint: Palette): string[] {
+  return [
+    paint.bad(`${plural(objects.length, 'object')} cannot be read; \`mts doctor\` shows what to do:`),
+    ...objects.map(({ bucket, key }) => `  ${sanitize(`${bucket}/${key}`)}`),
   ];
 }
 

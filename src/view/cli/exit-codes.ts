@@ -25,6 +25,6 @@ export const CLUSTER_EXIT = {
 } as const;
 
 export const CLUSTER_EXIT_HELP =
-  'Exit status: 0 healthy, 1 degraded (a drive or node is missing, healing or faulty, or has missed writes), 2 ' +
+  'Exit status: 0 healthy, 1 degraded (a drive or node is missing, healing or faulty, or has missed writes; clocks differ; an object is unreadable), 2 ' +
   'below write quorum, 3 below read quorum, 4 status unknown (unknown alias, server unreachable, access denied ' +
   'or invalid usage), 130 interrupted.';

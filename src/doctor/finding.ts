@@ -1,0 +1,58 @@
+/** What the checks report. */
+
+/** The names are stable: scripts match them and `--ignore` takes them. */
+export const CHECKS = [
+  'nodes',
+  'versions',
+  'clock',
+  'certificate',
+  'credentials',
+  'public-buckets',
+  'quorum',
+  'drives',
+  'space',
+  'inodes',
+  'shared-disk',
+  'node-loss',
+  'unreadable-objects',
+  'jobs',
+  'queues',
+  'kms',
+  'configuration',
+] as const;
+
+export type Check = (typeof CHECKS)[number];
+
+/** `critical`: data is unavailable, exposed or about to be. `unknown`: the check could not run. */
+export type Severity = 'critical' | 'warning' | 'unknown';
+
+export interface Finding {
+  readonly check: Check;
+  readonly severity: Severity;
+  /** The node, drive, bucket or job. */
+  readonly subject: string;
+  readonly problem: string;
+  /** What to do, as a sentence. */
+  readonly advice: string;
+  /** A shell command that fixes the problem, or leads to its cause if no command can. */
+  readonly command: string;
+}
+
+/** A template for shell commands that quotes its values, which come from servers and users. */
+export function shell(texts: TemplateStringsArray, ...values: readonly string[]): string {
+  const quote = (value: string): string =>
+    /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+  return String.raw({ raw: texts }, ...values.map(quote));
+}
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return groups;
+}

@@ -1,0 +1,13 @@
+/**
+ * doctor: read-only checks of a deployment. `examine` finds problems of a running mts or MinIO cluster, and the
+ * migration check lists the features that a MinIO uses. It prints nothing.
+ */
+export { CHECKS, type Check, type Finding, type Severity } from './finding.js';
+export type { FeatureUse, Support } from './migration/assess.js';
+export const loadExamine = () => import('./examine.js');
+/** Loads the server's tables and the storage engine. */
+export const loadMigration = async () => ({
+  ...(await import('./migration/assess.js')),
+  ...(await import('./migration/from-drives.js')),
+  ...(await import('./migration/from-server.js')),
+});

@@ -1,0 +1,172 @@
+/** Compares an inventory with the tables by which the server itself applies, ignores and rejects settings. */
+import {
+  isInUse,
+  nameOf,
+  settingNamed,
+  subsystemNamed,
+  type Environment,
+  type StoredSettings,
+} from '../../config/index.js';
+import { parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
+import { givenVariables } from '../../server/index.js';
+import { groupBy, messageOf } from '../finding.js';
+import type { BucketInventory, Inventory } from './inventory.js';
+
+/**
+ * `ignored`: has no effect, and clients notice nothing. `unsupported`: the feature stops working. `blocking`: mts does
+ * not start or serve its users. `unknown`: could not be read.
+ */
+export const SUPPORT = ['blocking', 'unsupported', 'unknown', 'ignored', 'supported'] as const;
+export type Support = (typeof SUPPORT)[number];
+
+export interface FeatureUse {
+  readonly support: Support;
+  readonly feature: string;
+  /** The buckets, targets, policies or settings concerned. Never their values, which may be secret. */
+  readonly usedBy: readonly string[];
+  /** The consequence and what to do; empty if supported. */
+  readonly note: string;
+}
+
+const use = (support: Support, feature: string, usedBy: readonly string[] = [], note = ''): FeatureUse => ({
+  support,
+  feature,
+  usedBy,
+  note,
+});
+
+/** Most severe first. */
+export function assess(inventory: Inventory): FeatureUse[] {
+  const { environment, commandLine, settings, buckets, tiers, policies, users = 0, groups = 0 } = inventory;
+  const uses = [
+    backendUse(inventory),
+    ...flagUses(`${commandLine ?? ''} ${environment?.['MINIO_OPTS'] ?? ''}`),
+    ...variableUses(environment ?? {}),
+    ...settingUses(settings ?? {}),
+    ...bucketUses(buckets ?? []),
+    ...[...(tiers ?? [])].map(([name, type]) => tierUse(name, type)),
+    ...[...(policies ?? [])].map(([name, document]) => policyUse('IAM policy', name, document)),
+    ...(users > 0 ? [use('supported', `IAM users (${users})`)] : []),
+    ...(groups > 0 ? [use('supported', `IAM groups (${groups})`)] : []),
+    ...(inventory.hasSiteReplication === true ? [use('supported', 'site replication')] : []),
+    ...inventory.gaps.map(({ feature, reason }) => use('unknown', feature, [], reason)),
+  ];
+  const merged = groupBy(uses, ({ support, feature, note }) => JSON.stringify([support, feature, note]));
+  return [...merged.values()]
+    .flatMap((same) => same.slice(0, 1).map((first) => ({ ...first, usedBy: same.flatMap(({ usedBy }) => usedBy) })))
+    .sort((a, b) => SUPPORT.indexOf(a.support) - SUPPORT.indexOf(b.support));
+}
+
+function backendUse({ backend }: Inventory): FeatureUse {
+  switch (backend) {
+    case 'erasure':
+      return use('supported', 'erasure-coded drives');
+    case 'fs':
+      return use('unsupported', 'FS drive', [], 'it is served read-only: migrate it with `mts convert`');
+    case 'gateway':
+      return use('blocking', 'gateway mode', [], 'mts has no gateway: copy the objects with `mts mirror`');
+  }
+}
+
+function flagUses(commandLine: string): FeatureUse[] {
+  const notes = {
+    ftp: 'mts has no FTP server: remove the flag and move its clients to S3',
+    sftp: 'mts has no SFTP server: remove the flag and move its clients to S3',
+    config: 'YAML configuration files are not supported: pass the drives as arguments',
+    interface: 'binding to an interface is not supported: pass one of its addresses with --address',
+  };
+  return Object.entries(notes)
+    .filter(([flag]) => new RegExp(`(^|[\\s"'])--?${flag}([=\\s]|$)`).test(commandLine))
+    .map(([flag, note]) => use('blocking', 'server flag', [`--${flag}`], note));
+}
+
+function variableUses(environment: Environment): FeatureUse[] {
+  const feature = 'environment variable';
+  return givenVariables(environment).map(({ name, known, isFulfilled }) => {
+    if (known === undefined) return use('ignored', feature, [name], 'it is not a known setting');
+    if (isFulfilled || known.treatment === 'honoured') return use('supported', feature, [name]);
+    if (known.treatment === 'refused')
+      return use('blocking', feature, [name], `${known.meaning}: ${known.remedy ?? 'unset it'}`);
+    return use(known.treatment === 'not served' ? 'unsupported' : 'ignored', feature, [name], known.meaning);
+  });
+}
+
+/** While these are stored, only the root user is served. */
+const AUTHORIZATION_PLUGINS = ['policy_plugin', 'policy_opa'];
+
+function settingUses(stored: StoredSettings): FeatureUse[] {
+  const feature = 'stored setting';
+  return Object.entries(stored).flatMap(([name, targets]) =>
+    Object.entries(targets ?? {}).flatMap(([target, values]) => {
+      const subsystem = subsystemNamed(name);
+      const set = (values ?? []).filter(({ key, value }) => value !== '' && key !== 'comment');
+      if (subsystem === undefined)
+        return set.length === 0 ? [] : [use('ignored', feature, [name], 'it is not a known setting')];
+      if (!isInUse(stored, subsystem, target)) return [];
+      const place = nameOf({ subsystem, target });
+      const changed = set.filter(({ key, value }) => value !== settingNamed(subsystem, key)?.default);
+      if (changed.length === 0) return [];
+      if (subsystem.missing !== undefined) {
+        const isFeature = subsystem.settings.some(({ isRequired }) => isRequired === true);
+        const support = AUTHORIZATION_PLUGINS.includes(name) ? 'blocking' : isFeature ? 'unsupported' : 'ignored';
+        return [use(support, feature, [place], subsystem.missing)];
+      }
+      return changed.map(({ key }) => {
+        const setting = settingNamed(subsystem, key);
+        return setting === undefined || setting.isIdle === true
+          ? use('ignored', feature, [`${place} ${key}`], 'it is stored for MinIO only')
+          : use('supported', feature, [`${place} ${key}`]);
+      });
+    }),
+  );
+}
+
+/** A feature is in use if its document matches. Servers also store documents that enable nothing. */
+const BUCKET_FEATURES: readonly (readonly [feature: string, document: string, pattern: RegExp])[] = [
+  ['versioning', 'VersioningConfigXML', /<Status>/],
+  ['object lock', 'ObjectLockConfigXML', /Enabled</],
+  ['default encryption', 'EncryptionConfigXML', /<Rule\b/],
+  ['lifecycle expiration', 'LifecycleConfigXML', /Expiration>|<AbortIncompleteMultipartUpload>/],
+  ['lifecycle transitions', 'LifecycleConfigXML', /Transition>/],
+  ['bucket notifications', 'NotificationConfigXML', /<Event>/],
+  ['bucket replication', 'ReplicationConfigXML', /<Rule\b/],
+  ['bucket quota', 'QuotaConfigJSON', /"(quota|size)":\s*[1-9]/],
+  ['bucket tags', 'TaggingConfigXML', /<Tag>/],
+  ['CORS', 'CorsConfigXML', /<CORSRule\b/],
+];
+
+function bucketUses(buckets: readonly BucketInventory[]): FeatureUse[] {
+  return buckets.flatMap(({ name, documents }) => {
+    const policy = documents.get('PolicyConfigJSON') ?? '';
+    return [
+      ...BUCKET_FEATURES.filter(([, document, pattern]) => pattern.test(documents.get(document) ?? '')).map(
+        ([feature]) => use('supported', feature, [name]),
+      ),
+      ...(policy === '' ? [] : [policyUse('bucket policy', name, policy, name)]),
+    ];
+  });
+}
+
+function tierUse(name: string, type: string): FeatureUse {
+  if (type === 's3' || type === 'minio') return use('supported', 'S3 tier', [name]);
+  const note = 'objects on it cannot be read: copy them back to the drives with MinIO first';
+  return use('unsupported', `${type} tier`, [name], note);
+}
+
+/** Stored policies are parsed more leniently than new ones. @param stored JSON text or its value */
+function policyUse(feature: string, name: string, stored: unknown, bucket?: string): FeatureUse {
+  let document: unknown;
+  try {
+    document = typeof stored === 'string' ? JSON.parse(stored) : stored;
+    if (bucket === undefined) parsePolicy(document);
+    else parseBucketPolicy(document, bucket);
+  } catch (error) {
+    return use('unsupported', feature, [name], `it grants nothing until it is corrected: ${messageOf(error)}`);
+  }
+  try {
+    validatePolicy(document, bucket);
+    return use('supported', feature, [name]);
+  } catch (error) {
+    return use('supported', feature, [name], `it is applied, but cannot be saved again unchanged: ${messageOf(error)}`);
+  }
+}

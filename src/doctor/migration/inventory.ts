@@ -1,0 +1,45 @@
+/** What a deployment uses, whether read from a running server or from its drives. */
+import type { Environment, StoredSettings } from '../../config/index.js';
+import { messageOf } from '../finding.js';
+
+export interface BucketInventory {
+  readonly name: string;
+  /** By their names in `.metadata.bin`. */
+  readonly documents: ReadonlyMap<string, string>;
+}
+
+/** A part that could not be read is undefined, and has an entry in `gaps`. */
+export interface Inventory {
+  readonly backend: 'erasure' | 'fs' | 'gateway';
+  readonly environment: Environment | undefined;
+  /** The server's arguments. */
+  readonly commandLine: string | undefined;
+  readonly settings: StoredSettings | undefined;
+  readonly buckets: readonly BucketInventory[] | undefined;
+  /** Type by name, in lower case: `s3`, `minio`, `azure`, `gcs`. */
+  readonly tiers: ReadonlyMap<string, string> | undefined;
+  readonly policies: ReadonlyMap<string, unknown> | undefined;
+  readonly users: number | undefined;
+  readonly groups: number | undefined;
+  readonly hasSiteReplication: boolean | undefined;
+  readonly gaps: readonly Gap[];
+}
+
+export interface Gap {
+  readonly feature: string;
+  readonly reason: string;
+}
+
+/** Collects what could not be read, so that it is never reported as unused. */
+export class Gaps {
+  readonly all: Gap[] = [];
+
+  async read<T>(feature: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      this.all.push({ feature, reason: messageOf(error) });
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,62 @@
+/** `mts doctor` against a real MinIO, and `--migration` against it and its drives. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { runMts } from '../../test/commands/mts.js';
+import { doctor, featureRows, mtsOn } from '../doctor/run-doctor.js';
+import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { MINIO } from './servers.js';
+
+it('diagnoses MinIO and lists the features that it uses', async () => {
+  using folder = temporaryFolder('doctor');
+  const root = folder.toString();
+  const drives = join(root, 'drive{1...4}');
+  const environment = {
+    MINIO_CI_CD: '1',
+    MINIO_LOG_DIR: root,
+    MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_idle: 'a-secret-token',
+  };
+  const flags = ['--ftp', `address=127.0.0.1:${await freePort()}`];
+  await using minio = await ServerProcess.start([drives], environment, { program: MINIO, flags });
+  await minio.mts('mb', '--with-lock', 'srv/locked');
+  await minio.mts('mb', 'srv/open');
+  await minio.mts('anonymous', 'set', 'download', 'srv/open');
+  await minio.mts('ilm', 'rule', 'add', '--expire-days', '3', 'srv/open');
+  await minio.mts('admin', 'user', 'add', 'srv', 'reader', 'reader-secret');
+  await minio.mts('admin', 'config', 'set', 'srv', 'compression', 'enable=on');
+  await minio.mts('admin', 'config', 'set', 'srv', 'subnet', 'proxy=http://127.0.0.1:1');
+  const statement = { Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::open/*'] };
+  writeFileSync(join(root, 'policy.json'), JSON.stringify({ Version: '2012-10-17', Statement: [statement] }));
+  await minio.mts('admin', 'policy', 'create', 'srv', 'readers', join(root, 'policy.json'));
+
+  expect(await doctor(minio, ['--ignore', 'space,inodes'])).toMatchObject({
+    code: 1,
+    summary: ['warning public-buckets', 'warning shared-disk'],
+  });
+
+  const stored = [
+    'supported erasure-coded drives',
+    'supported versioning: locked',
+    'supported object lock: locked',
+    'supported bucket policy: open',
+    'supported lifecycle expiration: open',
+    'supported stored setting: compression enable',
+    'ignored stored setting: subnet',
+    'supported IAM policy: readers',
+    'supported IAM users (1)',
+  ];
+  const running = await mtsOn(minio, ['doctor', '--migration', '--json', 'srv']);
+  expect(featureRows(running)).toEqual(expect.arrayContaining(stored));
+  expect(featureRows(running).filter((row) => !/^(supported|ignored)/.test(row))).toEqual([
+    'blocking server flag: --ftp',
+    'unsupported environment variable: MINIO_LOG_DIR',
+  ]);
+  expect(running.code).toBe(2);
+  expect(running.stdout).not.toContain('a-secret-token');
+
+  const onDrives = await runMts(['doctor', '--migration', '--json', drives], {});
+  expect(featureRows(onDrives)).toEqual(expect.arrayContaining([...stored, 'unknown environment variables']));
+  expect(onDrives.code).toBe(3);
+  const mistyped = await runMts(['doctor', '--migration', join(root, 'missing')], {});
+  expect([mistyped.code, mistyped.stdout]).toEqual([3, '']);
+});
