@@ -78,7 +78,12 @@ export default defineConfig({
         : [
             {
               extends: true as const,
-              test: { name: 'beside-minio', include: [besideMinio], sequence: { groupOrder: 3 } },
+              test: {
+                name: 'beside-minio',
+                include: [besideMinio],
+                maxWorkers: maxWorkers - 1,
+                sequence: { groupOrder: 3 },
+              },
             },
           ]),
     ],
