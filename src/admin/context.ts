@@ -10,6 +10,7 @@ import type { Jobs } from '../jobs/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
+import type { ClusterTiers } from '../tiers/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
@@ -50,6 +51,7 @@ export interface AdminContext {
   readonly replication: Replication;
   readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
+  readonly tiers: ClusterTiers;
   readonly jobs: Jobs;
   readonly authority: Authority;
   /** What is known of users, groups, policies and access keys, and how it changes. */

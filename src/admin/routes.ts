@@ -55,6 +55,7 @@ import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
 import { service } from './calls/service.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
+import { addTier, editTier, listTiers, recallTier, removeTier, tierStats, verifyTier } from './calls/tiers.js';
 import { traffic } from './calls/traffic.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
 import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './calls/users.js';
@@ -263,6 +264,12 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['ImportBucketMetadata'],
     call: importBuckets,
   },
+  { method: 'PUT', path: 'tier', name: 'AddTier', needs: ['SetTier'], call: addTier },
+  { method: 'GET', path: 'tier', name: 'ListTier', needs: ['ListTier'], call: listTiers },
+  { method: 'POST', path: 'tier/', name: 'EditTier', needs: ['SetTier'], call: editTier },
+  { method: 'GET', path: 'tier/', name: 'VerifyTier', needs: ['ListTier'], call: verifyTier },
+  { method: 'DELETE', path: 'tier/', name: 'RemoveTier', needs: ['SetTier'], call: removeTier },
+  { method: 'GET', path: 'tier-stats', name: 'TierStats', needs: ['ListTier'], call: tierStats },
   { method: 'GET', path: 'get-bucket-quota', name: 'GetBucketQuota', needs: ['GetBucketQuota'], call: getBucketQuota },
   { method: 'PUT', path: 'set-bucket-quota', name: 'SetBucketQuota', needs: ['SetBucketQuota'], call: setBucketQuota },
   {
@@ -292,6 +299,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   // What MinIO has no call for.
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
+  { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
   { method: 'GET', path: 'mts/quarantine', name: 'ListQuarantine', needs: ['Heal'], call: listQuarantine },
   {
     method: 'POST',

@@ -38,6 +38,7 @@ const OBJECT_ERROR_CODES = [
   'delete-marker',
   'object-on-tier',
   'tier-away',
+  'tier-data-lost',
   'upload-not-found',
   'part-invalid',
   'part-order-invalid',

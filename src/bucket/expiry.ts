@@ -5,7 +5,7 @@ import type { LifecycleFilter, LifecycleRule } from './lifecycle.js';
 import type { BucketSettings } from './settings.js';
 
 /** How long a day of the rules lasts. Trials of rules have shorter ones. */
-const DAY_MS = 24 * 3_600_000;
+export const DAY_MS = 24 * 3_600_000;
 
 export interface DatedVersion {
   readonly modTimeMs: number;
@@ -152,12 +152,12 @@ function planOfOlder(
 const LAST_MS = 8.64e15;
 
 /** The midnight in UTC that ends the last of these whole days; without days the time itself. */
-function midnightAfter(ms: number, days: number, dayMs: number): number {
+export function midnightAfter(ms: number, days: number, dayMs: number): number {
   if (days === 0 || days === Infinity) return days === 0 ? ms : days;
   return Math.min(Math.floor(ms / dayMs + days + 1) * dayMs, LAST_MS);
 }
 
-function fits({ tags, sizeAbove, sizeBelow }: LifecycleFilter, version: DatedVersion): boolean {
+export function fits({ tags, sizeAbove, sizeBelow }: LifecycleFilter, version: DatedVersion): boolean {
   // A delete marker has no size.
   if (!version.isDeleteMarker) {
     if (sizeAbove !== undefined && sizeAbove > 0 && version.size <= sizeAbove) return false;

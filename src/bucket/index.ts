@@ -4,7 +4,17 @@
  */
 export { defaultEncryption, encryptionDocument, parseEncryption, type DefaultEncryption } from './encryption.js';
 export { bucketCors, corsDocument, corsRuleFor, parseCors, type CorsRule } from './cors.js';
-export { datedVersion, dueNow, expiries, expiryRules, uploadDueMs, type DatedVersion, type Expiry } from './expiry.js';
+export {
+  datedVersion,
+  DAY_MS,
+  dueNow,
+  expiries,
+  expiryRules,
+  midnightAfter,
+  uploadDueMs,
+  type DatedVersion,
+  type Expiry,
+} from './expiry.js';
 export { lifecycleDocument, storedLifecycle, type Lifecycle, type LifecycleRule } from './lifecycle.js';
 export { checkLifecycle } from './lifecycle-check.js';
 export { lifecycleFromJson, lifecycleJson } from './lifecycle-json.js';
@@ -93,3 +103,5 @@ export {
   versioningDocument,
   type Versioning,
 } from './versioning.js';
+export { parseRestoreDays } from './restore-request.js';
+export { dueTier, tiersOfRule, transitionRules, transitionsAtOnce } from './transition.js';

@@ -30,7 +30,7 @@ const documentSchema = defineSchema((v) =>
   v.fields(
     {
       Rules: v.nullish(v.array(ruleSchema(v))),
-      // The AWS CLI prints it with the rules. It concerns only transitions, which this server does not perform.
+      // The AWS CLI prints it with the rules. As with MinIO, transitions have no default minimum size.
       TransitionDefaultMinimumObjectSize: v.nullish(v.oneOf(['varies_by_storage_class', 'all_storage_classes_128K'])),
     },
     ANY_CASE,

@@ -12,11 +12,6 @@ export interface UnsupportedRule {
 
 export const UNSUPPORTED_RULES: readonly UnsupportedRule[] = [
   {
-    document: 'LifecycleConfigXML',
-    asks: /<(\w+:)?(NoncurrentVersion)?Transition\b/,
-    meaning: 'lifecycle transitions: objects are not moved to a tier',
-  },
-  {
     document: 'ReplicationConfigXML',
     asks: /<(\w+:)?Rule\b/,
     meaning: 'replication: changes are not replicated; resync them with MinIO (mc replicate resync)',

@@ -23,3 +23,6 @@ export type * from './identities/index.js';
 /** Server configuration. */
 export const loadConfiguration = () => import('./configuration/index.js');
 export type * from './configuration/index.js';
+/** Remote tiers. */
+export const loadTiers = () => import('./tiers/index.js');
+export type { TierCalls } from './tiers/index.js';

@@ -53,12 +53,19 @@ export {
 export { decodePartMeta, encodePartMeta, type PartMeta } from './part-meta.js';
 export { decodePoolBin, encodePoolBin, isDecommissioning, type PoolState } from './pool-bin.js';
 export { decodeUploadsJson, type OldUpload } from './uploads-json.js';
-export { decodeUsageJson, encodeUsageJson, sizeRange, versionRange, type BucketUsage } from './usage-json.js';
+export {
+  decodeUsageJson,
+  encodeUsageJson,
+  sizeRange,
+  versionRange,
+  type BucketUsage,
+  type TierUsage,
+} from './usage-json.js';
 export { isUuid, uuidBytes, uuidText, versionIdBytes, versionIdText } from './uuid.js';
 export { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from './site-replication.js';
 export { msToNs, nsToMs, nsToRfc3339, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
 export * from './model.js';
-export { parseTierConfig, type Tier } from './tier-config.js';
+export { encodeTierConfig, parseTierConfig, type Tier, type TierPlace } from './tier-config.js';
 export { decodeXlJson, type XlJson } from './xl-json.js';
 export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './xl-meta/brief.js';
 export { decodeVersion } from './xl-meta/decode-record.js';
@@ -87,6 +94,7 @@ export {
   withoutTier,
   type PlaceOnTier,
 } from './xl-meta/tiered.js';
+export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';
 export * from './xl-meta/types.js';
 export { SpliceableMeta } from './xl-meta/splice.js';
 export { insertVersion, isHidden, latestVersion, removeVersion } from './xl-meta/versions.js';

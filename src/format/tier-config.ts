@@ -1,41 +1,80 @@
 /**
- * `.minio.sys/config/tier-config.bin`: u16 LE 1, u16 LE 1 or 2, then a msgpack map whose member `Tiers` has each tier by its name: `Type` is a
- * number, and the member that is called as the type says where it is. The others are nil.
+ * `.minio.sys/config/tier-config.bin`: u16 LE 1, u16 LE 1 or 2, then a msgpack map whose member `Tiers` has each tier
+ * by name. `Type` is a number, and the member named after the type has the tier's settings. The others are nil.
  */
 import { corrupt } from './corrupt.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';
+import { MsgpackWriter } from './msgpack/writer.js';
 
-const HEAD_BYTES = 4;
+const HEAD = Uint8Array.of(1, 0, 2, 0);
 /** By their numbers. */
 const TYPES = ['', 'S3', 'Azure', 'GCS', 'MinIO'] as const;
-const PLACE_MEMBERS = ['Endpoint', 'Bucket', 'Prefix', 'Region', 'AccessKey', 'SecretKey'] as const;
+const COMMON_MEMBERS = ['Endpoint', 'AccessKey', 'SecretKey', 'Bucket', 'Prefix', 'Region'] as const;
+const PLACE_MEMBERS = [...COMMON_MEMBERS, 'StorageClass'] as const;
 
-/** What is not said is empty. */
+/** A setting that is not set is empty. */
 export type TierPlace = Readonly<Record<(typeof PLACE_MEMBERS)[number], string>>;
 
-/** A server that MinIO moves data of objects to. */
+/** A remote server that holds the data of transitioned objects. */
 export interface Tier {
-  /** Empty for one that this format did not have. */
+  /** Empty for an unknown type. */
   readonly type: (typeof TYPES)[number];
   readonly place: TierPlace;
+  /** The stored form, with the settings that `place` lacks. It is written back unchanged. */
+  readonly encoded?: Uint8Array;
 }
 
-/** By their names. Throws metadata-corrupt. */
+/** By name. Throws metadata-corrupt. */
 export function parseTierConfig(bytes: Uint8Array): ReadonlyMap<string, Tier> {
   const [format, formatHigh, version, versionHigh] = bytes;
   if (format !== 1 || formatHigh !== 0 || (version !== 1 && version !== 2) || versionHigh !== 0)
     throw corrupt('tier-config.bin does not begin with format 1, version 1 or 2');
   const tiers = new Map<string, Tier>();
-  const reader = new MsgpackReader(bytes, HEAD_BYTES);
+  const reader = new MsgpackReader(bytes, HEAD.length);
   eachMember(reader, (member) => {
     if (member !== 'Tiers') return false;
     eachMember(reader, (name) => {
-      tiers.set(name, readTier(reader));
+      const start = reader.offset;
+      tiers.set(name, { ...readTier(reader), encoded: bytes.subarray(start, reader.offset) });
       return true;
     });
     return true;
   });
   return tiers;
+}
+
+export function encodeTierConfig(tiers: ReadonlyMap<string, Tier>): Uint8Array {
+  const writer = new MsgpackWriter();
+  writer.raw(HEAD);
+  writer.mapLength(1);
+  writer.text('Tiers');
+  writer.mapLength(tiers.size);
+  for (const [name, tier] of tiers) {
+    writer.text(name);
+    if (tier.encoded === undefined) writeTier(writer, name, tier);
+    else writer.raw(tier.encoded);
+  }
+  return writer.toBytes();
+}
+
+function writeTier(writer: MsgpackWriter, name: string, { type, place }: Tier): void {
+  const sections = TYPES.slice(1);
+  writer.mapLength(3 + sections.length);
+  for (const text of ['Version', 'v1', 'Name', name, 'Type']) writer.text(text);
+  writer.int(TYPES.indexOf(type));
+  for (const section of sections) {
+    writer.text(section);
+    if (section !== type) {
+      writer.nil();
+      continue;
+    }
+    const members = type === 'S3' ? PLACE_MEMBERS : COMMON_MEMBERS;
+    writer.mapLength(members.length);
+    for (const member of members) {
+      writer.text(member);
+      writer.text(place[member]);
+    }
+  }
 }
 
 function readTier(reader: MsgpackReader): Tier {
@@ -51,7 +90,15 @@ function readTier(reader: MsgpackReader): Tier {
   return { type, place: places.get(type) ?? NOWHERE };
 }
 
-const NOWHERE: TierPlace = { Endpoint: '', Bucket: '', Prefix: '', Region: '', AccessKey: '', SecretKey: '' };
+const NOWHERE: TierPlace = {
+  Endpoint: '',
+  AccessKey: '',
+  SecretKey: '',
+  Bucket: '',
+  Prefix: '',
+  Region: '',
+  StorageClass: '',
+};
 
 function readPlace(reader: MsgpackReader): TierPlace {
   const place = { ...NOWHERE };

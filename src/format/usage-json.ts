@@ -1,8 +1,16 @@
 /**
  * `.minio.sys/buckets/.usage.json`: how much the buckets hold, as it was counted last. JSON in the shape of the admin API's data usage
- * reply; RELEASE.2025-10-15 reads and writes it. Members that are not known here (tiers, replication) are left out.
+ * reply; RELEASE.2025-10-15 reads and writes it. Members that are not known here are left out.
+ * `mtsTiers` in a bucket's entry is mts's own, and MinIO ignores it.
  */
 import { corrupt } from './corrupt.js';
+
+export interface TierUsage {
+  readonly size: number;
+  readonly versions: number;
+  /** Keys whose newest version that is not a delete marker is on the tier. */
+  readonly objects: number;
+}
 
 export interface BucketUsage {
   /** Bytes of all versions. */
@@ -16,6 +24,8 @@ export interface BucketUsage {
   readonly sizeHistogram: ReadonlyMap<string, number>;
   /** Range name (`SINGLE_VERSION`) -> keys with that many versions. */
   readonly versionHistogram: ReadonlyMap<string, number>;
+  /** By tier, the part of these totals that was transitioned. Absent if there is none. */
+  readonly tiers?: ReadonlyMap<string, TierUsage>;
 }
 
 export interface UsageJson {
@@ -88,6 +98,7 @@ function encodeBucket({
   deleteMarkers,
   sizeHistogram,
   versionHistogram,
+  tiers,
 }: BucketUsage): object {
   const sizes = SIZES.map(([name]) => [name, sizeHistogram.get(name) ?? 0] as const);
   const oldSum = sizes.slice(1, 5).reduce((total, [, count]) => total + count, 0);
@@ -106,6 +117,7 @@ function encodeBucket({
     objectsVersionsHistogram: Object.fromEntries(COUNTS.map(([name]) => [name, versionHistogram.get(name) ?? 0])),
     versionsCount: versions,
     deleteMarkersCount: deleteMarkers,
+    ...(tiers && { mtsTiers: Object.fromEntries(tiers) }),
   };
 }
 
@@ -121,7 +133,12 @@ export function decodeUsageJson(bytes: Uint8Array): UsageJson {
 }
 
 function decodeBucket(bucket: Readonly<Record<string, unknown>>): BucketUsage {
+  const tiers = Object.entries(objectOf(bucket['mtsTiers'])).map(([name, value]): [string, TierUsage] => {
+    const { size, versions, objects } = objectOf(value);
+    return [name, { size: numberOf(size), versions: numberOf(versions), objects: numberOf(objects) }];
+  });
   return {
+    ...(tiers.length > 0 && { tiers: new Map(tiers) }),
     size: numberOf(bucket['size']),
     objects: numberOf(bucket['objectsCount']),
     versions: numberOf(bucket['versionsCount']),

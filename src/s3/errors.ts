@@ -153,6 +153,7 @@ export const S3_ERRORS = {
     status: 403,
     message: "The difference between the request time and the server's time is too large.",
   },
+  RestoreAlreadyInProgress: { status: 409, message: 'Object restore is already in progress.' },
   ServerSideEncryptionConfigurationNotFoundError: {
     status: 404,
     message: 'The server side encryption configuration was not found',
@@ -265,6 +266,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'delete-marker': 'NoSuchKey',
   'object-on-tier': 'InvalidObjectState',
   'tier-away': 'ServiceUnavailable',
+  'tier-data-lost': 'ServiceUnavailable',
   'upload-not-found': 'NoSuchUpload',
   'part-invalid': 'InvalidPart',
   'part-order-invalid': 'InvalidPartOrder',

@@ -82,6 +82,7 @@ const table = [
     operation: 'AbortMultipartUpload',
     actions: ['AbortMultipartUpload'],
   },
+  { level: 'object', method: 'POST', query: ['restore'], operation: 'RestoreObject', actions: ['RestoreObject'] },
   { level: 'object', method: 'GET', query: ['acl'], operation: 'GetObjectAcl', actions: ['GetBucketPolicy'] },
   { level: 'object', method: 'PUT', query: ['acl'], operation: 'PutObjectAcl', actions: ['PutBucketPolicy'] },
   { level: 'object', method: 'GET', query: ['tagging'], operation: 'GetObjectTagging', actions: ['GetObjectTagging'] },

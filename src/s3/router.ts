@@ -24,7 +24,7 @@ export function route(method: string, target: RequestTarget, headers: IncomingHt
     return row.operation;
   }
   if (candidates.length > 0 || method === 'POST') {
-    // A select, a restore: known to S3, not to this server.
+    // Known to S3, not to this server.
     throw new S3Error('NotImplemented');
   }
   throw new S3Error('MethodNotAllowed');

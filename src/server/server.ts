@@ -18,9 +18,10 @@ import {
 import type { Replication } from '../replication/index.js';
 import { Traffic } from '../s3/index.js';
 import { findFsDrive, type Store } from '../store/index.js';
+import type { RemoteTiers } from '../tiers/index.js';
 import { Closing } from './closing.js';
 import { openAdmin } from './endpoints/admin.js';
-import { openEventDispatcher, publishExpiration } from './endpoints/events.js';
+import { lifecycleListeners, openEventDispatcher } from './endpoints/events.js';
 import { openConsole, type ConsoleSettings } from './endpoints/console.js';
 import { RequestRouter } from './endpoints/request-router.js';
 import { openS3, type S3Settings } from './endpoints/s3.js';
@@ -193,7 +194,7 @@ async function openServices(
   /** Open before anything expires. */
   const later: { events?: EventDispatcher } = {};
   const dayMs = lifecycleDayMs(environment, log);
-  const { store, announceBucket } = await openSharedStore({
+  const { store, tiers, announceBucket } = await openSharedStore({
     ...tools,
     fsDrive,
     isReadOnly,
@@ -202,7 +203,7 @@ async function openServices(
     peers,
     workers,
     services,
-    onExpired: async (expired) => later.events && publishExpiration(later.events, expired),
+    ...lifecycleListeners(later, kms),
     lifecycleDayMs: dayMs,
     ...pacing({ ...tools, served, jobs: jobSpeed(environment), workers, peers }),
   });
@@ -240,6 +241,7 @@ async function openServices(
     cluster: peers && { peers: peers.all, service: peers.server },
     opened,
     store,
+    tiers,
     locker,
     ...identities,
     documents,
@@ -253,15 +255,14 @@ async function openServices(
   });
   services.defer(() => admin.close());
   const place = { endpoint, region, deploymentId: deployment.id };
-  const events = openEventDispatcher({ ...tools, ...place, targets, store, admin });
-  later.events = events;
+  const events = (later.events = openEventDispatcher({ ...tools, ...place, targets, store, admin }));
   const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
   const web = await letIn(front, { ...endpoints, replication, isReadOnly }, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
-    startJobs(store, services);
+    startJobs(store, services, tiers);
   }
   return {
     asked,
@@ -299,15 +300,17 @@ interface SharedStoreOptions extends Omit<
 /** The store of this process, in step with those of the others that serve the same drives. */
 async function openSharedStore({ opened, peers, workers, services, ...options }: SharedStoreOptions): Promise<{
   readonly store: Store;
+  readonly tiers: RemoteTiers;
   /** Resolves when all other processes that answer know that a bucket changed. */
   readonly announceBucket: (bucket: string) => Promise<void>;
 }> {
   const announceBucket = async (bucket: string): Promise<void> => {
     await Promise.all([peers?.tell('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
   };
+  const tiers = openTiers(() => store, { ...options, services });
   const store: Store = openStore({
     ...options,
-    tiers: openTiers(() => store, { ...options, services }),
+    tiers,
     deployment: opened.deployment,
     announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
     announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
@@ -324,7 +327,7 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
     store.forgetBucket(bucket);
     await workers?.forgetBucket(bucket);
   });
-  return { store, announceBucket };
+  return { store, tiers, announceBucket };
 }
 
 interface Doors extends Omit<

@@ -9,6 +9,7 @@
  *     transfer/   copies of a version with all of its metadata and its stored bytes
  *     heal/       healing of missing and corrupted shards
  *     scan/       the scanner and its visitors
+ *     tier/       transitions, restores and the deletion of remote data
  *     fs/         read-only access to drives without erasure coding
  *     salvage/    recovery from drives without a quorum
  *
@@ -34,3 +35,4 @@ export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';
+export type { TierEvent, TransitionCount } from './tier/types.js';

@@ -14,6 +14,8 @@ type Changes = Pick<
   | 'setLock'
   | 'updateReplica'
   | 'delete'
+  | 'requestRestore'
+  | 'tiering'
   | 'createUpload'
   | 'putPart'
   | 'completeUpload'
@@ -45,6 +47,14 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
     setLock: refuse,
     updateReplica: refuse,
     delete: refuse,
+    requestRestore: refuse,
+    tiering: {
+      start: () => undefined,
+      notify: () => undefined,
+      recall: refuse,
+      recentTransitions: () => [],
+      close: () => Promise.resolve(),
+    },
     createUpload: refuse,
     putPart: refuse,
     completeUpload: refuse,

@@ -30,6 +30,8 @@ import type { ScanHook } from './scan/hooks.js';
 import { openVisitors } from './scan/visitors.js';
 import { DEFAULT_SPEEDS } from './speeds.js';
 import { systemObjects } from './system-objects.js';
+import { StoreTiering } from './tier/tiering.js';
+import type { TierEvent, Tiering } from './tier/types.js';
 import { importVersion, type ImportOptions } from './transfer/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
@@ -61,6 +63,9 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
   readonly lifecycleDayMs?: number | undefined;
   /** Reads what is on a tier; nothing does where it is left out. */
   readonly tiers?: Tiers | undefined;
+  readonly onTierEvent?: ((event: TierEvent) => Promise<void>) | undefined;
+  /** In a request worker: passes tier work on to the node's process. */
+  readonly forwardTierWork?: Tiering['notify'];
 }
 
 export interface Expired {
@@ -82,6 +87,7 @@ export interface Store extends ObjectStore {
   rememberPools(): Promise<void>;
   readonly healing: Healing;
   readonly jobs: Jobs;
+  readonly tiering: Tiering;
   /** Lets a feature act on every key that the scanner visits on this node. */
   addScanHook(hook: ScanHook): void;
   /** Has what is known of a bucket read again: another server changed it. */
@@ -109,6 +115,7 @@ export function createStore(options: StoreOptions): Store {
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
   const quotas = new Quotas({ objects, clock });
   const admission = new Admission(context, settings, quotas);
+  const tiering = new StoreTiering({ ...options, context, settings, schedule, rescan: () => activity.change() });
   const expire: ObjectStore['delete'] = async (bucket, key, wanted) => {
     const result = await admission.delete(bucket, key, wanted);
     await options.onExpired?.({ bucket, key, asked: wanted.versionId, result });
@@ -123,9 +130,10 @@ export function createStore(options: StoreOptions): Store {
     { ...context, schedule, objects, node: cluster?.node ?? '', announce: async () => cluster?.announce('jobs') },
     new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs }),
   );
-  const expiryOf = expiryIn(context, settings, activity.working(expire));
+  const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
   const hooks: ScanHook[] = [
     (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail)),
+    tiering.scanHook,
   ];
   const healing = new StoreHealing({
     context,
@@ -152,15 +160,17 @@ export function createStore(options: StoreOptions): Store {
     async updateBucket(bucket, documents) {
       await buckets.check(bucket);
       await settings.update(bucket, documents);
+      if (documents.has('LifecycleConfigXML')) activity.change();
     },
     deleteBucket: activity.changing(async (bucket, remove) => {
       checked.forget(bucket);
       await buckets.remove(bucket, remove);
       quotas.bucketDeleted(bucket);
+      tiering.notify(bucket, '');
       checked.forget(bucket);
     }),
 
-    put: activity.changing(admission.put),
+    put: activity.changing(tiering.following('write', admission.put)),
     stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
     open: reading((bucket, key, open) => openObject(context, bucket, key, open)),
     updateMetadata: activity.changing((bucket, key, version, change) =>
@@ -175,7 +185,10 @@ export function createStore(options: StoreOptions): Store {
       if (retention !== undefined || legalHold !== undefined) requireLocks(bucket, await settings.read(bucket));
       return updateReplica(context, bucket, key, options, update);
     }),
-    delete: activity.changing(admission.delete),
+    delete: activity.changing(tiering.following('deletion', admission.delete)),
+    requestRestore: activity.changing(tiering.requestRestore),
+    configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
+    tiering,
 
     list: reportingUnreadable(context, async (bucket, list) => {
       const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
@@ -184,15 +197,9 @@ export function createStore(options: StoreOptions): Store {
     listVersions: reading((bucket, list) => listObjectVersions(deployment, bucket, list)),
 
     createUpload: admission.createUpload,
-    uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,
     putPart: activity.reading(admission.putPart),
-    async listParts(bucket, key, uploadId, page = { after: 0, limit: Infinity }) {
-      const upload = await findUpload(context, bucket, key, uploadId);
-      return { upload: upload.info, parts: await partsAfter(context, upload, page) };
-    },
-    listUploads: (bucket, list) => listUploads(context, bucket, list),
-    completeUpload: activity.changing(admission.completeUpload),
-    completedUpload: (bucket, key, uploadId) => completedUpload(context, bucket, key, uploadId),
+    ...uploadReads(context),
+    completeUpload: activity.changing(tiering.following('write', admission.completeUpload)),
     abortUpload: admission.abortUpload,
 
     rememberPools: () => rememberPools(context),
@@ -218,6 +225,20 @@ export function createStore(options: StoreOptions): Store {
     async idle() {
       for (const pool of deployment.pools) for (const set of pool.sets) await context.lanes.idle(set.drives);
     },
+  };
+}
+
+function uploadReads(
+  context: StoreContext,
+): Pick<Store, 'uploadInfo' | 'listParts' | 'listUploads' | 'completedUpload'> {
+  return {
+    uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,
+    async listParts(bucket, key, uploadId, page = { after: 0, limit: Infinity }) {
+      const upload = await findUpload(context, bucket, key, uploadId);
+      return { upload: upload.info, parts: await partsAfter(context, upload, page) };
+    },
+    listUploads: (bucket, list) => listUploads(context, bucket, list),
+    completedUpload: (bucket, key, uploadId) => completedUpload(context, bucket, key, uploadId),
   };
 }
 

@@ -86,10 +86,53 @@ export interface OpenOptions {
   readonly readsAll?: boolean;
 }
 
-/** The servers that MinIO moved data of objects to. */
+/** Held for writing while the tier configuration changes, and for reading while a transition commits. */
+export const TIER_CONFIG_LOCK = '.minio.sys/mts/tier-config';
+
+/** The remote servers that hold the data of transitioned objects. */
 export interface Tiers {
-  /** A range of what was on the drives. Throws object-on-tier where the tier cannot be read from here, and tier-away. */
+  /** A range of the stored bytes. Throws object-on-tier for a tier that cannot be used, tier-away and tier-data-lost. */
   read(place: PlaceOnTier, range: ByteRange, signal: AbortSignal | undefined): AsyncIterable<Uint8Array>;
+  /** The current tiers by name, each with the reason why it cannot be used, if there is one. */
+  configured(): Promise<ReadonlyMap<string, string | undefined>>;
+  /** Throws object-on-tier for a tier that cannot be used. */
+  target(name: string): Promise<TierTarget>;
+}
+
+export interface TierObject extends Omit<PlaceOnTier, 'tier'> {
+  /** The size of an upload that may be unfinished. */
+  readonly uploadSize?: number | undefined;
+}
+
+export interface TierUpload {
+  readonly object: string;
+  /** The key on the drives, kept as metadata of the remote object. */
+  readonly key: string;
+  readonly size: number;
+  readonly stream: AsyncIterable<Uint8Array>;
+}
+
+/** One tier. Its methods throw tier-away and aborted. */
+export interface TierTarget {
+  /** Resolves to the remote version ID, or an empty one, when the tier has verified and stored the bytes. */
+  write(upload: TierUpload, signal: AbortSignal): Promise<string>;
+  /** An object that does not exist counts as deleted. */
+  remove(object: TierObject, signal: AbortSignal): Promise<void>;
+  ping(signal: AbortSignal): Promise<void>;
+  /** False once the tier has been removed from the configuration. */
+  isConfigured(): Promise<boolean>;
+}
+
+export interface RestoreOptions {
+  readonly versionId?: string | undefined;
+  readonly days: number;
+  /** Called when the request is durable, before the copy begins. */
+  readonly onAccepted?: (info: ObjectInfo) => Promise<void> | undefined;
+}
+
+export interface RestoreResult {
+  /** The state before the request. `local`: not on a tier. With `local` and `ongoing`, nothing was changed. */
+  readonly before: 'local' | 'remote' | 'ongoing' | 'restored';
 }
 
 export interface OpenedObject {
@@ -239,6 +282,10 @@ export interface ObjectStore {
   updateReplica(bucket: string, key: string, options: ReplicaUpdateOptions, update: ReplicaUpdate): Promise<ObjectInfo>;
   /** A marker hides locked versions; to remove one throws object-locked. */
   delete(bucket: string, key: string, options: DeleteOptions): Promise<DeleteResult>;
+
+  /** Requests a temporary copy of a version that is on a tier. It is made in the background. Throws as `stat` does. */
+  requestRestore(bucket: string, key: string, options: RestoreOptions): Promise<RestoreResult>;
+  readonly configuredTiers: Tiers['configured'];
 
   list(bucket: string, options: ListOptions & ObjectSinks): Promise<ObjectListing>;
   listVersions(bucket: string, options: ListOptions & { readonly afterVersionId?: string }): Promise<VersionListing>;

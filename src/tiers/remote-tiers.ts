@@ -1,110 +1,139 @@
-/** The tiers of a deployment. Nothing of this is loaded or asked for before somebody wants an object that is on one. */
-import { StorageError, type Clock } from '../base/index.js';
-import type { S3 } from '../client/index.js';
-import { parseTierConfig, type PlaceOnTier, type Tier } from '../format/index.js';
-import type { ByteRange, Tiers } from '../store/index.js';
+/** The tiers of a deployment, as the store uses them. Nothing is loaded before the first use. */
+import { isStorageError, StorageError, type Clock } from '../base/index.js';
+import type { Kms } from '../content/index.js';
+import type { PlaceOnTier, Tier } from '../format/index.js';
+import type { ByteRange, Tiers, TierTarget } from '../store/index.js';
+import { readTierConfig, type ConfigStore } from './config-file.js';
+import type { TierBucket } from './tier-bucket.js';
 
 export interface TierOptions {
-  /** What MinIO keeps of its tiers, opened; undefined where there is nothing. */
-  readonly readConfig: () => Promise<Uint8Array | undefined>;
-  /** PEM, beside the usual ones: who stands behind the certificates of the others. */
+  /** The store that holds the configuration. It is opened after the tiers. */
+  readonly storeOf: () => ConfigStore;
+  readonly kms: Kms | undefined;
+  /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
   readonly clock: Clock;
 }
 
-/** Another server may change the keys of a tier. */
-const REREAD_MS = 60_000;
+/** Other processes change the configuration. It is also read again when a tier is unknown or rejects its keys. */
+const CACHE_MS = 60_000;
 
-interface OpenTier {
-  readonly s3: S3;
-  readonly place: Tier['place'];
+/** Why this server cannot use a tier that MinIO configured; undefined if it can. */
+export function unsupportedReason({ type, place }: Tier): string | undefined {
+  if (type !== 'S3' && type !== 'MinIO')
+    return `${type === 'GCS' ? 'Google Cloud' : type || 'unknown'} tiers are not supported, only S3-compatible ones`;
+  return place.AccessKey === '' ? 'tiers with an AWS role are not supported, only those with access keys' : undefined;
 }
 
 export class RemoteTiers implements Tiers {
   #known: { readonly atMs: number; readonly tiers: Promise<ReadonlyMap<string, Tier>> } | undefined;
-  readonly #open = new Map<string, OpenTier>();
+  readonly #open = new Map<string, TierBucket>();
 
-  constructor(private readonly options: TierOptions) {}
+  constructor(readonly options: TierOptions) {}
 
-  async *read(
-    { tier: name, object, versionId }: PlaceOnTier,
-    { start, length }: ByteRange,
-    signal: AbortSignal | undefined,
-  ): AsyncGenerator<Uint8Array, void> {
-    if (length === 0) return;
-    const { s3, place } = await this.#tier(name);
-    const prefix = place.Prefix.replace(/\/$/, '');
+  /** The configuration as it is on the drives now. */
+  current(): Promise<ReadonlyMap<string, Tier>> {
+    const tiers = readTierConfig(this.options.storeOf(), this.options.kms);
+    this.#known = { atMs: this.options.clock.monotonicMs(), tiers };
+    tiers.catch(() => (this.#known = undefined));
+    return tiers;
+  }
+
+  #cached(): Promise<ReadonlyMap<string, Tier>> {
+    const known = this.#known;
+    return known !== undefined && this.options.clock.monotonicMs() - known.atMs < CACHE_MS
+      ? known.tiers
+      : this.current();
+  }
+
+  async configured(): Promise<ReadonlyMap<string, string | undefined>> {
+    return new Map([...(await this.current())].map(([name, tier]) => [name, unsupportedReason(tier)]));
+  }
+
+  async *read(place: PlaceOnTier, range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
+    if (range.length === 0) return;
     let count = 0;
     try {
-      const { body } = await s3.get(place.Bucket, prefix === '' ? object : `${prefix}/${object}`, {
-        range: { first: start, last: start + length - 1 },
-        ...(versionId !== '' && { versionId }),
-        signal,
-      });
-      for await (const chunk of body as AsyncIterable<Uint8Array>) {
+      const body = await this.#withCurrentKeys(place.tier, (bucket) => bucket.read(place, range, signal));
+      for await (const chunk of body) {
         count += chunk.length;
+        if (count > range.length) break;
         yield chunk;
       }
+      if (count !== range.length) throw new Error(`it returned ${count} of ${range.length} bytes of ${place.object}`);
     } catch (error) {
-      if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
-      throw away(name, error);
+      throw failure(place.tier, error, signal);
     }
-    if (count !== length)
-      throw away(name, new Error(`${place.Endpoint} returned ${count} of ${length} bytes of ${object}`));
   }
 
-  async #tier(name: string): Promise<OpenTier> {
-    const tier = (await this.#tiers()).get(name);
+  async target(name: string): Promise<TierTarget> {
+    const tier = await this.#usable(name);
+    const bucket = await this.#bucket(name, tier);
+    const guarded = <T>(request: Promise<T>, signal: AbortSignal): Promise<T> =>
+      request.catch((error: unknown) => {
+        this.#known = undefined;
+        throw failure(name, error, signal);
+      });
+    return {
+      write: (upload, signal) => guarded(bucket.write(upload, signal), signal),
+      remove: (object, signal) => guarded(bucket.remove(object, signal), signal),
+      ping: async (signal) => void (await guarded(bucket.isEmpty(signal), signal)),
+      isConfigured: async () => {
+        const now = (await this.current()).get(name)?.place;
+        return (['Endpoint', 'Bucket', 'Prefix'] as const).every((member) => now?.[member] === tier.place[member]);
+      },
+    };
+  }
+
+  async #withCurrentKeys<T>(name: string, request: (bucket: TierBucket) => Promise<T>): Promise<T> {
+    const bucket = await this.#bucket(name, await this.#usable(name));
+    try {
+      return await request(bucket);
+    } catch (error) {
+      if ((error as { status?: number }).status !== 403) throw error;
+      this.#known = undefined;
+      const renewed = await this.#bucket(name, await this.#usable(name));
+      if (renewed === bucket) throw error;
+      return request(renewed);
+    }
+  }
+
+  async #usable(name: string): Promise<Tier> {
+    const cached = (await this.#cached()).get(name);
+    if (cached !== undefined && unsupportedReason(cached) === undefined) return cached;
+    const tier = (await this.current()).get(name);
     if (tier === undefined)
-      throw new StorageError(
-        'object-on-tier',
-        `The object's data is in tier ${name}, which is not configured on these drives`,
-      );
-    const { type, place } = tier;
-    if ((type !== 'S3' && type !== 'MinIO') || place.AccessKey === '')
-      throw new StorageError(
-        'object-on-tier',
-        `The object's data is in tier ${name}, which only MinIO can read: serve these drives with MinIO and ` +
-          'run "mc ilm restore" to restore it to the drives',
-      );
-    const identity = `${name} ${JSON.stringify(place)}`;
-    const known = this.#open.get(identity);
-    if (known !== undefined) return known;
-    const { S3 } = await import('../client/index.js');
-    const alias = {
-      name,
-      url: new URL(place.Endpoint).origin,
-      accessKey: place.AccessKey,
-      secretKey: place.SecretKey,
-      api: 's3v4',
-      path: 'auto',
-      source: 'tier-config.bin',
-    } as const;
-    const s3 = new S3(alias, { authorities: this.options.authorities });
-    if (place.Region !== '') s3.setRegion(place.Bucket, place.Region);
-    const open = { s3, place };
-    this.#open.set(identity, open);
-    return open;
+      throw new StorageError('object-on-tier', `The tier ${name} is not configured on these drives`);
+    const reason = unsupportedReason(tier);
+    if (reason === undefined) return tier;
+    throw new StorageError(
+      'object-on-tier',
+      `Only MinIO can use the tier ${name}: ${reason}. To read its objects, serve these drives with MinIO and run ` +
+        '"mc ilm restore"',
+    );
   }
 
-  #tiers(): Promise<ReadonlyMap<string, Tier>> {
-    const nowMs = this.options.clock.now();
-    if (this.#known === undefined || Math.abs(nowMs - this.#known.atMs) > REREAD_MS) {
-      const tiers = this.options
-        .readConfig()
-        .then((bytes) => (bytes === undefined ? new Map() : parseTierConfig(bytes)));
-      this.#known = { atMs: nowMs, tiers };
-      tiers.catch(() => (this.#known = undefined));
-    }
-    return this.#known.tiers;
+  async #bucket(name: string, tier: Tier): Promise<TierBucket> {
+    const { TierBucket: Bucket } = await import('./tier-bucket.js');
+    const identity = `${name} ${JSON.stringify(tier.place)}`;
+    const bucket = this.#open.get(identity) ?? new Bucket(name, tier, this.options.authorities);
+    this.#open.set(identity, bucket);
+    return bucket;
   }
 
   close(): void {
-    for (const { s3 } of this.#open.values()) s3.transport.close();
+    for (const bucket of this.#open.values()) bucket.close();
     this.#open.clear();
   }
 }
 
-/** Clients hear no address; the log has the cause. */
-const away = (name: string, cause: unknown): StorageError =>
-  new StorageError('tier-away', `The object's data is in tier ${name}, which is currently unavailable`, { cause });
+/** Clients do not see the tier's address; the log has the cause. */
+function failure(name: string, cause: unknown, signal: AbortSignal | undefined): StorageError {
+  if (signal?.aborted === true) return new StorageError('aborted', `The request to tier ${name} was canceled`);
+  // The client wraps the error of a body that it could not read from the drives.
+  for (const error of [cause, (cause as Error).cause]) if (isStorageError(error)) return error;
+  const isMissing = ['NoSuchKey', 'NoSuchVersion', 'InvalidRange'].includes(String((cause as { code?: unknown }).code));
+  return isMissing
+    ? new StorageError('tier-data-lost', `The object's data is missing from tier ${name}`, { cause })
+    : new StorageError('tier-away', `The tier ${name} is currently unavailable`, { cause });
+}

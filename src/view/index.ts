@@ -75,3 +75,4 @@ export { quarantineTable } from './admin/quarantine.js';
 export type { CommandTable } from './cli/arguments.js';
 export { expected, type Expected } from './cli/completion.js';
 export { completionFile, completionScripts, shellOf, SHELLS } from './cli/completion-scripts.js';
+export { tierArguments, TierCommand, tierKeyFlags } from './admin/tier-command.js';

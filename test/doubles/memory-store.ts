@@ -292,6 +292,14 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
+  readonly configuredTiers: store.ObjectStore['configuredTiers'] = () => Promise.resolve(new Map());
+
+  /** Nothing here is on a tier. */
+  async requestRestore(bucket: string, key: string, { versionId }: store.RestoreOptions): Promise<store.RestoreResult> {
+    await this.stat(bucket, key, versionId === undefined ? {} : { versionId });
+    return { before: 'local' };
+  }
+
   listVersions(
     bucket: string,
     options: store.ListOptions & { afterVersionId?: string },

@@ -174,7 +174,7 @@ describe('request lines and headers', () => {
       status: 501,
       code: 'NotImplemented',
     });
-    expect(await request(door.port, { method: 'POST', target: '/photos/p?restore', body: '' })).toMatchObject({
+    expect(await request(door.port, { method: 'POST', target: '/photos/p?torrent', body: '' })).toMatchObject({
       status: 501,
       code: 'NotImplemented',
     });

@@ -54,7 +54,7 @@ describe('the router', () => {
     ['PUT', '/b?website', 501],
     ['DELETE', '/b?website', 501],
     ['GET', '/b?inventory', 501],
-    ['POST', '/b/k?restore', 501],
+    ['POST', '/b/k?torrent', 501],
     ['PUT', '/', 405],
     ['TRACE', '/b/k', 405],
   ])('refuses %s %s', (method, url, status) => {

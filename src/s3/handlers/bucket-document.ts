@@ -18,7 +18,7 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
 
 /** What documents are checked with before they are kept. */
 export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy'> {
-  readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'>;
+  readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'> & Partial<Pick<ObjectStore, 'configuredTiers'>>;
   readonly events: Pick<EventDispatcher, 'targets'> | undefined;
   /** They are the settings of another bucket, not somebody's wish: what only a MinIO acts on is kept for it. */
   readonly areMoved?: true;

@@ -41,6 +41,7 @@ import { refuseSignedPost } from './post-object.js';
 import { putObject } from './put-object.js';
 import { updateReplica } from './replica-update.js';
 import * as replication from './replication.js';
+import { restoreObject } from './restore.js';
 import { selectObjectContent } from './select.js';
 import * as tagging from './tagging.js';
 import { getBucketVersioning } from './versioning.js';
@@ -80,6 +81,7 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   ListMultipartUploads: operation(ofListing.uploadsParameters, listMultipartUploads),
   GetObject: onObject(readParameters, getObject),
   SelectObjectContent: onObject(selectParameters, selectObjectContent),
+  RestoreObject: onObject(ofBucket.putVersionDocumentParameters, restoreObject),
   HeadObject: onObject(readParameters, headObject),
   GetObjectAttributes: onObject(attributesParameters, getObjectAttributes),
   PutObject: onObject(putParameters, (context, request, parameters) =>

@@ -6,13 +6,14 @@ import {
   lifecycleDocument,
   parseLifecycle,
   storedLifecycle,
+  tiersOfRule,
   type BucketSettings,
   type Lifecycle,
 } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import type { GetLifecycleParameters } from '../parameters/bucket.js';
-import type { ApplyDocument } from './bucket-document.js';
+import type { ApplyDocument, SettingsContext } from './bucket-document.js';
 
 const DOCUMENT = 'LifecycleConfigXML';
 
@@ -40,7 +41,7 @@ export const applyBucketLifecycle: ApplyDocument = async ({ store, areMoved }, b
     ) === true;
   checkLifecycle(sent, ({ id }) => areMoved === true || isStored(id));
   const rules = sent.rules.map((rule) => (rule.id === '' ? { ...rule, id: randomUUID() } : rule));
-  if (areMoved !== true) refuseNewTiers(sent, settings);
+  if (areMoved !== true) await checkTransitions(store, sent, settings);
   const takesAll = rules.some(({ expiration, deleteMarkerDays }) => expiration?.allVersions || deleteMarkerDays);
   if (settings.objectLockEnabled && takesAll)
     throw new S3Error(
@@ -56,20 +57,26 @@ function basicTime(ms: number): string {
   return new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 }
 
-/** Tiers that MinIO had stay in the rules; nobody is to rely on others. */
-function refuseNewTiers(wanted: Lifecycle, settings: BucketSettings): void {
-  const tiers = tiersOf(wanted);
-  // The stored document is read only if needed, so that an unreadable one can be replaced.
-  const known = tiers.length === 0 ? [] : tiersOf(bucketLifecycle(settings) ?? { rules: [] });
-  const tier = tiers.find((one) => !known.includes(one));
-  if (tier !== undefined)
+/** A tier that the stored rules already name may stay, even if this server cannot use it. */
+async function checkTransitions(
+  store: SettingsContext['store'],
+  { rules }: Lifecycle,
+  settings: BucketSettings,
+): Promise<void> {
+  const named = rules.flatMap(tiersOfRule);
+  if (named.length === 0) return;
+  const configured = (await store.configuredTiers?.()) ?? new Map<string, string>();
+  for (const tier of named) {
+    const reason = configured.has(tier) ? configured.get(tier) : 'it does not exist; add it with "mts ilm tier add"';
+    // The stored document is read only if needed, so that an unreadable one can be replaced.
+    if (reason !== undefined && !bucketLifecycle(settings)?.rules.flatMap(tiersOfRule).includes(tier))
+      throw new S3Error('InvalidStorageClass', `The tier ${tier.slice(0, 64)} cannot be used: ${reason}.`);
+  }
+  if (
+    rules.some(({ transitions, noncurrentTransitions }) => transitions.length > 1 || noncurrentTransitions.length > 1)
+  )
     throw new S3Error(
-      'InvalidStorageClass',
-      `The tier ${tier.slice(0, 64)} does not exist: this server does not support lifecycle transitions. ` +
-        'Remove the transition from the rule.',
+      'InvalidArgument',
+      'A rule can have only one Transition and one NoncurrentVersionTransition: objects do not move between tiers.',
     );
-}
-
-function tiersOf({ rules }: Lifecycle): string[] {
-  return rules.flatMap((rule) => [...rule.transitions, ...rule.noncurrentTransitions].map(({ tier }) => tier));
 }

@@ -22,6 +22,7 @@ import type { Authority, Changes } from '../../iam/index.js';
 import type { Peer, PeerService } from '../../net/index.js';
 import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
+import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import { standingWarnings } from '../upkeep/unsupported.js';
@@ -32,6 +33,7 @@ interface AdminOptions {
   readonly endpoint: string;
   readonly opened: OpenedDeployment;
   readonly store: Store;
+  readonly tiers: RemoteTiers;
   readonly kms: Kms | undefined;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
@@ -120,6 +122,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
         ...options.records.deadLetterSources,
       ]),
       healing,
+      tiers: clusterTiers(options),
       jobs: store.jobs,
       authority: options.authority,
       changes: options.changes,

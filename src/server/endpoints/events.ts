@@ -1,8 +1,10 @@
 /** Where the doors of a process say what happened. */
 import { isStorageError, type Clock, type Tracer } from '../../base/index.js';
 import { notificationRules, removalEvent } from '../../bucket/index.js';
+import { clientEtag, clientSize, type Kms } from '../../content/index.js';
 import { EventDispatcher, type EventSource, type EventRecord, type EventTargets } from '../../events/index.js';
-import type { Expired, Store } from '../../store/index.js';
+import { NULL_VERSION_ID } from '../../format/index.js';
+import type { Expired, Store, TierEvent } from '../../store/index.js';
 import type { OpenAdmin } from './admin.js';
 
 interface Options {
@@ -51,9 +53,40 @@ export function openEventDispatcher({
   });
 }
 
+/** Publishes what lifecycle rules do, once `later` has its dispatcher. */
+export function lifecycleListeners(
+  later: { readonly events?: EventDispatcher },
+  kms: Kms | undefined,
+): {
+  readonly onExpired: (expired: Expired) => Promise<void>;
+  readonly onTierEvent: (event: TierEvent) => Promise<void>;
+} {
+  return {
+    onExpired: async (expired) => later.events && publishExpiration(later.events, expired),
+    onTierEvent: async (event) => later.events && publishTierEvent(later.events, event, kms),
+  };
+}
+
 /** What went by the rules of its bucket: nobody asked for it. */
-export const publishExpiration = (desk: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
+const publishExpiration = (desk: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
   desk.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
+
+function publishTierEvent(
+  dispatcher: EventDispatcher,
+  { name, bucket, info }: TierEvent,
+  kms: Kms | undefined,
+): Promise<void> {
+  const { key, versionId, modTimeNs, metaUser } = info;
+  return dispatcher.tell(
+    { name, bucket, key, modTimeNs, versionId: versionId === NULL_VERSION_ID ? undefined : versionId },
+    { ...SCANNER, userAgent: 'Internal: [ILM-Transition]' },
+    async () => ({
+      size: clientSize(info),
+      etag: await clientEtag(info, { bucket, key }, { kms }).catch(() => ''),
+      metadata: new Map([...metaUser].filter(([field]) => !['etag', 'x-amz-tagging'].includes(field.toLowerCase()))),
+    }),
+  );
+}
 
 const SCANNER: EventSource = {
   principal: '',

@@ -8,6 +8,7 @@ import {
   type Expired,
   type FsDrive,
   type Store,
+  type TierEvent,
   type Tiers,
 } from '../../store/index.js';
 import { convertHint } from './fs-drive.js';
@@ -27,6 +28,7 @@ export interface StoreOptions extends Pick<Parameters<typeof createStore>[0], 'c
   readonly scannerCycleMs: () => number | undefined;
   readonly lifecycleDayMs: number | undefined;
   readonly tiers: Tiers;
+  readonly onTierEvent: (event: TierEvent) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -52,6 +54,7 @@ export function openStore(options: StoreOptions): Store {
     scannerCycleMs: options.scannerCycleMs,
     lifecycleDayMs: options.lifecycleDayMs,
     tiers: options.tiers,
+    onTierEvent: options.onTierEvent,
   });
   return isReadOnly
     ? readOnlyStore(store, 'it was started with --read-only; restart it without that flag to make changes')

@@ -6,7 +6,6 @@ import { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from '
 import type { Store } from '../../store/index.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
-import { TIERS_PATH } from '../node/tiers.js';
 import { unsupportedSettings } from './stored-settings.js';
 
 /** Buckets that a line for people names. */
@@ -14,18 +13,9 @@ const NAMED_MAX = 5;
 /** Buckets whose settings are read at once. */
 const READ_AT_ONCE = 16;
 
-/** Lists that stand for what is kept beside buckets. */
-const KEPT = [
-  [
-    TIERS_PATH,
-    'tiers: objects are not transitioned, and the remote data of deleted objects remains until MinIO serves the ' +
-      'drives',
-  ],
-] as const;
-
 const UNHEARD = 'bucket notifications for targets that are not configured: the events are not delivered';
 
-type Asked = Pick<Store, 'listBuckets' | 'bucketSettings'>;
+type Asked = Pick<Store, 'listBuckets' | 'bucketSettings' | 'configuredTiers'>;
 
 interface UnservedOptions {
   readonly isWhole: boolean;
@@ -54,9 +44,9 @@ export async function logUnsupportedRules(
           `${named.join(', ')}${more > 0 ? ` and ${more} more (--json lists all)` : ''}`,
       );
     }
-    for (const [prefix, meaning] of KEPT) {
-      if (await hasAny(documents, prefix)) log.warn(`not supported: the drives have ${meaning}`);
-    }
+    for (const [tier, reason] of await store.configuredTiers().catch(() => []))
+      if (reason !== undefined)
+        log.warn(`not supported: objects cannot move to or be read from tier ${tier}: ${reason}`);
     for (const sentence of await settingsOf(documents))
       log.warn(`configured on the drives but not supported: ${sentence}`);
   } catch (error) {

@@ -30,6 +30,7 @@ export function serveWorkers(
   service.handle('event.tell', ({ payload }) =>
     eventTargets.tell(...(payload as Parameters<NodeEventTargets['tell']>)),
   );
+  service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('object.damaged', ({ payload }) => {
     const [poolIndex, setIndex, volume, path, scan] = payload as readonly [
       number,

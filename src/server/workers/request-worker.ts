@@ -115,6 +115,7 @@ export class RequestWorker implements WorkerCalls {
         void (await node
           .call('bucket.changed', bucket, { lane: 'control', deadlineMs: 2 * TELL_MS })
           .catch(() => undefined)),
+      forwardTierWork: (...key) => void node.call('tier.work', key).catch(() => undefined),
       notices: {
         damaged: ({ poolIndex, setIndex }, ...object) =>
           void node

@@ -11,6 +11,7 @@ import type { StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import { checkNewBucketName, isBucketName } from './bucket-name.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
+import { journalRemoteObjects } from '../tier/remote-deletion.js';
 import { dropFreeVersions } from './free-versions.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf, type DriveOutcome } from '../outcomes.js';
 import type { BucketInfo } from '../types.js';
@@ -150,11 +151,10 @@ export class Buckets {
     const { context } = this.#options;
     await this.check(bucket);
     if (options.force) await this.#refuseLocked(bucket);
-    else {
-      if (!(await isEmpty(context, bucket)))
-        throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
-      await dropFreeVersions(context, bucket);
-    }
+    else if (!(await isEmpty(context, bucket)))
+      throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
+    const isJournaled = await journalRemoteObjects(context, bucket);
+    if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     for (const set of this.#sets) {
       // What removed objects leave to do after the answer.
       await context.lanes.settled(set.drives, bucket);

@@ -1,11 +1,14 @@
-/** What tells MinIO to delete data from tiers, in a bucket that is to be removed. */
+/** The free versions of a bucket that is being deleted. */
 import { allSets } from '../../cluster/index.js';
 import type { StoreContext } from '../context.js';
 import { deleteObject } from '../write/delete.js';
 import { keysOfSet } from '../list/set-keys.js';
 
-/** Removes the free versions of a bucket. They do not keep it from being removed, nor do they with MinIO; the log says what then stays. */
-export async function dropFreeVersions(context: StoreContext, bucket: string): Promise<void> {
+/**
+ * Free versions do not keep a bucket from being deleted.
+ * @param isJournaled their remote data will be deleted through the tier journal
+ */
+export async function dropFreeVersions(context: StoreContext, bucket: string, isJournaled: boolean): Promise<void> {
   let dropped = 0;
   for (const set of allSets(context.deployment)) {
     for await (const { key, versions } of keysOfSet(set, bucket, { prefix: '', from: '' })) {
@@ -16,10 +19,9 @@ export async function dropFreeVersions(context: StoreContext, bucket: string): P
       }
     }
   }
-  if (dropped > 0)
+  if (dropped > 0 && !isJournaled)
     context.log.warn(
-      'data of deleted objects remains on the remote tier: the bucket that recorded the pending deletions for ' +
-        'MinIO was removed',
+      'data of deleted objects remains on the remote tier: their bucket was removed, and no tier is configured',
       {
         bucket,
         objects: dropped,

@@ -40,6 +40,7 @@ export function openFsStore(root: string, why: string): Store {
   const fs = new FsStore(root);
   return {
     ...refusedChanges(why),
+    configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
     bucketSettings: (bucket) => fs.bucketSettings(bucket),
     stat: (bucket, key, options) => fs.stat(bucket, key, options),

@@ -2,6 +2,8 @@
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { JOBS_PREFIX } from '../../jobs/index.js';
 
+export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
+
 /** In the order it is needed. */
 export const SYSTEM_PREFIXES = [
   'config/',
@@ -9,6 +11,7 @@ export const SYSTEM_PREFIXES = [
   'buckets/',
   'rebalance.bin',
   'batch-jobs/',
+  TIER_JOURNAL_PREFIX,
   'mts/scanner.json',
   JOBS_PREFIX,
 ] as const;

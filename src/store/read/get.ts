@@ -1,7 +1,7 @@
 /** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
 import { StorageError } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import { LEGACY_DATA_DIR, placeOnTier, tierOf, type ObjectVersion } from '../../format/index.js';
+import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../format/index.js';
 import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
 import { notFoundError } from '../quorum.js';
@@ -12,6 +12,7 @@ import { storedVersionOf } from './identify-shards.js';
 import { decodeInline } from './inline-reader.js';
 import type { FoundVersion } from './read-version.js';
 import { StripeReader } from './stripe-reader.js';
+import { tierReader } from './tier-reader.js';
 import { lostCopyError, whereOnTier } from './tiers.js';
 
 /** How often a version that is overwritten while it is being opened is looked for again. */
@@ -63,12 +64,13 @@ export async function openObject(
 
 /** The drives say what it is; its bytes are elsewhere. */
 function openOnTier({ tiers }: StoreContext, info: ObjectInfo, signal: AbortSignal | undefined): OpenedObject {
+  const read = tiers && tierReader(tiers, info, signal);
   return {
     info,
     read: (range = { start: 0, length: info.size }) => {
       checkRange(info.size, range);
-      if (tiers === undefined) throw lostCopyError(info) ?? new Error('assertion failed: its data is on a tier');
-      return tiers.read(placeOnTier(info), range, signal);
+      if (read === undefined) throw lostCopyError(info) ?? new Error('assertion failed: its data is on a tier');
+      return read(range);
     },
     close: () => undefined,
   };

@@ -24,7 +24,7 @@ export function lostCopyError(version: ObjectVersion): StorageError | undefined 
 
 function sentenceOf(tier: string): string {
   return (
-    `The object's data is in tier ${tier}: read it through an mts or MinIO server on these drives, or run "mc ` +
-    'ilm restore" against MinIO to restore it to the drives'
+    `The object's data is in tier ${tier}: read it through an mts or MinIO server on these drives, or run "mts ` +
+    'ilm restore" on that server to restore it to the drives'
   );
 }

@@ -1,6 +1,15 @@
 /** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
 import { isStorageError } from '../../base/index.js';
-import { decodeVersion, sizeRange, versionRange, type BucketUsage, type XlVersionEntry } from '../../format/index.js';
+import {
+  decodeVersion,
+  sizeRange,
+  tieredObject,
+  tierOf,
+  versionRange,
+  type BucketUsage,
+  type TierUsage,
+  type XlVersionEntry,
+} from '../../format/index.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 
@@ -12,6 +21,8 @@ export interface BucketCount {
   deleteMarkers: number;
   readonly sizes: Record<string, number>;
   readonly versionCounts: Record<string, number>;
+  /** The share of each tier. */
+  tiers?: Record<string, TierUsage>;
 }
 
 export function emptyCount(bucket: string): BucketCount {
@@ -43,7 +54,26 @@ export function countKey(
   count.size += bytes;
   for (const size of objects) raise(count.sizes, sizeRange(size), 1);
   if (sizes.length > 0) raise(count.versionCounts, versionRange(sizes.length), 1);
+  countTiered(count, versions);
   return { objects: sizes.length, bytes };
+}
+
+function countTiered(count: BucketCount, versions: readonly XlVersionEntry[]): void {
+  const objects = versions.filter(({ header }) => header.type !== 'delete-marker');
+  for (const [index, entry] of objects.entries()) {
+    const version = tieredObject(entry) === undefined ? undefined : decodeVersion(entry);
+    if (version?.kind === 'object')
+      addToTier(count, tierOf(version) ?? '', { size: version.size, versions: 1, objects: index === 0 ? 1 : 0 });
+  }
+}
+
+function addToTier(count: BucketCount, tier: string, added: TierUsage): void {
+  const { size = 0, versions = 0, objects = 0 } = count.tiers?.[tier] ?? {};
+  (count.tiers ??= {})[tier] = {
+    size: size + added.size,
+    versions: versions + added.versions,
+    objects: objects + added.objects,
+  };
 }
 
 /** The usage of these buckets, from the counts of all sets. */
@@ -55,12 +85,14 @@ export function usageOf(buckets: readonly string[], counts: readonly BucketCount
     for (const field of ['size', 'objects', 'versions', 'deleteMarkers'] as const) sum[field] += count[field];
     for (const field of ['sizes', 'versionCounts'] as const)
       for (const [range, value] of Object.entries(count[field])) raise(sum[field], range, value);
+    for (const [tier, usage] of Object.entries(count.tiers ?? {})) addToTier(sum, tier, usage);
   }
   return new Map(
-    [...sums.values()].map(({ bucket, sizes, versionCounts, ...totals }) => [
+    [...sums.values()].map(({ bucket, sizes, versionCounts, tiers, ...totals }) => [
       bucket,
       {
         ...totals,
+        ...(tiers && { tiers: new Map(Object.entries(tiers)) }),
         sizeHistogram: new Map(Object.entries(sizes)),
         versionHistogram: new Map(Object.entries(versionCounts)),
       },

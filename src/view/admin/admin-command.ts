@@ -23,26 +23,26 @@ export interface AdminTarget {
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
   /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an alias nobody knows. */
   protected async target(text: string, use: PlaceUse = 'look'): Promise<AdminTarget> {
-    const { s3, alias, bucket, key } = this.#server(text, use);
+    const { s3, alias, bucket, key } = this.server(text, use);
     const { Admin: AdminClient } = await loadAdmin();
     return { admin: new AdminClient(s3), alias, path: key === '' ? bucket : `${bucket}/${key}` };
   }
 
   /** Who may use that server. */
   protected async identities(text: string): Promise<Identities> {
-    const { s3 } = this.#server(text);
+    const { s3 } = this.server(text);
     const { Identities: IdentitiesClient } = await loadIdentities();
     return new IdentitiesClient(s3);
   }
 
   /** What that server is set to. */
   protected async configuration(text: string): Promise<Configuration> {
-    const { s3 } = this.#server(text);
+    const { s3 } = this.server(text);
     const { Configuration: ConfigurationClient } = await loadConfiguration();
     return new ConfigurationClient(s3);
   }
 
-  #server(text: string, use: PlaceUse = 'look'): RemotePlace {
+  protected server(text: string, use: PlaceUse = 'look'): RemotePlace {
     const place = this.place(text, use);
     if (place.kind === 'remote') return place;
     const { message } = unknownAlias(text.split('/')[0] ?? '');

@@ -1,0 +1,60 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../src/base/index.js';
+import { loadLifecycle, loadTags } from '../../src/operations/index.js';
+import {
+  argument,
+  asBucket,
+  encryptionFrom,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+  readKeyFlags,
+  tagFlags,
+} from '../../src/view/index.js';
+import type { Encryption } from '../../src/client/index.js';
+
+export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
+  static override summary = 'Restore a temporary copy of objects from a remote tier.';
+  static override description =
+    'Waits until the copies are on the drives. Transitioned objects can also be read without a restore. With ' +
+    `--recursive or --versions, objects that are not on a tier are skipped. ${EXIT_HELP}`;
+  static override args = { target: argument('ALIAS/BUCKET/KEY or ALIAS/BUCKET/PREFIX') };
+  static override flags = {
+    days: Flags.integer({ min: 1, default: 1, description: 'number of days to keep the restored copy' }),
+    recursive: tagFlags.recursive,
+    versions: tagFlags.versions,
+    'version-id': tagFlags['version-id'],
+    ...readKeyFlags,
+  };
+  static override examples = [
+    {
+      description: 'Restore all objects under a prefix for a week.',
+      command: '<%= config.bin %> ilm restore --days 7 --recursive local/site/logs/2025/',
+    },
+  ];
+
+  protected override encryption(): Encryption | undefined {
+    return encryptionFrom(this.flags);
+  }
+
+  async run(): Promise<void> {
+    const [target = ''] = await this.given(1, 1);
+    const { days, recursive: isRecursive, versions: withVersions, 'version-id': versionId } = this.flags;
+    if (versionId !== undefined && (isRecursive || withVersions))
+      throw new UsageError('--version-id selects a single version.', 'Omit --recursive and --versions.');
+    const place = asBucket(this.place(target, 'target'));
+    if (place.key === '' && !isRecursive) throw new UsageError('No object was specified.', 'Add a key or --recursive.');
+    const [{ restoreObjects }, { taggables }] = await Promise.all([loadLifecycle(), loadTags()]);
+    const { signal } = this;
+    const choice = { isRecursive, withVersions, versionId, excludesFolders: false, rewindTo: undefined, signal };
+    const { sent, restored } = await restoreObjects(taggables(place, choice), {
+      days,
+      skipsLocal: isRecursive || withVersions,
+      signal,
+      onFailure: ({ alias, bucket, key }, error) =>
+        this.itemFailed(`Unable to restore ${alias}/${bucket}/${key}.`, error),
+    }).catch(failWith(`Unable to restore ${target}.`));
+    const status = process.exitCode ? 'error' : 'success';
+    this.say({ status, restored }, `${restored}/${sent} object(s) successfully restored`);
+  }
+}

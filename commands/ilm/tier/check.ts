@@ -1,0 +1,18 @@
+import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/view/index.js';
+
+export default class IlmTierCheck extends TierCommand<typeof IlmTierCheck> {
+  static override summary = 'Check that the server can use a remote tier.';
+  static override description = `The server writes, reads and deletes a small object on the tier. ${EXIT_HELP}`;
+  static override hiddenAliases = ['ilm:tier:verify'];
+  static override args = tierArguments;
+  static override examples = [
+    { description: 'Check the tier WARM.', command: '<%= config.bin %> ilm tier check local WARM' },
+  ];
+
+  async run(): Promise<void> {
+    const [target = '', name = ''] = await this.given(2, 2);
+    const tiers = await this.tiers(target);
+    await tiers.check(this.tierName(name)).catch(failWith('Unable to verify the remote tier.'));
+    this.done(name, `Remote tier connectivity check for ${name} was successful`);
+  }
+}

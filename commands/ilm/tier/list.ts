@@ -1,0 +1,29 @@
+import { sanitize } from '../../../src/base/index.js';
+import { EXIT_HELP, failWith, renderTable, tierArguments, TierCommand } from '../../../src/view/index.js';
+
+const SECTIONS = { s3: 'S3', minio: 'MinIO', azure: 'Azure', gcs: 'GCS' } as const;
+
+export default class IlmTierList extends TierCommand<typeof IlmTierList> {
+  static override summary = 'List the remote tiers.';
+  static override description = `Secret keys are not shown. ${EXIT_HELP}`;
+  static override aliases = ['ilm:tier:ls'];
+  static override args = { target: tierArguments.target };
+  static override examples = [{ description: 'List all tiers.', command: '<%= config.bin %> ilm tier ls local' }];
+
+  async run(): Promise<void> {
+    const [target = ''] = await this.given(1, 1);
+    const tiers = await (await this.tiers(target)).list().catch(failWith('Unable to list the remote tiers.'));
+    const rows = tiers.map((tier) => {
+      const { Endpoint, Bucket, Prefix, Region, StorageClass } =
+        tier[SECTIONS[tier.Type as keyof typeof SECTIONS]] ?? {};
+      return [tier.Name, tier.Type, Endpoint, Bucket, Prefix, Region, StorageClass].map((cell) =>
+        sanitize(cell || '-'),
+      );
+    });
+    const head = ['Name', 'Type', 'Endpoint', 'Bucket', 'Prefix', 'Region', 'Storage-Class'];
+    this.say(
+      { status: 'success', tiers },
+      rows.length === 0 ? 'No remote tiers configured' : await renderTable(head, rows),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Tier work that must survive a crash and has no record in xl.meta. Each entry is a small object below
+ * `.minio.sys/mts/tier-journal/`.
+ */
+import { SYSTEM_VOLUME, type PlaceOnTier } from '../../format/index.js';
+import { orUndefined } from '../buckets/old-bucket-files.js';
+import type { StoreContext } from '../context.js';
+import { TIER_JOURNAL_PREFIX } from '../heal/system-prefixes.js';
+import { listObjects } from '../list/list.js';
+import { systemObjects } from '../system-objects.js';
+import { deleteObject } from '../write/delete.js';
+
+const PAGE = 200;
+
+export interface RemoteObject {
+  readonly key: string;
+  readonly place: PlaceOnTier;
+}
+
+export type JournalEntry = { readonly bucket: string } &
+  /** Written before an upload: the remote object is deleted unless the version came to name it. */
+  (
+    | ({ readonly kind: 'upload'; readonly size: number } & RemoteObject)
+    /** Written before a bucket is deleted: its remote objects are deleted unless their versions still exist. */
+    | { readonly kind: 'bucket'; readonly objects: readonly RemoteObject[] }
+    | { readonly kind: 'restore'; readonly key: string }
+  );
+
+export class TierJournal {
+  constructor(private readonly context: StoreContext) {}
+
+  /** Resolves to the entry's path when it is durable. */
+  async add(entry: JournalEntry): Promise<string> {
+    const path = TIER_JOURNAL_PREFIX + this.context.random.uuid();
+    await systemObjects(this.context).write(path, Buffer.from(JSON.stringify(entry)));
+    return path;
+  }
+
+  async remove(path: string): Promise<void> {
+    await deleteObject(this.context, SYSTEM_VOLUME, path, { versioning: 'unversioned' });
+  }
+
+  /** Undefined if it has been removed. */
+  async read(path: string): Promise<JournalEntry | undefined> {
+    const bytes = await orUndefined(systemObjects(this.context).read(path));
+    return bytes && (JSON.parse(Buffer.from(bytes).toString()) as JournalEntry);
+  }
+
+  async *paths(): AsyncGenerator<string, void> {
+    for (let after: string | undefined = ''; after !== undefined;) {
+      const options = { prefix: TIER_JOURNAL_PREFIX, delimiter: '', after, limit: PAGE, mayHoldDeleteMarkers: false };
+      const page = await listObjects(this.context.deployment, SYSTEM_VOLUME, options);
+      for (const { key } of page.objects) yield key;
+      after = page.isTruncated ? page.next : undefined;
+    }
+  }
+}

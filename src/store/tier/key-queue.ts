@@ -1,0 +1,90 @@
+/** The keys that wait for tier work on this node. It is held in memory; the scanner finds what it loses. */
+import type { Schedule } from '../../jobs/index.js';
+
+const KEYS_MAX = 100_000;
+/** Keys that are processed concurrently. Each may hold one part of an upload in memory. */
+export const KEYS_AT_ONCE = 4;
+const RETRY_MS = 1000;
+
+/** Why a key must be processed again. */
+export interface Obstacle {
+  /** A sentence for operators. Keys with the same one wait together. */
+  readonly name: string;
+  /** Until it is, only one of those keys is retried at a time. */
+  readonly isOver: () => boolean;
+}
+
+interface KeyQueueOptions {
+  /** Never rejects. */
+  readonly process: (bucket: string, key: string) => Promise<Obstacle | undefined>;
+  readonly onOverflow: () => void;
+  readonly schedule: Schedule;
+}
+
+/** Items are `BUCKET/KEY`. */
+export class KeyQueue {
+  readonly #ready = new Set<string>();
+  readonly #waiting = new Map<string, { readonly obstacle: Obstacle; readonly items: Set<string> }>();
+  readonly #running = new Map<string, Promise<void>>();
+  #cancelRetry: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(private readonly options: KeyQueueOptions) {}
+
+  add(bucket: string, key: string): void {
+    if (this.#isFull()) return;
+    this.#ready.add(`${bucket}/${key}`);
+    this.#next();
+  }
+
+  postpone(bucket: string, key: string, obstacle: Obstacle): void {
+    if (this.#isClosed || this.#isFull()) return;
+    const group = this.#waiting.get(obstacle.name) ?? { obstacle, items: new Set() };
+    this.#waiting.set(obstacle.name, group);
+    group.items.add(`${bucket}/${key}`);
+    this.#cancelRetry ??= this.options.schedule(() => this.#retry(), RETRY_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#cancelRetry?.();
+    await Promise.all(this.#running.values());
+  }
+
+  #isFull(): boolean {
+    let count = this.#ready.size;
+    for (const { items } of this.#waiting.values()) count += items.size;
+    if (count >= KEYS_MAX) this.options.onOverflow();
+    return count >= KEYS_MAX;
+  }
+
+  #next(): void {
+    for (const item of this.#ready) {
+      if (this.#isClosed || this.#running.size >= KEYS_AT_ONCE) return;
+      if (this.#running.has(item)) continue;
+      this.#ready.delete(item);
+      const slash = item.indexOf('/');
+      const [bucket, key] = [item.slice(0, slash), item.slice(slash + 1)];
+      const work = this.options.process(bucket, key).then((obstacle) => {
+        this.#running.delete(item);
+        if (obstacle !== undefined) this.postpone(bucket, key, obstacle);
+        this.#next();
+      });
+      this.#running.set(item, work);
+    }
+  }
+
+  #retry(): void {
+    for (const [name, { obstacle, items }] of this.#waiting) {
+      const isOver = obstacle.isOver();
+      for (const item of items) {
+        items.delete(item);
+        this.#ready.add(item);
+        if (!isOver) break;
+      }
+      if (items.size === 0) this.#waiting.delete(name);
+    }
+    this.#cancelRetry = this.#waiting.size === 0 ? undefined : this.options.schedule(() => this.#retry(), RETRY_MS);
+    this.#next();
+  }
+}

@@ -1,0 +1,59 @@
+/** Backs off from a tier that fails, so that its outage costs one request per pause instead of one per object. */
+import { isStorageError, StorageError } from '../../base/index.js';
+import type { StoreContext } from '../context.js';
+import type { TierTarget } from '../types.js';
+
+const PAUSE_FIRST_MS = 1000;
+const PAUSE_MAX_MS = 30_000;
+
+/** Tracked separately: a full tier still reads and deletes. */
+export type TierOperation = 'transition' | 'restore' | 'deletion';
+
+/** The tier failed recently and was not asked. */
+export class TierPaused extends StorageError {
+  constructor(tier: string) {
+    super('tier-away', `The tier ${tier} is currently unavailable`);
+  }
+}
+
+export class TierHealth {
+  readonly #failing = new Map<string, { pauseMs: number; retryMs: number }>();
+
+  constructor(private readonly context: StoreContext) {}
+
+  /** Throws tier-away, object-on-tier for a tier that cannot be used, and what `work` throws. */
+  async using<T>(
+    operation: TierOperation,
+    tier: string,
+    signal: AbortSignal,
+    work: (target: TierTarget) => Promise<T>,
+  ): Promise<T> {
+    const { clock, log, tiers } = this.context;
+    const name = `${operation} ${tier}`;
+    if (tiers === undefined) throw new StorageError('object-on-tier', `The tier ${tier} is not configured`);
+    const before = this.#failing.get(name);
+    if (before !== undefined) {
+      if (clock.monotonicMs() < before.retryMs) throw new TierPaused(tier);
+      before.pauseMs = Math.min(before.pauseMs * 2, PAUSE_MAX_MS);
+      before.retryMs = clock.monotonicMs() + before.pauseMs;
+    }
+    try {
+      const target = await tiers.target(tier);
+      if (before !== undefined) await target.ping(signal);
+      const result = await work(target);
+      if (this.#failing.delete(name)) log.info('a tier is available again', { tier, operation });
+      return result;
+    } catch (error) {
+      if (isStorageError(error, 'tier-away') && !this.#failing.has(name)) {
+        this.#failing.set(name, { pauseMs: PAUSE_FIRST_MS, retryMs: clock.monotonicMs() + PAUSE_FIRST_MS });
+        const { message: reason } = error.cause instanceof Error ? error.cause : error;
+        log.warn('a request to a tier failed; retrying until it is available', { tier, operation, reason });
+      }
+      throw error;
+    }
+  }
+
+  isFailing(operation: TierOperation, tier: string): boolean {
+    return this.#failing.has(`${operation} ${tier}`);
+  }
+}

@@ -1,0 +1,181 @@
+/** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
+import { shortened } from '../base/index.js';
+import type { Locker } from '../cluster/index.js';
+import type { Tier, TierPlace } from '../format/index.js';
+import { isBucketName, TIER_CONFIG_LOCK } from '../store/index.js';
+import { writeTierConfig } from './config-file.js';
+import { TierError } from './errors.js';
+import { unsupportedReason, type RemoteTiers } from './remote-tiers.js';
+import type { TierBucket } from './tier-bucket.js';
+
+const TIERS_MAX = 1000;
+const NAME = /^[A-Z0-9][A-Z0-9_.-]{0,63}$/;
+/** The storage classes of the drives. */
+const RESERVED_NAMES = ['STANDARD', 'REDUCED_REDUNDANCY'];
+/** Objects of these classes cannot be read with GetObject. */
+const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
+const PREFIX_BYTES_MAX = 512;
+const REQUEST_MS = 20_000;
+const LOCK_MS = 60_000;
+/** Checks of one tier share the name of their probe object. */
+const PROBE_LOCK = `${TIER_CONFIG_LOCK}.probe`;
+
+export class TierAdmin {
+  constructor(
+    private readonly tiers: RemoteTiers,
+    private readonly locker: Locker,
+  ) {}
+
+  list(): Promise<ReadonlyMap<string, Tier>> {
+    return this.tiers.current();
+  }
+
+  /** @param force accept a remote prefix that already has objects */
+  async add(name: string, tier: Tier, force: boolean): Promise<void> {
+    checkName(name);
+    checkPlace(tier.place);
+    const requireNew = (tiers: ReadonlyMap<string, Tier>): void => {
+      if (tiers.has(name)) throw new TierError('exists', `The tier ${name} already exists.`);
+      if (tiers.size >= TIERS_MAX) throw new TierError('config-invalid', `At most ${TIERS_MAX} tiers are supported.`);
+    };
+    requireNew(await this.list());
+    if (!force && !(await this.#request(name, tier, (bucket, signal) => bucket.isEmpty(signal))))
+      throw new TierError(
+        'in-use',
+        `${locationOf(tier)} already contains objects. Choose an unused prefix, or use --force to share it.`,
+      );
+    await this.#probe(name, tier);
+    await this.#change((tiers) => {
+      requireNew(tiers);
+      tiers.set(name, tier);
+    });
+  }
+
+  async setKeys(name: string, keys: Pick<TierPlace, 'AccessKey' | 'SecretKey'>): Promise<void> {
+    const withKeys = (tiers: ReadonlyMap<string, Tier>): Tier => {
+      const { type, place } = existing(tiers, name);
+      return supported(name, { type, place: { ...place, ...keys } });
+    };
+    checkKeys(keys);
+    await this.#probe(name, withKeys(await this.list()));
+    await this.#change((tiers) => void tiers.set(name, withKeys(tiers)));
+  }
+
+  async check(name: string): Promise<void> {
+    await this.#probe(name, await this.usable(name));
+  }
+
+  async usable(name: string): Promise<Tier> {
+    return supported(name, existing(await this.list(), name));
+  }
+
+  /** @param force remove it even if it holds data, which becomes unreadable */
+  async remove(name: string, force: boolean): Promise<void> {
+    // Transitions commit under this lock, after their upload: none can complete once the tier was seen empty.
+    await this.#change(async (tiers) => {
+      const tier = existing(tiers, name);
+      if (!force && !(await this.#request(name, supported(name, tier), (bucket, signal) => bucket.isEmpty(signal))))
+        throw new TierError(
+          'not-empty',
+          `The tier ${name} is not empty: ${locationOf(tier)} contains objects. Bring them back to the drives with ` +
+            '"mts ilm tier recall" first.',
+        );
+      tiers.delete(name);
+    });
+  }
+
+  #change(edit: (tiers: Map<string, Tier>) => void | Promise<void>): Promise<void> {
+    return this.#locked(TIER_CONFIG_LOCK, async () => {
+      const { storeOf, kms } = this.tiers.options;
+      const tiers = new Map(await this.list());
+      await edit(tiers);
+      await writeTierConfig(storeOf(), kms, tiers);
+      await this.tiers.current();
+    });
+  }
+
+  #probe(name: string, tier: Tier): Promise<void> {
+    return this.#locked(`${PROBE_LOCK}.${name}`, () =>
+      this.#request(name, tier, (bucket, signal) => bucket.probe(signal)),
+    );
+  }
+
+  async #locked(name: string, work: () => Promise<void>): Promise<void> {
+    const lock = await this.locker.acquire([name], 'write', { timeoutMs: LOCK_MS });
+    try {
+      await work();
+    } finally {
+      lock.release();
+    }
+  }
+
+  async #request<T>(
+    name: string,
+    tier: Tier,
+    request: (bucket: TierBucket, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { TierBucket: Bucket } = await import('./tier-bucket.js');
+    const bucket = new Bucket(name, tier, this.tiers.options.authorities);
+    const signal = AbortSignal.timeout(REQUEST_MS);
+    try {
+      return await request(bucket, signal);
+    } catch (error) {
+      const { code, status, message } = error as Error & { code?: string; status?: number };
+      const reason = signal.aborted ? `no response within ${REQUEST_MS / 1000} s` : message;
+      const text = `The tier ${name} cannot use ${locationOf(tier)}: ${reason}`;
+      if (code === 'NoSuchBucket') throw new TierError('bucket-not-found', text);
+      throw new TierError(status === 403 ? 'credentials-invalid' : 'config-invalid', text);
+    } finally {
+      bucket.close();
+    }
+  }
+}
+
+function existing(tiers: ReadonlyMap<string, Tier>, name: string): Tier {
+  const tier = tiers.get(name);
+  if (tier === undefined) throw new TierError('not-found', `The tier ${shortened(name)} does not exist.`);
+  return tier;
+}
+
+function supported(name: string, tier: Tier): Tier {
+  const reason = unsupportedReason(tier);
+  if (reason !== undefined) throw new TierError('type-unsupported', `Only MinIO can use the tier ${name}: ${reason}.`);
+  return tier;
+}
+
+function locationOf({ place }: Tier): string {
+  return `${new URL(place.Endpoint).origin}/${place.Bucket}/${place.Prefix}`;
+}
+
+function checkName(name: string): void {
+  if (!NAME.test(name))
+    throw new TierError(
+      'name-invalid',
+      'A tier name must be in uppercase: up to 64 letters, digits, "_", "-" and ".", such as WARM-1.',
+    );
+  if (RESERVED_NAMES.includes(name))
+    throw new TierError('name-reserved', `${name} is a storage class of the drives and cannot name a tier.`);
+}
+
+function checkKeys({ AccessKey, SecretKey }: Pick<TierPlace, 'AccessKey' | 'SecretKey'>): void {
+  if (AccessKey === '' || SecretKey === '')
+    throw new TierError('credentials-missing', 'A tier requires both an access key and a secret key.');
+}
+
+function checkPlace(place: TierPlace): void {
+  const invalid = (message: string): TierError => new TierError('config-invalid', message);
+  checkKeys(place);
+  const url = URL.canParse(place.Endpoint) ? new URL(place.Endpoint) : undefined;
+  // The text is not repeated: it may contain a password.
+  if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
+    throw invalid('The endpoint must be http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path.');
+  if (!isBucketName(place.Bucket)) throw invalid(`"${shortened(place.Bucket)}" is not a valid bucket name.`);
+  const segments = place.Prefix === '' ? [] : place.Prefix.replace(/\/$/, '').split('/');
+  if (Buffer.byteLength(place.Prefix) > PREFIX_BYTES_MAX || segments.some((one) => /^\.{0,2}$/.test(one)))
+    throw invalid(`The prefix must be at most ${PREFIX_BYTES_MAX} bytes, without empty, "." or ".." segments.`);
+  if (!/^[\w-]{0,64}$/.test(place.Region)) throw invalid(`"${shortened(place.Region)}" is not a valid region.`);
+  if (!/^\w{0,64}$/.test(place.StorageClass) || ARCHIVE_CLASSES.includes(place.StorageClass))
+    throw invalid(
+      `The storage class ${shortened(place.StorageClass)} is not supported: objects must be readable without a restore.`,
+    );
+}

@@ -1,0 +1,275 @@
+/** Tiering between two servers in this process. The remote bucket is versioned, so that every leftover shows. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import type { S3 } from '../../src/client/index.js';
+import { Identities } from '../../src/client/identities/index.js';
+import { TierCalls } from '../../src/client/tiers/index.js';
+import { startServer, type RunningServer } from '../../src/index.js';
+import { sealPayload } from '../../src/wire/index.js';
+import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
+import { runMts, type Ended } from './mts.js';
+import { RemoteLink } from '../doubles/remote-link.js';
+import { content, md5 } from '../store/life.js';
+import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
+
+const SECRET = 'secret-of-the-tier';
+const AT_ONCE = '<Transition><Days>0</Days><StorageClass>TIER</StorageClass></Transition>';
+
+let hot: AdminFixture;
+let cold: RunningServer;
+let link: RemoteLink;
+let s3: S3;
+let remote: S3;
+let tiers: TierCalls;
+
+beforeAll(async () => {
+  [hot, cold] = await Promise.all([openAdmin(4), startServer({ accessKey: 'cold', secretKey: SECRET })]);
+  link = await RemoteLink.open(cold.url);
+  [s3, remote] = [clientOf(hot.server), clientOf(cold)];
+  tiers = new TierCalls(s3);
+  await remote.createBucket('archive');
+  await remote.setVersioning('archive', 'Enabled');
+});
+
+afterAll(async () => {
+  for (const client of [s3, remote]) client.transport.close();
+  await hot.close();
+  await link[Symbol.asyncDispose]();
+  await cold.close();
+});
+
+const mts = (...words: string[]): Promise<Ended> => runMts([...words, '--json'], { MC_HOST_hot: hostOf(hot.server) });
+
+/** With PBKDF2, because the client's Argon2 takes most of a second on both sides. */
+async function addTier(Name: string, settings: object = {}, Type = 'minio'): Promise<void> {
+  const MinIO = { Endpoint: link.url, AccessKey: 'cold', SecretKey: SECRET, Bucket: 'archive', Prefix: `${Name}/` };
+  const json = Buffer.from(JSON.stringify({ Version: 'v1', Type, Name, MinIO: { ...MinIO, ...settings } }));
+  const body = await sealPayload(hot.server.secretKey, json, { kind: 'pbkdf2-aes' });
+  (await s3.request({ method: 'PUT', plainPath: '/minio/admin/v3/tier', body })).body.resume();
+}
+
+async function setRule(bucket: string, actions: string): Promise<void> {
+  const rule = `<Rule><ID>r</ID><Status>Enabled</Status><Filter/>${actions.replaceAll('TIER', bucket.toUpperCase())}</Rule>`;
+  const body = Buffer.from(`<LifecycleConfiguration>${rule}</LifecycleConfiguration>`);
+  (await s3.request({ method: 'PUT', bucket, query: { lifecycle: '' }, body })).body.resume();
+}
+
+async function removeRules(bucket: string): Promise<void> {
+  (await s3.request({ method: 'DELETE', bucket, query: { lifecycle: '' } })).body.resume();
+}
+
+/** A bucket with a tier of the same name. */
+async function tieredBucket(bucket: string, actions = AT_ONCE): Promise<void> {
+  await addTier(bucket.toUpperCase());
+  await s3.createBucket(bucket);
+  await setRule(bucket, actions);
+}
+
+const classes = async (bucket: string): Promise<string[]> =>
+  (await versionsIn(s3, bucket)).map(({ storageClass }) => storageClass);
+const onTier = (bucket: string): ReturnType<typeof versionsIn> =>
+  versionsIn(remote, 'archive', `${bucket.toUpperCase()}/`);
+const filesOf = (bucket: string, key: string): string[] =>
+  hot.drives.flatMap((drive) => readdirSync(join(drive, bucket, key)));
+
+async function restore(bucket: string, key: string, xml = '<Days>2</Days>'): Promise<number> {
+  const body = Buffer.from(`<RestoreRequest>${xml}</RestoreRequest>`);
+  const answer = await s3.request({ method: 'POST', bucket, key, query: { restore: '' }, body });
+  answer.body.resume();
+  return answer.status;
+}
+const restoreOf = async (bucket: string, key: string): Promise<unknown> =>
+  (await s3.head(bucket, key)).headers['x-amz-restore'];
+
+describe('the tier configuration', () => {
+  it('refuses what cannot work, with the reason and without the secret', async () => {
+    await remote.put('archive', 'TAKEN/a', Buffer.from('a'));
+    await addTier('FIRST');
+    for (const [name, settings, code] of [
+      ['FIRST', {}, 'XMinioAdminTierAlreadyExists'],
+      ['lower', {}, 'XMinioAdminTierNameNotUpperCase'],
+      ['STANDARD', {}, 'XMinioAdminTierReserved'],
+      ['TAKEN', {}, 'XMinioAdminTierBackendInUse'],
+      ['NEW', { SecretKey: `${SECRET}x` }, 'XMinioAdminTierInvalidCredentials'],
+      ['NEW', { SecretKey: '' }, 'XMinioAdminTierMissingCredentials'],
+      ['NEW', { Bucket: 'absent' }, 'XMinioAdminTierBucketNotFound'],
+      ['NEW', { Endpoint: hostOf(cold) }, 'XMinioAdminTierInvalidConfig'],
+      ['NEW', { Prefix: '../a' }, 'XMinioAdminTierInvalidConfig'],
+      ['NEW', { Prefx: 'a' }, 'XMinioAdminConfigBadJSON'],
+    ] as const)
+      await expect(addTier(name, settings), code).rejects.toMatchObject({
+        code,
+        message: expect.not.stringContaining(SECRET) as string,
+      });
+    for (const Type of ['azure', 'gcs'])
+      await expect(addTier('NEW', {}, Type)).rejects.toThrow(/only through the S3 API/);
+    await expect(tiers.setKeys('FIRST', 'cold', 'wrong-secret')).rejects.toMatchObject({ status: 400 });
+    await tiers.check('FIRST');
+    expect(await tiers.list()).toMatchObject([{ Name: 'FIRST', Type: 'minio', MinIO: { SecretKey: 'REDACTED' } }]);
+    expect(await onTier('first')).toEqual([]);
+    await tiers.remove('FIRST', false);
+    await expect(tiers.check('FIRST')).rejects.toMatchObject({ code: 'XMinioAdminTierNotFound' });
+    await s3.createBucket('first');
+    await expect(setRule('first', AT_ONCE)).rejects.toMatchObject({ code: 'InvalidStorageClass' });
+  });
+
+  it('needs admin permissions, as a restore needs s3:RestoreObject', { tags: ['long'] }, async () => {
+    const { users, policies } = new Identities(s3);
+    await users.add('reader', 'reader-secret');
+    await policies.attach(['readonly'], { user: 'reader' });
+    const reader = clientOf({ url: hot.server.url, accessKey: 'reader', secretKey: 'reader-secret' });
+    const calls = new TierCalls(reader);
+    const restoring = { method: 'POST', bucket: 'first', key: 'a', query: { restore: '' } } as const;
+    for (const call of [
+      () => calls.list(),
+      () => calls.remove('A', true),
+      () => calls.recall('A'),
+      () => reader.request(restoring),
+    ])
+      await expect(call()).rejects.toMatchObject({ code: 'AccessDenied' });
+    reader.transport.close();
+  });
+});
+
+describe('a transition', () => {
+  it('keeps what clients see, frees the drives, and frees the tier after an overwrite or a deletion', async () => {
+    await tieredBucket('plain');
+    const objects = { empty: content(0), large: content(17_000_000), 'small ü': content(100) };
+    for (const [key, bytes] of Object.entries(objects))
+      await s3.put('plain', key, bytes, { headers: { 'x-amz-tagging': 'a=b' } });
+    await expect.poll(() => classes('plain'), SOON).toEqual(['PLAIN', 'PLAIN', 'PLAIN']);
+    for (const [key, bytes] of Object.entries(objects)) {
+      expect(await digestOf(s3, 'plain', key)).toBe(md5(bytes));
+      expect(await s3.head('plain', key)).toMatchObject({ etag: md5(bytes), headers: { 'x-amz-tagging-count': '1' } });
+    }
+    await expect.poll(() => new Set(filesOf('plain', 'large')), SOON).toEqual(new Set(['xl.meta']));
+    await expect(tiers.remove('PLAIN', false)).rejects.toMatchObject({ code: 'XMinioAdminTierBackendNotEmpty' });
+
+    await s3.put('plain', 'large', content(7));
+    await s3.delete('plain', 'empty');
+    const sizes = async (): Promise<number[]> =>
+      (await onTier('plain')).map(({ sizeBytes }) => sizeBytes).sort((a, b) => a - b);
+    await expect.poll(sizes, SOON).toEqual([7, 100]);
+    await s3.deleteBucket('plain', { force: true });
+    await expect.poll(sizes, SOON).toEqual([]);
+  });
+
+  it('of noncurrent versions leaves the current one and the newer noncurrent ones', async () => {
+    const days = '<NoncurrentDays>0</NoncurrentDays><NewerNoncurrentVersions>1</NewerNoncurrentVersions>';
+    await tieredBucket(
+      'older',
+      `<NoncurrentVersionTransition>${days}<StorageClass>TIER</StorageClass></NoncurrentVersionTransition>`,
+    );
+    await s3.setVersioning('older', 'Enabled');
+    for (const size of [1, 2, 3, 4]) await s3.put('older', 'a', content(size));
+    await expect.poll(() => classes('older'), SOON).toEqual(['STANDARD', 'STANDARD', 'OLDER', 'OLDER']);
+  });
+
+  it('keeps tags that change during the upload, and yields to an overwrite and to the removal of its rule', async () => {
+    await tieredBucket('race');
+    let hold = link.hold(({ method }) => method === 'PUT');
+    await s3.put('race', 'overwritten', content(10));
+    await s3.put('race', 'tagged', content(20));
+    await expect.poll(hold.count, SOON).toBe(2);
+    await s3.put('race', 'overwritten', content(30));
+    const body = Buffer.from('<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>');
+    (await s3.request({ method: 'PUT', bucket: 'race', key: 'tagged', query: { tagging: '' }, body })).body.resume();
+    hold.release();
+    const state = async (): Promise<unknown> => [await classes('race'), (await onTier('race')).length];
+    await expect.poll(state, SOON).toEqual([['RACE', 'RACE'], 2]);
+    expect(await digestOf(s3, 'race', 'overwritten')).toBe(md5(content(30)));
+    expect(await s3.tagsOf('race', 'tagged')).toEqual({ a: 'b' });
+
+    hold = link.hold(({ method }) => method === 'PUT');
+    await s3.put('race', 'unruled', content(40));
+    await expect.poll(hold.count, SOON).toBe(1);
+    await removeRules('race');
+    hold.release();
+    await expect.poll(state, SOON).toEqual([['RACE', 'RACE', 'STANDARD'], 2]);
+  });
+
+  it('waits for an offline tier, as do deletions', async () => {
+    await tieredBucket('offline');
+    await s3.put('offline', 'deleted', content(1));
+    await expect.poll(() => classes('offline'), SOON).toEqual(['OFFLINE']);
+    link.isOffline = true;
+    await s3.delete('offline', 'deleted');
+    await s3.put('offline', 'new', content(2));
+    await expect.poll(() => link.refused, SOON).toBeGreaterThanOrEqual(2);
+    expect(await digestOf(s3, 'offline', 'new')).toBe(md5(content(2)));
+    link.isOffline = false;
+    await expect
+      .poll(async () => [await classes('offline'), await onTier('offline')], SOON)
+      .toMatchObject([['OFFLINE'], [{ sizeBytes: 2 }]]);
+  });
+});
+
+describe('a restore', () => {
+  it('makes a copy that is read without the tier', async () => {
+    await tieredBucket('restore');
+    const bytes = content(1_500_000);
+    await s3.put('restore', 'a', bytes, { headers: { 'x-amz-tagging': 'a=b' } });
+    await expect.poll(() => classes('restore'), SOON).toEqual(['RESTORE']);
+    await expect(restore('restore', 'a', '<Days>0</Days>')).rejects.toMatchObject({ code: 'MalformedXML' });
+    const hold = link.hold(({ method }) => method === 'GET');
+    expect(await restore('restore', 'a')).toBe(202);
+    await expect(restore('restore', 'a')).rejects.toMatchObject({ code: 'RestoreAlreadyInProgress' });
+    expect(await restoreOf('restore', 'a')).toBe('ongoing-request="true"');
+    hold.release();
+    await expect.poll(() => restoreOf('restore', 'a'), SOON).toMatch(/"false", expiry-date=".* 00:00:00 GMT"$/);
+    const first = await restoreOf('restore', 'a');
+    expect(await restore('restore', 'a', '<Days>9</Days>')).toBe(200);
+    expect(await restoreOf('restore', 'a')).not.toBe(first);
+    link.isOffline = true;
+    expect(await digestOf(s3, 'restore', 'a').finally(() => (link.isOffline = false))).toBe(md5(bytes));
+    expect(await s3.tagsOf('restore', 'a')).toEqual({ a: 'b' });
+    await s3.put('first', 'local', bytes);
+    await expect(restore('first', 'local')).rejects.toMatchObject({ code: 'InvalidObjectState' });
+  });
+
+  it('fails, as does a read, if the data on the tier is corrupted', async () => {
+    await remote.createBucket('unversioned');
+    await addTier('ROTTEN', { Bucket: 'unversioned' });
+    await s3.createBucket('rotten');
+    await setRule('rotten', AT_ONCE);
+    await s3.put('rotten', 'a', content(100));
+    await expect.poll(() => classes('rotten'), SOON).toEqual(['ROTTEN']);
+    const [stored] = await versionsIn(remote, 'unversioned');
+    await remote.put('unversioned', stored?.key ?? '', content(100, 2));
+    await expect(s3.request({ method: 'GET', bucket: 'rotten', key: 'a', attempts: 1 })).rejects.toMatchObject({
+      status: 503,
+    });
+    expect(await restore('rotten', 'a')).toBe(202);
+    await expect.poll(() => restoreOf('rotten', 'a'), SOON).toBeUndefined();
+  });
+});
+
+it('is managed with the ilm commands, up to a recall that empties the tier', { tags: ['long'] }, async () => {
+  const keys = ['--access-key', 'cold', '--secret-key', SECRET];
+  const place = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
+  expect((await mts('ilm', 'tier', 'add', 's3', 'hot', 'recall', ...place, ...keys)).objects).toMatchObject([
+    { status: 'success', tierName: 'RECALL', tierType: 's3' },
+  ]);
+  await s3.createBucket('recall', { withLock: true });
+  await setRule('recall', AT_ONCE);
+  const headers = { 'x-amz-object-lock-legal-hold': 'ON', 'x-amz-checksum-crc32': 'AAAAAA==' };
+  await s3.put('recall', 'held', content(0), { headers });
+  await s3.put('recall', 'a', content(600_000));
+  await expect.poll(() => classes('recall'), SOON).toEqual(['RECALL', 'RECALL']);
+  const before = await versionsIn(s3, 'recall');
+  expect((await mts('ilm', 'restore', 'hot/recall/a')).objects).toEqual([{ status: 'success', restored: 1 }]);
+  expect((await mts('ilm', 'tier', 'update', 'hot', 'RECALL', ...keys)).code).toBe(0);
+  expect((await mts('ilm', 'tier', 'ls', 'hot')).stdout).not.toContain(SECRET);
+
+  await expect(tiers.recall('RECALL')).rejects.toThrow(/rule r of bucket recall/);
+  await removeRules('recall');
+  expect((await mts('ilm', 'tier', 'recall', 'hot', 'RECALL')).code).toBe(0);
+  await expect.poll(() => onTier('recall'), SOON).toEqual([]);
+  expect((await mts('ilm', 'tier', 'rm', 'hot', 'RECALL')).code).toBe(0);
+  expect(await versionsIn(s3, 'recall')).toEqual(before.map((version) => ({ ...version, storageClass: 'STANDARD' })));
+  expect(await digestOf(s3, 'recall', 'a')).toBe(md5(content(600_000)));
+  expect(await restoreOf('recall', 'a')).toBeUndefined();
+  expect((await s3.head('recall', 'held')).headers['x-amz-object-lock-legal-hold']).toBe('ON');
+});
