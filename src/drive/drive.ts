@@ -277,6 +277,7 @@ export interface Drive {
   /**
    * Keys in order of their UTF-8 bytes, in batches. Descends into folders of objects that are not their data dirs, so `a` and `a/b` both
    * come. An unreadable xl.meta comes as an entry with empty `meta`. A missing volume rejects with `volume-not-found`.
+   * An empty batch is a sign of progress, for example while a large directory is read.
    */
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]>;
 }

@@ -203,7 +203,8 @@ export function describeWalks(current: () => Drive): void {
       const iterator = current()
         .walk('bucket', { prefix: '', from: '', recursive: true, detail: 'headers' })
         [Symbol.asyncIterator]();
-      const first = await iterator.next();
+      let first = await iterator.next();
+      while (first.done !== true && first.value.length === 0) first = await iterator.next();
       expect((first.value as WalkEntry[]).length).toBeGreaterThan(0);
       await iterator.return?.();
       expect((await iterator.next()).done).toBe(true);

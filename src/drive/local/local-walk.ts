@@ -3,6 +3,9 @@ import type { WalkEntry, WalkOptions } from '../drive.js';
 import type { WalkBatch } from '../messages.js';
 import type { ThreadLink } from './thread-link.js';
 
+/** A walk that finds no key for this long yields an empty batch, so that its drive is not taken for unresponsive. */
+const PROGRESS_MS = 500;
+
 /** Throws what the drive answers, and `signal.reason` once that is aborted. */
 export async function* walkBatches(
   link: ThreadLink,
@@ -16,6 +19,7 @@ export async function* walkBatches(
   let ahead = wanted.expected ?? Infinity;
   let next: Promise<WalkBatch> | undefined = link.call('openWalk', [walk, volume, wanted]);
   let isOpen = true;
+  let yieldedMs = performance.now();
   try {
     while (isOpen) {
       const batch: WalkBatch = await (next ?? link.call('nextWalk', [walk]));
@@ -25,7 +29,9 @@ export async function* walkBatches(
       next = isOpen && ahead > 0 ? link.call('nextWalk', [walk]) : undefined;
       // A consumer that stops here never looks at it.
       next?.catch(() => undefined);
-      if (batch.sizes.length > 0) yield entriesOf(batch);
+      if (batch.sizes.length === 0 && (!isOpen || performance.now() - yieldedMs < PROGRESS_MS)) continue;
+      yield batch.sizes.length === 0 ? [] : entriesOf(batch);
+      yieldedMs = performance.now();
     }
   } finally {
     if (isOpen) link.tell('closeWalk', [walk]);

@@ -144,8 +144,10 @@ export class ThreadCalls {
         return this.#writers.sync(...args);
       case 'dropParts':
         return this.#writers.drop(...args);
-      case 'openWalk':
-        return new WalkResponse(this.#walks.open(...args));
+      case 'openWalk': {
+        const batch = this.#walks.open(...args);
+        return batch instanceof Promise ? batch.then((first) => new WalkResponse(first)) : new WalkResponse(batch);
+      }
       case 'nextWalk':
         return new WalkResponse(this.#walks.next(...args));
       case 'closeWalk':
@@ -200,6 +202,7 @@ export class ThreadCalls {
       case 'probe':
         return this.#probe();
       case 'close':
+        this.#walks.closeAll();
         this.#readers.closeAll();
         return this.#writers.closeAll();
       default:

@@ -7,6 +7,7 @@ import { compareKeys, StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveInfo, VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
+import { hasEntry } from './files/entries.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { pruneFolders, renameInto } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
@@ -175,13 +176,13 @@ export class Volumes {
 
   /** What is left of removed objects that are still being read does not count, but is noted. */
   #holdsFile(folder: string, leaving: string[]): boolean {
-    const folders: string[] = [];
-    for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    return hasEntry(folder, (entry) => {
       if (!entry.isDirectory()) return true;
       const path = `${folder}/${entry.name}`;
-      (this.readers.isLeaving(path) ? leaving : folders).push(path);
-    }
-    return folders.some((path) => this.#holdsFile(path, leaving));
+      if (!this.readers.isLeaving(path)) return this.#holdsFile(path, leaving);
+      leaving.push(path);
+      return false;
+    });
   }
 
   /** Takes the data of a removed object out of its volume until nobody reads it any more. */

@@ -14,7 +14,7 @@ import { isLate, markLate } from '../read/late-drives.js';
 import { agreedVersions } from '../read/merge-versions.js';
 import { isBehind } from '../read/missed-by.js';
 
-/** How long a walk is waited for while other drives could do it. */
+/** How long a walk without progress is waited for while other drives could do it. */
 const LATE_MS = 2000;
 
 export interface SetEntry {
@@ -29,6 +29,8 @@ export class WalkCursor {
   #batch: readonly WalkEntry[] = [];
   #index = 0;
   #isDone = false;
+  /** Batches received so far, including empty ones. */
+  batchCount = 0;
   readonly #iterator: AsyncIterator<WalkEntry[]>;
 
   constructor(
@@ -58,6 +60,7 @@ export class WalkCursor {
       else {
         this.#batch = step.value;
         this.#index = 0;
+        this.batchCount++;
       }
     }
   }
@@ -187,7 +190,7 @@ export class SetListing {
         ]),
       );
       const all = Promise.all(fills.values());
-      await (this.#spare.length > 0 ? withLimit(all, LATE_MS) : all);
+      await (this.#spare.length > 0 ? this.#whileProgressing(all, outcomes) : all);
       const good = this.#cursors.filter((cursor) => outcomes.get(cursor)?.ok === true);
       if (good.length === this.#cursors.length) return;
       this.#cursors = good;
@@ -201,6 +204,16 @@ export class SetListing {
       }
       this.#options.signal?.throwIfAborted();
       this.#open();
+    }
+  }
+
+  /** Waits until all cursors are filled, or one has failed or has made no progress for `LATE_MS`. */
+  async #whileProgressing(all: Promise<unknown>, outcomes: ReadonlyMap<WalkCursor, Outcome<void>>): Promise<void> {
+    for (;;) {
+      const counts = this.#cursors.map((cursor) => cursor.batchCount);
+      await withLimit(all, LATE_MS);
+      if (outcomes.size === counts.length) return;
+      if (!this.#cursors.every((cursor, i) => outcomes.get(cursor)?.ok ?? cursor.batchCount !== counts[i])) return;
     }
   }
 

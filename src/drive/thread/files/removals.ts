@@ -2,18 +2,30 @@
  * Removal of what nobody can see any more: straight to unlink, in slices between other calls so that a big tree does not
  * hold up the drive.
  */
-import { readdirSync, rmdirSync, unlinkSync } from 'node:fs';
+import { rmdirSync, unlinkSync, type Dirent } from 'node:fs';
 
 import { isErrno } from '../../failures.js';
+import { entriesIn } from './entries.js';
 
 /** A slice ends after this; other calls wait no longer for it. */
 const SLICE_MS = 2;
 
-interface Job {
+const ENTRIES_PER_READ = 256;
+
+/** A folder whose contents are being removed. */
+interface OpenFolder {
   readonly path: string;
-  /** Folders to remove, deepest last; their contents come first. */
-  readonly folders: string[];
+  /** Entries that were read and are still to be removed. */
   readonly files: string[];
+  /** Undefined once all entries are read. */
+  entries: Generator<Dirent, void> | undefined;
+}
+
+interface Job {
+  /** The file or folder to remove, until that has begun. */
+  readonly files: string[];
+  /** Deepest last. */
+  readonly folders: OpenFolder[];
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -25,7 +37,7 @@ export class Removals {
   /** Removes a file or a whole folder. What is already gone is fine. Small ones are gone when this returns. */
   tree(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#jobs.push({ path, folders: [], files: [path], resolve, reject });
+      this.#jobs.push({ folders: [], files: [path], resolve, reject });
       if (!this.#isScheduled) this.#slice();
     });
   }
@@ -43,6 +55,7 @@ export class Removals {
         }
         job.resolve();
       } catch (error) {
+        for (const folder of job.folders) folder.entries?.return();
         job.reject(error);
       }
       this.#jobs.shift();
@@ -52,20 +65,25 @@ export class Removals {
 
 /** Removes one thing of a job; false when nothing is left. */
 function removeNext(job: Job): boolean {
-  const file = job.files.pop();
+  const folder = job.folders.at(-1);
+  const file = (folder ?? job).files.pop();
   if (file !== undefined) {
     try {
       unlinkSync(file);
     } catch (error) {
-      if (isErrno(error, 'EISDIR', 'EPERM')) openFolder(job, file);
+      if (isErrno(error, 'EISDIR', 'EPERM')) job.folders.push({ path: file, files: [], entries: entriesIn(file) });
       else if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
     }
     return true;
   }
-  const folder = job.folders.pop();
   if (folder === undefined) return false;
+  if (folder.entries !== undefined) {
+    readMore(folder, folder.entries);
+    return true;
+  }
+  job.folders.pop();
   try {
-    rmdirSync(folder);
+    rmdirSync(folder.path);
   } catch (error) {
     // Something was put in meanwhile: leave it to whoever did.
     if (!isErrno(error, 'ENOENT', 'ENOTEMPTY', 'EEXIST')) throw error;
@@ -73,12 +91,12 @@ function removeNext(job: Job): boolean {
   return true;
 }
 
-function openFolder(job: Job, folder: string): void {
+function readMore(folder: OpenFolder, entries: Generator<Dirent, void>): void {
   try {
-    const names = readdirSync(folder);
-    job.folders.push(folder);
-    for (const name of names) job.files.push(`${folder}/${name}`);
+    for (let entry = entries.next(); entry.done !== true; entry = entries.next())
+      if (folder.files.push(`${folder.path}/${entry.value.name}`) === ENTRIES_PER_READ) return;
   } catch (error) {
     if (!isErrno(error, 'ENOENT')) throw error;
   }
+  folder.entries = undefined;
 }

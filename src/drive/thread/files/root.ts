@@ -71,6 +71,11 @@ export class DriveRoot {
     return this.#exactly(`${checkName(volume)}/${checkPath(path)}`, 'file-name-invalid');
   }
 
+  /** True if a successful lookup of this file does not prove that it has this spelling. */
+  isAmbiguous(file: string): boolean {
+    return this.#spelling.mayConflict(file.slice(this.path.length + 1));
+  }
+
   #exactly(path: string, code: 'file-not-found' | 'file-name-invalid'): string {
     let conflict: string | undefined;
     try {

@@ -37,7 +37,7 @@ export class Spelling {
    * is spelt exactly. Costs no file call for an ASCII path on a case-sensitive drive. Throws what the file system throws.
    */
   conflictIn(path: string): string | undefined {
-    if (!this.#mayConflict(path)) return undefined;
+    if (!this.mayConflict(path)) return undefined;
     let directory = this.root;
     for (const name of path.split('/')) {
       const entry = `${directory}/${name}`;
@@ -49,7 +49,8 @@ export class Spelling {
     return undefined;
   }
 
-  #mayConflict(path: string): boolean {
+  /** True if the file system may find this path below the root under another spelling too. */
+  mayConflict(path: string): boolean {
     try {
       return this.#ignoresCase() || (NON_ASCII.test(path) && this.#existsInOtherForm(path));
     } catch {

@@ -2,12 +2,13 @@
  * Keys that end in a slash on drives of 2018 to 2020: empty folders. Each is read as the xl.meta that stands for one (format/xl-meta/old-folder.ts),
  * and has it from its first change on.
  */
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 
 import { isErrno } from '../../failures.js';
+import { hasEntry } from '../files/entries.js';
 import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
-import { DIRECTORY_SUFFIX } from '../walk/folder-names.js';
+import { DIRECTORY_SUFFIX } from '../walk/key-parts.js';
 
 /** Removals and writes leave folders empty for a moment, or until what a crash left is tidied. */
 const SETTLED_MS = 60 * 60_000;
@@ -19,7 +20,7 @@ export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array
   try {
     const stat = statSync(folder, { throwIfNoEntry: false });
     if (stat?.isDirectory() !== true || Date.now() - stat.mtimeMs < SETTLED_MS) return undefined;
-    return readdirSync(folder).length === 0 && statSync(objectFolder, { throwIfNoEntry: false }) === undefined
+    return !hasEntry(folder) && statSync(objectFolder, { throwIfNoEntry: false }) === undefined
       ? root.oldFolder
       : undefined;
   } catch (error) {

@@ -1,7 +1,6 @@
 /** A quick search for one key below a directory, without reading a directory of a hundred thousand names. */
-import { opendirSync } from 'node:fs';
-
 import { isErrno } from '../../failures.js';
+import { entriesIn } from '../files/entries.js';
 
 const DEPTH_MAX = 16;
 
@@ -23,12 +22,8 @@ export function leadsToKey(folder: string, isKey: (folder: string) => boolean): 
 /** Looks at two entries only: an object's directory has one file, its xl.meta. */
 function firstSubdirectory(folder: string): string | undefined {
   try {
-    const directory = opendirSync(folder, { bufferSize: 2 });
-    try {
-      return [directory.readSync(), directory.readSync()].find((entry) => entry?.isDirectory() === true)?.name;
-    } finally {
-      directory.closeSync();
-    }
+    const [first, second] = entriesIn(folder, 2);
+    return [first, second].find((entry) => entry?.isDirectory() === true)?.name;
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'EACCES')) return undefined;
     throw error;

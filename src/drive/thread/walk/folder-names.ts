@@ -1,146 +1,166 @@
 /**
- * Sorted names of folders. They are remembered while the folder does not change, so that the pages of a listing do not read and sort a
- * hundred thousand names each, and with them what was read of the objects there.
+ * A drive's cache of sorted directory names, and of what was read of the objects there, so that each page of a listing
+ * does not read and sort its directory again. Names are valid while their directory is watched or its timestamps are
+ * unchanged.
  */
 import { readdirSync, statSync } from 'node:fs';
 
-import { compareKeys } from '../../../base/index.js';
 import type { WalkOptions } from '../../drive.js';
+import type { DriveRoot } from '../files/root.js';
+import { SmallDirectory, type DirectoryNames } from './key-parts.js';
+import { identityOf, isLarge, LargeDirectory } from './large-directory.js';
 import { ObjectCache, type CacheBudget } from './object-notes.js';
 import { hasSettled } from './settled.js';
 
-/** How MinIO stores a key that ends in `/`. */
-export const DIRECTORY_SUFFIX = '__XLDIR__';
-/** Below this, reading a folder again costs less than remembering it. */
-const REMEMBERED_NAMES_MIN = 16;
-/** Enough for a million names of 60 characters. A drive without large directories uses none of it. */
-const REMEMBERED_BYTES_MAX = 96 * 1024 * 1024;
-/** What a name costs beside its characters. */
+/** Below this, reading a directory again costs less than caching it. */
+const CACHED_NAMES_MIN = 16;
+/** Enough for a million names of 80 bytes. A drive without large directories uses none of it. */
+const CACHED_BYTES_MAX = 96 * 1024 * 1024;
+/** What a name in a small directory costs beside its characters. */
 const NAME_OVERHEAD_BYTES = 32;
-/** For what was read of objects, some 100 bytes each. */
+/** For what was read of objects, some 150 bytes each. */
 const NOTES_BYTES_MAX = 16 * 1024 * 1024;
+/** Each takes one of the user's inotify watches. */
+const LARGE_DIRECTORIES_MAX = 64;
+/** A large directory that no walk has used for this long is dropped, which ends the cost of following its changes. */
+const IDLE_MS = 10 * 60_000;
 
-export interface SortedNames {
-  readonly names: readonly string[];
-  /** The names as keys have them, in whose order both lists are: `dir__XLDIR__` is `dir/`. The same list where no name differs. */
-  readonly keyParts: readonly string[];
-  /** True where `<` of strings is their order: no half pairs, which UTF-16 puts before U+E000 to U+FFFF. */
-  readonly isPlain: boolean;
-  /** What was read of the objects with these names; only where the names are remembered. */
-  readonly notes?: (detail: WalkOptions['detail']) => ObjectCache;
-}
-
-interface Remembered {
-  /** undefined: it had changed too lately for its names to be taken as they are. */
+interface Cached {
+  readonly names: SmallDirectory | LargeDirectory;
+  readonly identity: string;
+  /** Undefined if the directory had changed too recently for its timestamps to reveal the next change. */
   readonly stamp: string | undefined;
-  readonly sorted: SortedNames;
-  readonly bytes: number;
   readonly notes: Map<WalkOptions['detail'], ObjectCache>;
-}
-
-function bytesOf(names: readonly string[]): number {
-  return names.reduce((sum, name) => sum + NAME_OVERHEAD_BYTES + name.length, 0);
+  readonly idleTimer?: NodeJS.Timeout;
+  /** As counted in the cache's total. */
+  bytes: number;
 }
 
 export class FolderNames {
-  /** The one that was used last is at the end. */
-  readonly #remembered = new Map<string, Remembered>();
+  /** The most recently used is last. */
+  readonly #cached = new Map<string, Cached>();
+  readonly #large = new Map<string, LargeDirectory>();
   readonly #budget: CacheBudget = { left: NOTES_BYTES_MAX };
   #bytes = 0;
 
+  constructor(
+    private readonly root: DriveRoot,
+    private readonly bytesMax = CACHED_BYTES_MAX,
+  ) {}
+
+  /** If true, a walk must wait for `drainEvents` before it opens a directory. */
+  get isWatching(): boolean {
+    return this.#large.size > 0;
+  }
+
   /**
-   * All names in a folder, sorted as keys, or those that `choose` picks where it picks other than all. Throws what the
-   * file system throws.
-   * @param isPage false: nobody is likely to ask for them again soon, so they are not remembered
+   * The names in a directory; the caller releases them. Throws what the file system throws.
+   * @param from the first position that the caller needs
+   * @param isPage false if the names are unlikely to be needed again soon: then only large directories are cached
    */
-  sorted(folder: string, isPage: boolean, choose: (names: readonly string[]) => readonly string[]): SortedNames {
-    const known = this.#remembered.get(folder);
+  open(folder: string, from: string, isPage: boolean): DirectoryNames {
+    const known = this.#cached.get(folder);
     const lookedMs = Date.now();
     const stat = statSync(folder, { bigint: true });
-    const stamp = `${stat.ino}:${stat.mtimeNs}:${stat.ctimeNs}`;
-    if (known?.stamp === stamp) {
-      this.#remembered.delete(folder);
-      this.#remembered.set(folder, known);
-      return known.sorted;
+    const identity = identityOf(stat);
+    const times = `${stat.mtimeNs}:${stat.ctimeNs}`;
+    if (known?.identity === identity) {
+      const { names } = known;
+      const isSmall = names instanceof SmallDirectory;
+      if (isSmall ? known.stamp === times : (names.isWatched || known.stamp === times) && names.covers(from)) {
+        this.#touch(folder, known);
+        return isSmall ? names : names.retain();
+      }
     }
-    const all = readdirSync(folder);
-    const chosen = choose(all);
-    const sorted = sortNames(chosen);
-    if (!isPage) return sorted;
-    if (known !== undefined) {
-      this.#remembered.delete(folder);
-      this.#bytes -= known.bytes;
+    const stamp = hasSettled(Number(stat.ctimeNs) / 1e6, lookedMs) ? times : undefined;
+    if (isLarge(stat)) return this.#openLarge(folder, from, { identity, stamp, notes: this.#takeNotes(folder) });
+    const names = new SmallDirectory(readdirSync(folder));
+    if (!isPage) return names;
+    if (names.keyParts.length < CACHED_NAMES_MIN) this.#drop(folder);
+    else {
+      const entry = { names, identity, stamp, notes: this.#takeNotes(folder), bytes: 0 };
+      const bytes = names.keyParts.reduce((sum, name) => sum + NAME_OVERHEAD_BYTES + name.length, 0);
+      this.#touch(folder, entry, bytes);
     }
-    if (chosen !== all || all.length < REMEMBERED_NAMES_MIN || bytesOf(all) > REMEMBERED_BYTES_MAX) {
-      known?.notes.forEach((notes) => notes.forget());
-      return sorted;
-    }
-    const isSettled = hasSettled(Number(stat.ctimeNs) / 1e6, lookedMs);
-    return this.#remember(folder, isSettled ? stamp : undefined, sorted, known);
+    return names;
   }
 
-  #remember(
-    folder: string,
-    stamp: string | undefined,
-    sorted: SortedNames,
-    before: Remembered | undefined,
-  ): SortedNames {
-    const bytes = bytesOf(sorted.names);
-    for (const [oldest, { bytes: freed, notes }] of this.#remembered) {
-      if (this.#bytes + bytes <= REMEMBERED_BYTES_MAX && this.#budget.left > NOTES_BYTES_MAX / 4) break;
-      this.#remembered.delete(oldest);
-      this.#bytes -= freed;
-      notes.forEach((one) => one.forget());
+  /** What was read of the objects in a directory; undefined unless its names are cached. */
+  notes(folder: string, detail: WalkOptions['detail']): ObjectCache | undefined {
+    const notes = this.#cached.get(folder)?.notes;
+    if (notes === undefined) return undefined;
+    let found = notes.get(detail);
+    if (found === undefined) notes.set(detail, (found = new ObjectCache(this.#budget)));
+    for (const [other, entry] of this.#cached) {
+      if (this.#budget.left > NOTES_BYTES_MAX / 4) break;
+      if (other !== folder) forgetNotes(entry);
     }
-    const notes = before?.notes ?? new Map<WalkOptions['detail'], ObjectCache>();
-    for (const one of notes.values()) one.move(before?.sorted.keyParts ?? [], sorted.keyParts);
-    const withNotes: SortedNames = {
-      ...sorted,
-      notes: (detail) => {
-        let found = notes.get(detail);
-        if (found === undefined) notes.set(detail, (found = new ObjectCache(sorted.names.length, this.#budget)));
-        return found;
-      },
-    };
-    this.#remembered.set(folder, { stamp, sorted: withNotes, bytes, notes });
-    this.#bytes += bytes;
-    return withNotes;
+    return found;
+  }
+
+  clear(): void {
+    for (const folder of this.#cached.keys()) this.#drop(folder);
+  }
+
+  #openLarge(folder: string, from: string, state: Pick<Cached, 'identity' | 'stamp' | 'notes'>): LargeDirectory {
+    const isCached = (): boolean => this.#cached.get(folder) === entry;
+    const names: LargeDirectory = new LargeDirectory({
+      root: this.root,
+      folder,
+      identity: state.identity,
+      from,
+      bytesMax: this.bytesMax,
+      onUse: () => isCached() && this.#touch(folder, entry, names.bytes),
+      onStale: () => isCached() && this.#drop(folder),
+    });
+    const idleTimer = setTimeout(() => this.#drop(folder), IDLE_MS).unref();
+    const entry: Cached = { ...state, names, idleTimer, bytes: 0 };
+    this.#touch(folder, entry);
+    const [oldest = folder] = this.#large.keys();
+    if (this.#large.size > LARGE_DIRECTORIES_MAX) this.#drop(oldest);
+    return names.retain();
+  }
+
+  /** Makes an entry the most recently used one, and drops the least recently used ones that exceed the limit. */
+  #touch(folder: string, entry: Cached, bytes = entry.bytes): void {
+    this.#cached.delete(folder);
+    this.#cached.set(folder, entry);
+    if (entry.names instanceof LargeDirectory) {
+      this.#large.delete(folder);
+      this.#large.set(folder, entry.names);
+    }
+    entry.idleTimer?.refresh();
+    this.#bytes += bytes - entry.bytes;
+    entry.bytes = bytes;
+    for (const oldest of this.#cached.keys()) {
+      if (this.#bytes <= this.bytesMax) break;
+      this.#drop(oldest);
+    }
+  }
+
+  /** Drops a directory's names but keeps its notes, which are validated one by one. */
+  #takeNotes(folder: string): Cached['notes'] {
+    const entry = this.#cached.get(folder);
+    const notes = new Map(entry?.notes);
+    entry?.notes.clear();
+    this.#drop(folder);
+    return notes;
+  }
+
+  #drop(folder: string): void {
+    const entry = this.#cached.get(folder);
+    if (entry === undefined) return;
+    this.#cached.delete(folder);
+    this.#large.delete(folder);
+    this.#bytes -= entry.bytes;
+    clearTimeout(entry.idleTimer);
+    forgetNotes(entry);
+    if (entry.names instanceof LargeDirectory) entry.names.unwatch();
+    entry.names.release();
   }
 }
 
-/** True where `<` orders this string as keys are ordered. */
-export function isPlain(text: string): boolean {
-  return !/[\ud800-\uffff]/.test(text);
-}
-
-export function sortNames(names: readonly string[]): SortedNames {
-  const arePlain = names.every(isPlain);
-  const compare = arePlain ? undefined : compareKeys;
-  if (!names.some((name) => name.endsWith(DIRECTORY_SUFFIX))) {
-    const sorted = names.toSorted(compare);
-    return { names: sorted, keyParts: sorted, isPlain: arePlain };
-  }
-  const nameOf = new Map(names.map((name) => [keyPartOf(name), name]));
-  const keyParts = [...nameOf.keys()].sort(compare);
-  return { names: keyParts.map((keyPart) => nameOf.get(keyPart) ?? keyPart), keyParts, isPlain: arePlain };
-}
-
-function keyPartOf(name: string): string {
-  return name.endsWith(DIRECTORY_SUFFIX) ? `${name.slice(0, -DIRECTORY_SUFFIX.length)}/` : name;
-}
-
-/** Index of the first of these that is not before `bound`. */
-export function firstFrom(
-  keyParts: readonly string[],
-  bound: string,
-  isBefore: (a: string, b: string) => boolean,
-): number {
-  let low = 0;
-  let high = keyParts.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(keyParts[middle] ?? '', bound)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+function forgetNotes({ notes }: Cached): void {
+  for (const one of notes.values()) one.close();
+  notes.clear();
 }

@@ -1,14 +1,16 @@
 /**
- * What was read of the objects in one folder. It holds as long as an object's own folder has not changed since: an xl.meta is always replaced
- * by another file, and so is whatever else a folder holds.
+ * What was read of the objects in one directory. A note is valid while the object's own directory is unchanged: an
+ * xl.meta is always replaced by another file, and so is everything else in that directory.
  */
 import type { Stats } from 'node:fs';
 import { hasSettled } from './settled.js';
 
-/** Time of the last change and inode of the object's folder, float64, and the length of what follows, u16. */
-const HEAD_BYTES = 18;
+/** The ctime of the object's directory (float64), a hash of its name (i32), and the length of what follows (u16). */
+const HEAD_BYTES = 14;
 const META_BYTES_MAX = 1024;
 const FIRST_BYTES = 4096;
+/** What an entry of a `Map` costs. */
+const ENTRY_BYTES = 40;
 
 /** Bytes that notes may still take. */
 export interface CacheBudget {
@@ -16,59 +18,47 @@ export interface CacheBudget {
 }
 
 export class ObjectCache {
-  /** Where the note of an object begins, by its place among the names of its parent folder; -1 where there is none. */
-  #offsets: Int32Array;
+  /** Where a note begins, by the inode of the object's directory. */
+  readonly #offsets = new Map<number, number>();
   #bytes = Buffer.alloc(0);
   #used = 0;
+  #isClosed = false;
 
-  constructor(
-    count: number,
-    private readonly budget: CacheBudget,
-  ) {
-    this.#offsets = new Int32Array(count).fill(-1);
-  }
+  constructor(private readonly budget: CacheBudget) {}
 
-  /** A view that the next `keep` may overwrite; undefined where nothing is known, or the object's folder has changed. */
-  find(place: number, { ctimeMs, ino }: Stats): Uint8Array | undefined {
-    const at = this.#offsets[place] ?? -1;
-    if (at < 0 || this.#bytes.readDoubleLE(at) !== ctimeMs || this.#bytes.readDoubleLE(at + 8) !== ino)
-      return undefined;
+  /** A view that the next `keep` may overwrite; undefined if nothing is known, or the object's directory has changed. */
+  find(name: string, { ctimeMs, ino }: Stats): Uint8Array | undefined {
+    const at = this.#offsets.get(ino);
+    if (at === undefined || this.#bytes.readDoubleLE(at) !== ctimeMs) return undefined;
+    // Inode numbers beyond 2^53 lose digits, and some file systems do not keep them unique.
+    if (this.#bytes.readInt32LE(at + 8) !== hashOf(name)) return undefined;
     const start = at + HEAD_BYTES;
-    return this.#bytes.subarray(start, start + this.#bytes.readUInt16LE(at + 16));
+    return this.#bytes.subarray(start, start + this.#bytes.readUInt16LE(at + 12));
   }
 
-  /** `stats`: of the object's folder, asked for at `lookedMs` and before `meta` was read. */
-  keep(place: number, { ctimeMs, ino }: Stats, lookedMs: number, meta: Uint8Array): void {
-    if (meta.length > META_BYTES_MAX || !hasSettled(ctimeMs, lookedMs)) return;
-    let at = this.#offsets[place] ?? -1;
-    if (at < 0 || this.#bytes.readUInt16LE(at + 16) < meta.length) {
+  /** @param stats of the object's directory, taken at `lookedMs` and before `meta` was read */
+  keep(name: string, { ctimeMs, ino }: Stats, lookedMs: number, meta: Uint8Array): void {
+    if (this.#isClosed || meta.length > META_BYTES_MAX || !hasSettled(ctimeMs, lookedMs)) return;
+    let at = this.#offsets.get(ino);
+    if (at === undefined || this.#bytes.readUInt16LE(at + 12) < meta.length) {
+      if (this.budget.left < ENTRY_BYTES || !this.#reserve(HEAD_BYTES + meta.length)) return;
+      if (at === undefined) this.budget.left -= ENTRY_BYTES;
       at = this.#used;
-      if (!this.#reserve(HEAD_BYTES + meta.length)) return;
       this.#used += HEAD_BYTES + meta.length;
-      this.#offsets[place] = at;
+      this.#offsets.set(ino, at);
     }
     this.#bytes.writeDoubleLE(ctimeMs, at);
-    this.#bytes.writeDoubleLE(ino, at + 8);
-    this.#bytes.writeUInt16LE(meta.length, at + 16);
+    this.#bytes.writeInt32LE(hashOf(name), at + 8);
+    this.#bytes.writeUInt16LE(meta.length, at + 12);
     this.#bytes.set(meta, at + HEAD_BYTES);
   }
 
-  /** The notes for a new list of names; both lists are in the same order. */
-  move(from: readonly string[], to: readonly string[]): void {
-    const offsets = new Int32Array(to.length).fill(-1);
-    let old = 0;
-    for (const [place, name] of to.entries()) {
-      while (old < from.length && (from[old] ?? '') < name) old++;
-      if (from[old] === name) offsets[place] = this.#offsets[old] ?? -1;
-    }
-    this.#offsets = offsets;
-  }
-
-  forget(): void {
-    this.budget.left += this.#bytes.length;
+  /** Returns the memory to the budget. Walks that still hold this cache find nothing in it and add nothing to it. */
+  close(): void {
+    this.#isClosed = true;
+    this.budget.left += this.#bytes.length + this.#offsets.size * ENTRY_BYTES;
     this.#bytes = Buffer.alloc(0);
-    this.#used = 0;
-    this.#offsets.fill(-1);
+    this.#offsets.clear();
   }
 
   #reserve(size: number): boolean {
@@ -81,4 +71,11 @@ export class ObjectCache {
     this.budget.left -= grown;
     return true;
   }
+}
+
+/** FNV-1a. */
+function hashOf(name: string): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
+  return hash;
 }

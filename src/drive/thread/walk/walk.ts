@@ -16,18 +16,24 @@ import {
 } from '../../../format/index.js';
 import type { WalkOptions } from '../../drive.js';
 import { driveFailure, isErrno } from '../../failures.js';
+import { hasEntry } from '../files/entries.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { readOldFolder } from '../old/old-folders.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from '../transactions/version-change.js';
 import { leadsToKey } from './first-key.js';
-import { DIRECTORY_SUFFIX, firstFrom, isPlain, sortNames, type FolderNames, type SortedNames } from './folder-names.js';
+import type { FolderNames } from './folder-names.js';
+import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type DirectoryNames } from './key-parts.js';
+import { isLarge } from './large-directory.js';
 import type { ObjectCache } from './object-notes.js';
 
 /** Holds the index of nearly every object; the rest is read when it says so. */
 export const INDEX_PIECE_BYTES = 4096;
 const UNREADABLE = new Uint8Array(0);
-const NO_NAMES: SortedNames = { names: [], keyParts: [], isPlain: true };
+/** Sorting this many names takes no longer than an ordinary step. */
+const SHORT_PAGE_MAX = 64;
+/** No file system has longer names. */
+const NAME_LENGTH_MAX = 255;
 
 interface WalkStep {
   readonly key: string;
@@ -45,19 +51,30 @@ interface Below {
 interface Frame {
   readonly folder: string;
   readonly keyPrefix: string;
-  readonly children: SortedNames;
-  /** What is known of the objects among them, where that may be told. */
-  readonly notes: ObjectCache | undefined;
-  readonly isBefore: (a: string, b: string) => boolean;
+  /** What the wanted names begin with. */
+  readonly namePrefix: string;
+  /** Undefined until the first page is needed. */
+  names: DirectoryNames | undefined;
+  /** Set with the first page: false for entries that belong to an object stored in this folder. */
+  isChild: ((name: string) => boolean) | undefined;
+  /** What is known of the objects in it, if the walk may use that. */
+  notes: ObjectCache | undefined;
+  /** Key parts of the current page, of which those from `next` to `end` are still to come. */
+  page: readonly string[];
   next: number;
-  /** Where the names of the prefix end. */
   end: number;
+  /** Where the next page starts; undefined after the last wanted one. */
+  nextPage: string | undefined;
   /** Folders to go into after names that sort before their `/`; the last one is the first to come. */
   readonly below: Below[];
 }
 
+/** A step without an entry: `nothing` after a short one, `slow` after one that read or sorted many names. */
+type Pause = 'nothing' | 'slow';
+
 export class Walk {
   readonly #frames: Frame[] = [];
+  readonly #isBeforeFrom: (key: string) => boolean;
   #first: WalkStep | undefined;
   /** The search for a key below a directory, which is a prefix only if it has one. */
   #search: { readonly prefix: string; readonly walk: Walk } | undefined;
@@ -68,13 +85,14 @@ export class Walk {
     private readonly volume: string,
     private readonly options: Omit<WalkOptions, 'signal'>,
   ) {
+    this.#isBeforeFrom = precedes(options.from);
     root.check();
     const folder = root.folderOf(volume);
     if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
       throw root.missing(volume, `volume ${volume}`);
     const keyPrefix = options.prefix.slice(0, options.prefix.lastIndexOf('/') + 1);
     if (keyPrefix === '') {
-      this.#enter(folder, '', this.#children(folder));
+      this.#enter(folder, '');
       return;
     }
     const path = keyPrefix.slice(0, -1);
@@ -85,11 +103,11 @@ export class Walk {
       const meta = this.#readMeta(`${start}${DIRECTORY_SUFFIX}`);
       if (meta instanceof Uint8Array) this.#first = { key: keyPrefix, meta: Uint8Array.from(this.#detail(meta)) };
     }
-    this.#enter(start, keyPrefix, this.#children(start));
+    this.#enter(start, keyPrefix);
   }
 
-  /** The next key or prefix, `nothing` after a step that gave none (so that the caller can look at its clock), undefined at the end. */
-  step(): WalkStep | 'nothing' | undefined {
+  /** The next key or prefix, a pause that lets the caller check its clock, or undefined at the end. */
+  step(): WalkStep | Pause | undefined {
     if (this.#first !== undefined) {
       const first = this.#first;
       this.#first = undefined;
@@ -98,27 +116,36 @@ export class Walk {
     if (this.#search !== undefined) return this.#searchOn(this.#search.prefix, this.#search.walk);
     const frame = this.#frames.at(-1);
     if (frame === undefined) return undefined;
-    const keyPart = frame.next < frame.end ? frame.children.keyParts[frame.next] : undefined;
+    if (frame.next >= frame.end && frame.nextPage !== undefined) return this.#turnPage(frame, frame.nextPage);
+    const keyPart = frame.next < frame.end ? frame.page[frame.next] : undefined;
     const below = frame.below.at(-1);
-    if (below !== undefined && (keyPart === undefined || frame.isBefore(`${below.name}/`, keyPart))) {
+    if (below !== undefined && (keyPart === undefined || compareKeys(`${below.name}/`, keyPart) < 0)) {
       frame.below.pop();
       return this.#goBelow(frame, below);
     }
     if (keyPart === undefined) {
-      this.#frames.pop();
+      this.#frames.pop()?.names?.release();
       return 'nothing';
     }
-    return this.#visit(frame, frame.next++);
+    frame.next++;
+    return this.#visit(frame, keyPart);
   }
 
-  #visit(frame: Frame, place: number): WalkStep | 'nothing' {
+  /** Ends a walk that has not reached its end. */
+  close(): void {
+    this.#search?.walk.close();
+    for (const frame of this.#frames.splice(0)) frame.names?.release();
+  }
+
+  #visit(frame: Frame, keyPart: string): WalkStep | 'nothing' {
     const { from, prefix } = this.options;
-    const name = frame.children.names[place] ?? '';
-    const key = frame.keyPrefix + (frame.children.keyParts[place] ?? '');
+    const name = nameOf(keyPart);
+    if (frame.isChild?.(name) === false) return 'nothing';
+    const key = frame.keyPrefix + keyPart;
     const belowPrefix = `${frame.keyPrefix}${name}/`;
-    const isWanted = !frame.isBefore(key, from) && key.startsWith(prefix);
+    const isWanted = !this.#isBeforeFrom(key) && key.startsWith(prefix);
     const isBelowWanted =
-      (!frame.isBefore(belowPrefix, from) || (this.options.recursive && from.startsWith(belowPrefix))) &&
+      (!this.#isBeforeFrom(belowPrefix) || (this.options.recursive && from.startsWith(belowPrefix))) &&
       (belowPrefix.startsWith(prefix) || prefix.startsWith(belowPrefix));
     const folder = `${frame.folder}/${name}`;
     let meta: Uint8Array | undefined;
@@ -126,19 +153,19 @@ export class Walk {
     if (isWanted) {
       const lookedMs = Date.now();
       const stats = isBelowWanted ? statSync(folder, { throwIfNoEntry: false }) : undefined;
-      const noted = stats && frame.notes?.find(place, stats);
+      const noted = stats && frame.notes?.find(name, stats);
       if (noted !== undefined) return { key, meta: noted };
       const bytes = this.#readMeta(folder);
       if (bytes === 'no folder') return 'nothing';
-      if (bytes !== undefined && isBelowWanted) {
+      if (bytes !== undefined && isBelowWanted && !(stats !== undefined && isLarge(stats))) {
         // Two links: no folder in it, so neither a data dir nor keys below. Some file systems do not count them: one link.
         const folders = stats?.nlink === 2 ? [] : this.#foldersIn(folder, bytes);
         if (stats !== undefined && folders.length === 0 && bytes.length > 0) {
           const detail = this.#detail(bytes);
-          if (detail.length > 0) frame.notes?.keep(place, stats, lookedMs, detail);
+          if (detail.length > 0) frame.notes?.keep(name, stats, lookedMs, detail);
           return { key, meta: detail };
         }
-        names = this.#withoutLeftovers(folder, folders, bytes);
+        names = folders.filter((child) => !isLeftover(folder, child, bytes));
       }
       meta = bytes;
     }
@@ -161,16 +188,17 @@ export class Walk {
       this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.folders, this.volume, options) };
       return 'nothing';
     }
-    const children = below.names === undefined ? this.#children(folder) : sortNames(below.names);
-    if (children.names.length === 0) return this.#oldFolder(folder, keyPrefix);
-    this.#enter(folder, keyPrefix, children);
-    return 'nothing';
+    const old = this.#oldFolder(folder, keyPrefix);
+    if (old === 'nothing') this.#enter(folder, keyPrefix, below.names && new SmallDirectory(below.names));
+    return old;
   }
 
-  #searchOn(prefix: string, walk: Walk): WalkStep | 'nothing' {
+  #searchOn(prefix: string, walk: Walk): WalkStep | Pause {
     const step = walk.step();
     const isFound = typeof step === 'object' && step.meta !== undefined && isListed(step.meta);
-    if (isFound || step === undefined) this.#search = undefined;
+    if (!isFound && step !== undefined) return step === 'slow' ? step : 'nothing';
+    walk.close();
+    this.#search = undefined;
     return isFound ? { key: prefix, meta: undefined } : 'nothing';
   }
 
@@ -181,85 +209,84 @@ export class Walk {
 
   /** An empty folder: a key by itself on some old drives. */
   #oldFolder(folder: string, key: string): WalkStep | 'nothing' {
-    const { from, prefix } = this.options;
-    const meta =
-      key.startsWith(prefix) && !isBefore(key, from) ? readOldFolder(this.root, folder + DIRECTORY_SUFFIX) : undefined;
+    const isWanted = key.startsWith(this.options.prefix) && !this.#isBeforeFrom(key);
+    const meta = isWanted ? readOldFolder(this.root, folder + DIRECTORY_SUFFIX) : undefined;
     return meta === undefined ? 'nothing' : { key, meta: this.#detail(meta) };
   }
 
-  #enter(folder: string, keyPrefix: string, children: SortedNames): void {
-    const { from, prefix, detail } = this.options;
-    const { names, keyParts } = children;
-    const isOrdered = children.isPlain && isPlain(from) && isPlain(prefix);
-    const before = isOrdered ? isBeforePlain : isBefore;
-    const notes = detail === 'brief' || detail === 'headers' ? children.notes?.(detail) : undefined;
-    const frame: Frame = {
+  #enter(folder: string, keyPrefix: string, names?: DirectoryNames): void {
+    const { from, prefix } = this.options;
+    const namePrefix = prefix.slice(keyPrefix.length);
+    const bound = from.startsWith(keyPrefix) ? from.slice(keyPrefix.length) : '';
+    this.#frames.push({
       folder,
       keyPrefix,
-      children,
-      notes,
-      isBefore: before,
+      namePrefix,
+      names,
+      isChild: undefined,
+      notes: undefined,
+      page: [],
       next: 0,
-      end: names.length,
+      end: 0,
+      nextPage: compareKeys(bound, namePrefix) > 0 ? bound : namePrefix,
       below: [],
-    };
-    this.#frames.push(frame);
-    if (prefix.length > keyPrefix.length) {
-      const wanted = prefix.slice(keyPrefix.length);
-      frame.next = firstFrom(keyParts, wanted, before);
-      frame.end = firstFrom(keyParts, keyAfterPrefix(wanted), isBefore);
+    });
+  }
+
+  /** Loads the page that starts at `from`, or reads more of a large directory. */
+  #turnPage(frame: Frame, from: string): Pause {
+    const { folder, namePrefix } = frame;
+    const page = this.#reading(folder, undefined, () =>
+      (frame.names ??= this.folders.open(folder, from, this.options.expected !== undefined)).pageAt(from),
+    );
+    if (page === 'outside') {
+      frame.names?.release();
+      frame.names = undefined;
     }
-    if (!from.startsWith(keyPrefix)) return;
-    const bound = from.slice(keyPrefix.length);
-    const first = frame.next;
-    frame.next = Math.min(Math.max(first, firstFrom(keyParts, bound, before)), frame.end);
-    // Of the names before `from` only those that it begins with can have keys after it below them.
-    if (names === keyParts) {
-      const partEnd = bound.indexOf('/');
-      for (let length = 1; length <= (partEnd < 0 ? bound.length : partEnd); length++) {
-        const place = firstFrom(names, bound.slice(0, length), before);
-        if (place >= first && place < frame.next && names[place] === bound.slice(0, length)) this.#visit(frame, place);
+    if (typeof page === 'string') return 'slow';
+    frame.nextPage = page?.next;
+    if (page === undefined || frame.names === undefined) return 'nothing';
+    frame.page = page.keyParts;
+    frame.next = firstFrom(frame.page, from);
+    frame.end = namePrefix === '' ? frame.page.length : firstFrom(frame.page, keyAfterPrefix(namePrefix));
+    if (page.next?.startsWith(namePrefix) !== true) frame.nextPage = undefined;
+    if (frame.isChild === undefined) this.#begin(frame, frame.names, from);
+    return frame.page.length > SHORT_PAGE_MAX ? 'slow' : 'nothing';
+  }
+
+  /** Runs once a folder's names are known. */
+  #begin(frame: Frame, names: DirectoryNames, from: string): void {
+    const { folder, keyPrefix, namePrefix } = frame;
+    const { detail } = this.options;
+    if (detail === 'brief' || detail === 'headers') frame.notes = this.folders.notes(folder, detail);
+    // A folder may be named xl.meta too: then it belongs to a key, and this folder is not an object's.
+    const meta = names.mayHave('xl.meta') || names.mayHave('xl.json') ? this.#readMeta(folder) : undefined;
+    frame.isChild = meta instanceof Uint8Array ? this.#childTest(folder, meta) : () => true;
+    // Of the names before `from`, only those that it begins with can have later keys below them.
+    const partEnd = from.includes('/') ? from.indexOf('/') : from.length;
+    const isBefore = precedes(from);
+    for (let length = 0; length <= Math.min(partEnd, NAME_LENGTH_MAX); length++) {
+      for (const keyPart of [from.slice(0, length), `${from.slice(0, length)}/`]) {
+        if (keyPart === '' || !keyPart.startsWith(namePrefix) || !isBefore(keyPart)) continue;
+        if (names.mayHave(keyPart) && this.#resolve(keyPrefix + nameOf(keyPart)) !== undefined)
+          this.#visit(frame, keyPart);
       }
-      return;
-    }
-    for (let place = first; place < frame.next; place++) {
-      const name = names[place] ?? '';
-      if (bound.startsWith(name) || name.endsWith(DIRECTORY_SUFFIX)) this.#visit(frame, place);
     }
   }
 
-  /** Names in a folder that may be keys or hold some: all but xl.meta and the data dirs it names. */
-  #children(folder: string): SortedNames {
-    return this.#reading(folder, NO_NAMES, () =>
-      this.folders.sorted(folder, this.options.expected !== undefined, (names) => {
-        if (!names.some((name) => this.#isMeta(name))) return names;
-        // A folder may have that name too: then it is the key's, and this folder is not an object's.
-        const meta = this.#readMeta(folder);
-        return meta instanceof Uint8Array
-          ? this.#withoutLeftovers(folder, this.#withoutDataDirs(names, meta), meta)
-          : names;
-      }),
-    );
+  /** Tells the entries of an object's folder that may be keys, or hold some, from its xl.meta and data dirs. */
+  #childTest(folder: string, meta: Uint8Array): (name: string) => boolean {
+    const kept = Uint8Array.from(meta);
+    const dataDirs = namedDataDirs(kept);
+    return (name) => !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isLeftover(folder, name, kept);
   }
 
   /** What is in an object's folder beside its xl.meta, which was read, and the data dirs that this names. */
   #foldersIn(folder: string, meta: Uint8Array): string[] {
-    return this.#reading<string[]>(folder, [], () => this.#withoutDataDirs(readdirSync(folder), meta));
-  }
-
-  #withoutDataDirs(names: readonly string[], meta: Uint8Array): string[] {
-    const others = names.filter((name) => !this.#isMeta(name));
+    const others = this.#reading(folder, [], () => readdirSync(folder)).filter((name) => !this.#isMeta(name));
     if (!others.some(isUuid)) return others;
     const dataDirs = namedDataDirs(meta);
     return others.filter((name) => !isUuid(name) || !dataDirs.has(name));
-  }
-
-  /** Without data dirs that nothing names any more, and that of legacy versions: a key may have a part with its name. */
-  #withoutLeftovers(folder: string, names: readonly string[], meta: Uint8Array): readonly string[] {
-    return names.filter((name) => {
-      const mayBe = isUuid(name) || (name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name));
-      return !mayBe || !isLeftover(`${folder}/${name}`);
-    });
   }
 
   #isMeta(name: string): boolean {
@@ -267,10 +294,12 @@ export class Walk {
   }
 
   #holdsFolders(folder: string): boolean {
-    const links = statSync(folder, { throwIfNoEntry: false })?.nlink ?? 2;
-    if (links === 2) return false;
-    if (hasObjectMeta(this.root, folder)) return this.#children(folder).names.length > 0;
-    return links > 2 || readdirSync(folder, { withFileTypes: true }).some((entry) => entry.isDirectory());
+    const stats = statSync(folder, { throwIfNoEntry: false });
+    if (stats === undefined || stats.nlink === 2) return false;
+    const meta = hasObjectMeta(this.root, folder) && !isLarge(stats) ? this.#readMeta(folder) : undefined;
+    if (meta instanceof Uint8Array)
+      return this.#foldersIn(folder, meta).some((name) => !isLeftover(folder, name, meta));
+    return stats.nlink > 2 || this.#reading(folder, false, () => hasEntry(folder, (entry) => entry.isDirectory()));
   }
 
   /** Reads a folder; nothing is in it where it vanished meanwhile, unless the whole volume or drive did. */
@@ -319,14 +348,6 @@ export class Walk {
   }
 }
 
-function isBeforePlain(a: string, b: string): boolean {
-  return a < b;
-}
-
-function isBefore(a: string, b: string): boolean {
-  return compareKeys(a, b) < 0;
-}
-
 /** Bytes of an xl.meta up to its inline data; what is there already where it is damaged. */
 export function indexLength(bytes: Uint8Array): number {
   try {
@@ -356,17 +377,21 @@ function namedDataDirs(meta: Uint8Array): Set<string> {
   }
 }
 
-/** True for a folder with a data dir's name that holds part files or a backup of an xl.meta, but no keys. */
-function isLeftover(folder: string): boolean {
+/**
+ * True for a data dir in an object's folder that holds part files or a backup of an xl.meta, but no keys: one that
+ * nothing names any more, or that of legacy versions. A key may have a part with such a name.
+ */
+function isLeftover(objectFolder: string, name: string, meta: Uint8Array): boolean {
+  if (!isUuid(name) && !(name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name))) return false;
+  const folder = `${objectFolder}/${name}`;
   if (statSync(`${folder}/xl.meta`, { throwIfNoEntry: false }) !== undefined) return false;
   const links = statSync(folder, { throwIfNoEntry: false })?.nlink ?? 2;
-  if (links !== 1) return links === 2;
-  return !readdirSync(folder, { withFileTypes: true }).some((entry) => entry.isDirectory());
+  return links === 1 ? !hasEntry(folder, (entry) => entry.isDirectory()) : links === 2;
 }
 
 /** Keeps the folder that comes first at the end. Nearly always that is the newest: it begins with the names before it. */
 function pushInOrder(frame: Frame, below: Below): void {
   let index = frame.below.length;
-  while (index > 0 && frame.isBefore(`${frame.below[index - 1]?.name ?? ''}/`, `${below.name}/`)) index--;
+  while (index > 0 && compareKeys(`${frame.below[index - 1]?.name ?? ''}/`, `${below.name}/`) < 0) index--;
   frame.below.splice(index, 0, below);
 }

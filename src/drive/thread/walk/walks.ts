@@ -4,6 +4,7 @@ import type { WalkOptions } from '../../drive.js';
 import { guarded } from '../../failures.js';
 import type { WalkBatch } from '../../messages.js';
 import type { DriveRoot } from '../files/root.js';
+import { drainEvents } from './directory-watch.js';
 import { FolderNames } from './folder-names.js';
 import { Walk } from './walk.js';
 
@@ -16,16 +17,18 @@ const STEPS_PER_LOOK = 16;
 
 export class Walks {
   readonly #walks = new Map<number, { readonly walk: Walk; expected: number }>();
-  readonly #folders = new FolderNames();
+  readonly #folders: FolderNames;
   #metas = new Uint8Array(BATCH_BYTES_MAX);
 
-  constructor(private readonly root: DriveRoot) {}
+  constructor(private readonly root: DriveRoot) {
+    this.#folders = new FolderNames(root);
+  }
 
-  /** Gives the first batch. */
-  open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): WalkBatch {
+  /** Gives the first batch. The walk finds every key that was on the drive before this call. */
+  open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): WalkBatch | Promise<WalkBatch> {
     const walk = guarded(`walk ${volume}`, this.root.path, () => new Walk(this.root, this.#folders, volume, options));
     this.#walks.set(id, { walk, expected: options.expected ?? Infinity });
-    return this.next(id);
+    return this.#folders.isWatching ? drainEvents().then(() => this.next(id)) : this.next(id);
   }
 
   next(id: number): WalkBatch {
@@ -42,7 +45,13 @@ export class Walks {
   }
 
   close(id: number): void {
+    this.#walks.get(id)?.walk.close();
     this.#walks.delete(id);
+  }
+
+  closeAll(): void {
+    for (const id of this.#walks.keys()) this.close(id);
+    this.#folders.clear();
   }
 
   #batch(walk: Walk, entriesMax: number): WalkBatch {
@@ -58,7 +67,8 @@ export class Walks {
         isLast = true;
         break;
       }
-      if (step === 'nothing') continue;
+      if (step === 'slow' && performance.now() > endMs) break;
+      if (typeof step === 'string') continue;
       keys.push(step.key);
       sizes.push(step.meta?.length ?? -1);
       if (step.meta !== undefined) {

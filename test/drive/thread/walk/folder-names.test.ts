@@ -5,22 +5,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
+import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
 import { FolderNames } from '../../../../src/drive/thread/walk/folder-names.js';
+import type { DirectoryNames, NamePage } from '../../../../src/drive/thread/walk/key-parts.js';
 
 describe('names of a folder', () => {
   let folder: string;
   let reads = 0;
-  const names = new FolderNames();
-  const read = (): string[] =>
-    names
-      .sorted(folder, true, (all) => {
-        reads++;
-        return all;
-      })
-      .keyParts.slice();
+  let names: FolderNames;
+  let last: DirectoryNames | undefined;
+  const read = (): readonly string[] => {
+    const opened = names.open(folder, '', true);
+    if (opened !== last) reads++;
+    last = opened;
+    return (opened.pageAt('') as NamePage).keyParts;
+  };
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'mts-names-'));
+    names = new FolderNames(new DriveRoot(folder));
     reads = 0;
   });
   afterEach(() => {

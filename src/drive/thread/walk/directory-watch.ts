@@ -1,0 +1,88 @@
+/**
+ * Changes to a directory's entries, by any process on this machine (inotify). The kernel queues an event before the
+ * system call that caused it returns, so after `drainEvents` every change that was complete before has been reported.
+ * Other platforms and network file systems give no such guarantee, and their directories are not watched.
+ */
+import { readFileSync, statfsSync, watch, type FSWatcher } from 'node:fs';
+import { basename } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+/** `f_type` of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. */
+const LOCAL_FILE_SYSTEMS = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x01021994, 0x794c7630]);
+/** Too short for other processes to fill half of the kernel's queue. */
+const SHORT_TURN_MS = 20;
+
+interface WatchListener {
+  /** The entry was created, removed or modified. */
+  onEntry(name: string): void;
+  /** Changes may have been missed, or the directory itself was moved or removed. Nothing is reported after this. */
+  onLost(): void;
+}
+
+/** All watches of a thread share one kernel queue. */
+const watches = new Set<DirectoryWatch>();
+let eventsInTurn = 0;
+let eventsInTurnMax: number | undefined;
+
+/** Resolves after a complete poll phase of the event loop, in which libuv empties the kernel's queue. */
+export async function drainEvents(): Promise<void> {
+  await nextTurn();
+  await nextTurn();
+}
+
+/** libuv does not report a queue overflow, but it reads a full queue in one turn, where the count reveals it. */
+function countEvent(): void {
+  if (eventsInTurn++ === 0) setImmediate(() => (eventsInTurn = 0));
+  if (eventsInTurn >= (eventsInTurnMax ?? 0)) for (const one of watches) one.lose();
+}
+
+export class DirectoryWatch {
+  readonly #watcher: FSWatcher;
+
+  private constructor(
+    folder: string,
+    private readonly listener: WatchListener,
+  ) {
+    // Events about the directory itself carry its own name.
+    const ownName = basename(folder);
+    this.#watcher = watch(folder, { persistent: false }, (_, name) => {
+      countEvent();
+      if (name === null || name === ownName) this.lose();
+      else if (watches.has(this)) listener.onEntry(name);
+    });
+    this.#watcher.on('error', () => this.lose());
+    watches.add(this);
+  }
+
+  /** Undefined if the directory cannot be watched reliably, or the user's inotify limits are reached. */
+  static start(folder: string, listener: WatchListener): DirectoryWatch | undefined {
+    try {
+      if (process.platform !== 'linux' || !LOCAL_FILE_SYSTEMS.has(statfsSync(folder).type)) return undefined;
+      eventsInTurnMax ??= Number(readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8')) / 2;
+      return eventsInTurnMax > 0 ? new DirectoryWatch(folder, listener) : undefined;
+    } catch {
+      // The caller then validates by timestamps, and reports a failing drive when it reads the directory.
+      return undefined;
+    }
+  }
+
+  lose(): void {
+    if (!watches.has(this)) return;
+    this.close();
+    this.listener.onLost();
+  }
+
+  close(): void {
+    if (watches.delete(this)) void this.#closeWhenDrained();
+  }
+
+  /** libuv discards the queued events of a closed watcher uncounted, which would hide an overflow from other watches. */
+  async #closeWhenDrained(): Promise<void> {
+    for (let tookMs = Infinity; tookMs > SHORT_TURN_MS && watches.size > 0;) {
+      const startMs = performance.now();
+      await drainEvents();
+      tookMs = performance.now() - startMs;
+    }
+    this.#watcher.close();
+  }
+}
