@@ -46,6 +46,20 @@ const onlyFramework = {
   },
 };
 
+/**
+ * The modules of src/hash compile WebAssembly and load an add-on when they are imported. Declaring them free of side
+ * effects leaves out those that a command does not use, which saves a transfer a quarter of its start-up time.
+ */
+const separateHashes = {
+  name: 'separate-hashes',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
+      const file = join(resolveDir, path).replace(/\.js$/, '.ts');
+      return file.startsWith(join(root, 'src/hash/')) ? { path: file, sideEffects: false } : undefined;
+    });
+  },
+};
+
 /** The framework loads all of itself at its start, and a command uses little of it: its modules load the others with their first use. */
 const lazyFramework = {
   name: 'lazy-framework',
@@ -90,7 +104,7 @@ const commandLine = await build({
   ],
   chunkNames: 'chunks/[name]-[hash]',
   splitting: true,
-  plugins: [ownModules, onlyFramework, lazyFramework],
+  plugins: [ownModules, separateHashes, onlyFramework, lazyFramework],
 });
 const threads = await build({
   ...common,

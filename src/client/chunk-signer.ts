@@ -2,18 +2,21 @@
 import { Transform, type TransformCallback } from 'node:stream';
 import { amzDate, EMPTY_SHA256, hmac, sha256Hex, signingKey, type SigningContext } from './sign.js';
 
-/** Data bytes of a chunk; MinIO and AWS want at least 8 KiB. */
-const CHUNK_BYTES = 64 * 1024;
+/**
+ * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Each chunk costs a signature and three writes, but nothing is
+ * sent until it is full, so a slow body needs small ones to keep its connection alive.
+ */
+export const chunkBytesOf = (isFast: boolean): number => (isFast ? 512 : 64) * 1024;
 const SIGNATURE_CHARACTERS = 64;
 
 const frameBytes = (dataBytes: number): number =>
   dataBytes.toString(16).length + ';chunk-signature='.length + SIGNATURE_CHARACTERS + 2 + dataBytes + 2;
 
 /** Bytes on the wire for a body of `sizeBytes`. */
-export function chunkedSizeBytes(sizeBytes: number): number {
-  const full = Math.floor(sizeBytes / CHUNK_BYTES);
-  const rest = sizeBytes % CHUNK_BYTES;
-  return full * frameBytes(CHUNK_BYTES) + (rest > 0 ? frameBytes(rest) : 0) + frameBytes(0);
+export function chunkedSizeBytes(sizeBytes: number, chunkBytes: number): number {
+  const full = Math.floor(sizeBytes / chunkBytes);
+  const rest = sizeBytes % chunkBytes;
+  return full * frameBytes(chunkBytes) + (rest > 0 ? frameBytes(rest) : 0) + frameBytes(0);
 }
 
 /** Turns a body into signed chunks. `seed` is the signature of the request's headers. */
@@ -24,7 +27,11 @@ export class ChunkSigner extends Transform {
   #held: Buffer[] = [];
   #heldBytes = 0;
 
-  constructor(context: SigningContext, seed: string) {
+  constructor(
+    context: SigningContext,
+    seed: string,
+    private readonly chunkBytes: number,
+  ) {
     super();
     this.#key = signingKey(context);
     const date = amzDate(context.date);
@@ -33,13 +40,13 @@ export class ChunkSigner extends Transform {
   }
 
   override _transform(data: Buffer, _encoding: BufferEncoding, done: TransformCallback): void {
+    const { chunkBytes } = this;
     this.#held.push(data);
     this.#heldBytes += data.length;
-    if (this.#heldBytes >= CHUNK_BYTES) {
+    if (this.#heldBytes >= chunkBytes) {
       const all = this.#held.length === 1 ? data : Buffer.concat(this.#held);
       let start = 0;
-      for (; all.length - start >= CHUNK_BYTES; start += CHUNK_BYTES)
-        this.#emit(all.subarray(start, start + CHUNK_BYTES));
+      for (; all.length - start >= chunkBytes; start += chunkBytes) this.#emit(all.subarray(start, start + chunkBytes));
       this.#held = start < all.length ? [all.subarray(start)] : [];
       this.#heldBytes = all.length - start;
     }

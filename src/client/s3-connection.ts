@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream';
 import { UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
-import { chunkedSizeBytes, ChunkSigner } from './chunk-signer.js';
+import { chunkBytesOf, chunkedSizeBytes, ChunkSigner } from './chunk-signer.js';
 import {
   ConnectionError,
   connectionError,
@@ -52,9 +52,10 @@ const VIRTUAL_HOSTS = /(^|\.)(amazonaws\.com(\.cn)?|storage\.googleapis\.com|ali
 
 /**
  * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
+ * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
  * The connection destroys the stream it opened when the request fails.
  */
-export type S3Body = Uint8Array | { readonly sizeBytes: number; open(): Readable };
+export type S3Body = Uint8Array | { readonly sizeBytes: number; open(): Readable; readonly isFast?: boolean };
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -249,7 +250,9 @@ export class S3Connection {
       headers,
       signal: request.signal,
       isSlow: request.isSlow,
-      body: isStream ? openBody(body, isChunked ? new ChunkSigner(context, seed) : undefined) : body,
+      body: isStream
+        ? openBody(body, isChunked ? new ChunkSigner(context, seed, chunkBytesOf(body.isFast === true)) : undefined)
+        : body,
     });
     if (answer.status >= 200 && answer.status < 300)
       return { status: answer.status, headers: answer.headers, body: answer.body };
@@ -278,7 +281,7 @@ export class S3Connection {
         ? request.method === 'PUT' || request.method === 'POST'
           ? { 'content-length': '0' }
           : {}
-        : { 'content-length': String(isChunked ? chunkedSizeBytes(size) : size) };
+        : { 'content-length': String(isChunked ? chunkedSizeBytes(size, chunkBytesOf(body.isFast === true)) : size) };
     if (isAnonymous) return { headers: { ...signable.headers, ...length }, seed: '', context, isChunked };
     if (isV2) {
       return {

@@ -4,7 +4,7 @@
  */
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { isIP } from 'node:net';
+import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Readable } from 'node:stream';
@@ -23,6 +23,9 @@ const SLOW_TIMEOUT_MS = 3_600_000;
 const PROBE_AFTER_MS = 15_000;
 
 const TLS_PROBE_MS = 2_000;
+
+const READ_BYTES = 512 * 1024;
+let readBuffer: Buffer | undefined;
 
 /** What the global flags say about connections. */
 export interface ConnectionOptions {
@@ -177,7 +180,12 @@ export class Transport {
   }
 
   #plain(): http.Agent {
-    this.#plainAgent ??= new http.Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX, ...this.#lookup() });
+    this.#plainAgent ??= new http.Agent({
+      keepAlive: true,
+      maxSockets: CONNECTIONS_MAX,
+      ...largeReads(),
+      ...this.#lookup(),
+    });
     return this.#plainAgent;
   }
 
@@ -218,6 +226,19 @@ export class Transport {
       },
     };
   }
+}
+
+/**
+ * Socket options for reading into one reused buffer. By default, Node.js allocates a buffer for each read of at most
+ * 64 KiB. The HTTP parser copies what it keeps before the `data` event returns, so all sockets can share the buffer.
+ */
+function largeReads(): { readonly onread: OnReadOpts } {
+  const buffer = (readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES));
+  function callback(this: Socket, length: number): boolean {
+    this.emit('data', buffer.subarray(0, length));
+    return true;
+  }
+  return { onread: { buffer, callback } };
 }
 
 export interface TlsOptions {

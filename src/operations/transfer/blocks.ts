@@ -6,14 +6,17 @@ import { copyBytes } from '../../base/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads keep a shared memory of this size, and are told of the places in it only. */
-const MEMORY_BYTES = 8 * BLOCK_BYTES;
+const MEMORY_BYTES = 16 * BLOCK_BYTES;
+const WASM_PAGE_BYTES = 64 * 1024;
 
 /** Blocks that nobody uses. */
 const spare: Uint8Array[] = [];
 
 function takeBlock(): Uint8Array {
   if (spare.length === 0) {
-    const memory = new SharedArrayBuffer(MEMORY_BYTES);
+    // WebAssembly memory is page-aligned, as direct I/O requires.
+    const pages = MEMORY_BYTES / WASM_PAGE_BYTES;
+    const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }).buffer;
     for (let at = 0; at < MEMORY_BYTES; at += BLOCK_BYTES) spare.push(new Uint8Array(memory, at, BLOCK_BYTES));
   }
   return spare.pop() as Uint8Array;

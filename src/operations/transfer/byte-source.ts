@@ -4,8 +4,9 @@
 import { createReadStream, type BigIntStats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import { isEtagMd5, type S3 } from '../../client/index.js';
+import { isS3Error, type ObjectHead, type S3 } from '../../client/index.js';
 import type { ByteRange } from './parts.js';
+import { storedDigests, type StoredDigest } from './stored-digests.js';
 
 export interface ByteSource {
   /** Absolute path, or URL with version id: what a session is found by. */
@@ -13,9 +14,10 @@ export interface ByteSource {
   /** Differs when the content may differ. */
   readonly stamp: string;
   readonly sizeBytes: number;
+  readonly isLocal: boolean;
   open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
-  /** The ETag of the content, once something was read, if it is known to be made of MD5s. */
-  md5Etag(): string | undefined;
+  /** The digests that are stored with the content, cheapest first. Costs a request unless all of it was opened before. */
+  digests(signal: AbortSignal): Promise<readonly StoredDigest[]>;
   /** Rejects when the source is no longer what it was when the transfer began. */
   confirmUnchanged(): Promise<void>;
 }
@@ -43,6 +45,7 @@ class FileSource implements ByteSource {
   readonly identity: string;
   readonly stamp: string;
   readonly sizeBytes: number;
+  readonly isLocal = true;
   /** CRC-32 of the ranges that were read, by their first byte. */
   readonly #read = new Map<number, { readonly last: number; readonly crc: number }>();
 
@@ -74,8 +77,8 @@ class FileSource implements ByteSource {
     if (held !== undefined) yield held;
   }
 
-  md5Etag(): undefined {
-    return undefined;
+  digests(): Promise<readonly StoredDigest[]> {
+    return Promise.resolve([]);
   }
 
   /** A file that only grew, as logs do, is as good as unchanged: read again, its first bytes are still those that were read. */
@@ -129,22 +132,41 @@ export interface ObjectDetails {
   readonly etag: string;
 }
 
+/** Servers that reject requests for checksums. */
+const WITHOUT_CHECKSUM_MODE = new WeakSet<S3>();
+
 /** An object; every range is asked for on condition that the ETag is still the same. */
 export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSource {
   const { s3, bucket, key, versionId } = place;
-  let canVerify = false;
+  const headers = { 'if-match': `"${facts.etag}"` };
+  let digests: readonly StoredDigest[] | undefined;
+  const withChecksums = async <T extends ObjectHead>(send: (all: Record<string, string>) => Promise<T>): Promise<T> => {
+    const answer = WITHOUT_CHECKSUM_MODE.has(s3)
+      ? await send(headers)
+      : await send({ ...headers, 'x-amz-checksum-mode': 'ENABLED' }).catch(async (error: unknown) => {
+          if (!isS3Error(error) || (error.status !== 400 && error.status !== 501)) throw error;
+          const plain = await send(headers);
+          WITHOUT_CHECKSUM_MODE.add(s3);
+          return plain;
+        });
+    digests = storedDigests(facts.etag, answer.headers);
+    return answer;
+  };
   return {
     identity: `${s3.plainUrl(bucket, key)}${versionId === undefined ? '' : `?versionId=${versionId}`}`,
     stamp: facts.etag,
     sizeBytes: facts.sizeBytes,
+    isLocal: false,
     open: async (range, signal) => {
-      const headers = { 'if-match': `"${facts.etag}"` };
-      const isWhole = range.first === 0 && range.last === facts.sizeBytes - 1;
-      const answer = await s3.get(bucket, key, { versionId, headers, signal, ...(isWhole ? {} : { range }) });
-      canVerify = isEtagMd5(answer.headers);
-      return answer.body;
+      if (range.first === 0 && range.last === facts.sizeBytes - 1)
+        return (await withChecksums((all) => s3.get(bucket, key, { versionId, headers: all, signal }))).body;
+      return (await s3.get(bucket, key, { versionId, headers, signal, range })).body;
     },
-    md5Etag: () => (canVerify ? facts.etag : undefined),
+    digests: async (signal) => {
+      if (digests === undefined)
+        await withChecksums((all) => s3.head(bucket, key, { versionId, headers: all, signal }));
+      return digests ?? [];
+    },
     confirmUnchanged: () => Promise.resolve(),
   };
 }

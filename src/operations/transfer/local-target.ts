@@ -16,6 +16,7 @@ import {
   rename,
   rm,
   stat,
+  statfs,
   type FileHandle,
 } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -161,6 +162,26 @@ async function openWhenRead(path: string, signal: AbortSignal): Promise<FileHand
       if (!isUnread) throw error;
       await sleep(PIPE_POLL_MS, undefined, { signal });
     }
+  }
+}
+
+/** `f_type` of ext4 and XFS. Elsewhere direct I/O may be emulated, or cost a network round trip for each write. */
+const DIRECT_FILE_SYSTEMS = new Set([0xef53, 0x58465342]);
+/** Smaller files gain nothing. Larger ones are written faster by the kernel, which keeps many writes in flight. */
+const DIRECT_BYTES = { min: 2 * 1024 * 1024, max: 64 * 1024 * 1024 };
+
+/**
+ * Opens an existing file for direct I/O if that is likely to be faster. A download is synced anyway, and filling the page
+ * cache first takes as much CPU time as receiving it.
+ */
+export async function openDirect(path: string, sizeBytes: number): Promise<FileHandle | undefined> {
+  if (process.platform !== 'linux' || sizeBytes < DIRECT_BYTES.min || sizeBytes > DIRECT_BYTES.max) return undefined;
+  try {
+    if (!DIRECT_FILE_SYSTEMS.has((await statfs(path)).type)) return undefined;
+    return await open(path, constants.O_WRONLY | constants.O_DIRECT);
+  } catch {
+    // Buffered writes work without it, and report a failing disk.
+    return undefined;
   }
 }
 

@@ -10,6 +10,17 @@ interface MeterOptions {
   readonly signal: AbortSignal;
 }
 
+/** Under a rate limit, larger chunks would move in bursts. */
+const LIMITED_CHUNK_BYTES = 64 * 1024;
+
+async function* inPieces(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of source) {
+    // The consumer may free a chunk that it gets whole.
+    const { length } = chunk;
+    for (let at = 0; at < length; at += LIMITED_CHUNK_BYTES) yield chunk.subarray(at, at + LIMITED_CHUNK_BYTES);
+  }
+}
+
 /** One attempt to move `sizeBytes` bytes. */
 export class Meter {
   #count = 0;
@@ -20,7 +31,7 @@ export class Meter {
   /** Yields the chunks of `source` unchanged, until the attempt is undone. Fails with ShortBody unless exactly `sizeBytes` come. */
   async *chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { sizeBytes, limits, onBytes, signal } = this.options;
-    for await (const chunk of source) {
+    for await (const chunk of limits.length === 0 ? source : inPieces(source)) {
       signal.throwIfAborted();
       for (const limit of limits) await limit.take(chunk.length, signal);
       if (this.#isUndone) return;

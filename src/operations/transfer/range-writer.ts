@@ -1,42 +1,62 @@
-/** Writes what comes from a socket into a file, and makes the MD5 of it. */
+/** Writes what comes from a socket into a file, in large blocks, and computes its digest. */
 import type { FileHandle } from 'node:fs/promises';
 import { freeMemory } from '../../base/index.js';
 import type { Digest } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
-import { md5Digest, md5Hex } from './body-md5.js';
+import { finishHex } from './body-digest.js';
 import { writeFully } from './local-target.js';
 
+/** A multiple of every device's block size. */
+const DIRECT_ALIGNMENT = 64 * 1024;
+
 export class RangeWriter {
-  readonly #digest: Digest;
   readonly #blocks: Blocks;
 
-  constructor(file: FileHandle, position: number, sizeBytes: number) {
-    this.#digest = md5Digest(sizeBytes);
+  /** @param direct the same file, opened for direct I/O */
+  constructor(
+    private readonly file: FileHandle,
+    position: number,
+    private readonly digest: Digest,
+    private direct?: FileHandle,
+  ) {
     let next = position;
     this.#blocks = new Blocks(async (block) => {
       const at = next;
       next += block.length;
-      // Neither may read on in a block that is filled anew.
-      const ends = await Promise.allSettled([writeFully(file, block, at), this.#digest.update(block)]);
+      // Neither may still be reading the block when it is filled again.
+      const ends = await Promise.allSettled([this.#store(block, at), digest.update(block)]);
       for (const end of ends) if (end.status === 'rejected') throw end.reason;
     });
   }
 
-  /** Takes the chunk over. Throws what became of an earlier one. */
+  /** Takes the chunk over. Throws the failure of an earlier one. */
   async write(chunk: Uint8Array): Promise<void> {
     await this.#blocks.add(chunk);
     freeMemory(chunk);
   }
 
-  /** Resolves to the MD5, in hex, when the file has all that was given. */
+  /** Resolves to the digest, in hex, when the file has all chunks. */
   async finish(): Promise<string> {
     await this.#blocks.finish();
-    return md5Hex(await this.#digest.finish());
+    return finishHex(this.digest);
   }
 
   /** Gives up. Resolves when nothing is being written any more. */
   async drop(): Promise<void> {
     await this.#blocks.drop();
-    this.#digest.close();
+    this.digest.close();
+  }
+
+  async #store(block: Uint8Array, at: number): Promise<void> {
+    if (this.direct !== undefined && block.length % DIRECT_ALIGNMENT === 0 && at % DIRECT_ALIGNMENT === 0) {
+      try {
+        return await writeFully(this.direct, block, at);
+      } catch (error) {
+        // The file system accepted O_DIRECT when the file was opened, but not this write.
+        if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+        this.direct = undefined;
+      }
+    }
+    await writeFully(this.file, block, at);
   }
 }

@@ -1,13 +1,12 @@
 /**
  * Fetching an object into a local file: always into one beside it first, which is synced and renamed when every byte is there
- * and verified. Large objects come in ranges, several at a time, and a later run goes on with what is there.
+ * and verified by the cheapest digest that the object has. Large objects come in ranges, several at a time, and a later run goes on with what is there.
  */
-import { createHash } from 'node:crypto';
 import { open, rm, stat, type FileHandle } from 'node:fs/promises';
-import { compositeEtag } from '../../client/index.js';
-import { BodyMd5 } from './body-md5.js';
+import { combineCrcs, createDigest, type CrcName, type DigestName } from '../../hash/index.js';
+import { BodyDigest, digestOf, finishHex, openDigest } from './body-digest.js';
 import type { ByteSource } from './byte-source.js';
-import { openStream, openTarget, partialPath, publish, type LocalTarget } from './local-target.js';
+import { openDirect, openStream, openTarget, partialPath, publish, type LocalTarget } from './local-target.js';
 import { Meter } from './metered.js';
 import { forEachParallel } from './parallel.js';
 import { partSize, planParts, type ByteRange, type PartRange } from './parts.js';
@@ -15,6 +14,7 @@ import { isTransient, ShortBody, withRetry } from './retry.js';
 import { RangeWriter } from './range-writer.js';
 import type { TransferContext } from './send.js';
 import type { Session, SessionKey } from './sessions.js';
+import { describeDigest, type StoredDigest } from './stored-digests.js';
 
 /** Ranges larger than this are cut, though a composite ETag can then not be verified part by part. */
 const RANGE_SIZE_MAX = 128 * 1024 * 1024;
@@ -55,16 +55,19 @@ function chooseRangeSize(size: number | undefined, context: TransferContext): nu
 /** What was written into a device or pipe cannot be taken back: after a break the rest is asked for. */
 async function receiveStream(source: ByteSource, path: string, context: TransferContext): Promise<void> {
   const target = await openStream(path, context.signal);
-  const md5 = new BodyMd5(source.sizeBytes);
+  let check: { readonly stored: StoredDigest; readonly digest: BodyDigest } | undefined;
   let position = 0;
   try {
     await withRetry(
       async () => {
         const range = { first: position, last: source.sizeBytes - 1 };
         if (position > 0 && position === source.sizeBytes) return;
-        for await (const chunk of meterOf(range, context).chunks(await source.open(range, context.signal))) {
+        const body = await source.open(range, context.signal);
+        const stored = await wholeDigest(source, context);
+        check ??= stored && { stored, digest: new BodyDigest(stored.name, source.sizeBytes) };
+        for await (const chunk of meterOf(range, context).chunks(body)) {
           await target.write(chunk);
-          await md5.update(chunk);
+          await check?.digest.update(chunk);
           position += chunk.length;
         }
       },
@@ -72,12 +75,17 @@ async function receiveStream(source: ByteSource, path: string, context: Transfer
       context.retry,
     );
   } catch (error) {
-    md5.close();
+    check?.digest.close();
     throw error;
   } finally {
     await target.close();
   }
-  await verifyPlainEtag(source, await md5.finish(), context);
+  if (check !== undefined) await verifyWhole(source, check.stored, await check.digest.finish(), context);
+}
+
+/** The cheapest stored digest that does not depend on the object's parts. */
+async function wholeDigest(source: ByteSource, context: TransferContext): Promise<StoredDigest | undefined> {
+  return (await source.digests(context.signal)).find(({ partCount }) => partCount === undefined);
 }
 
 const meterOf = (range: ByteRange, context: TransferContext): Meter =>
@@ -100,13 +108,17 @@ async function receiveWhole(
       withRetry(
         async () => {
           const file = await open(temporaryPath, 'w');
+          const direct = await openDirect(temporaryPath, source.sizeBytes);
           try {
-            const range = { number: 1, first: 0, last: source.sizeBytes - 1 };
-            const md5 = await receiveRange(source, range, file, context);
-            await verifyPlainEtag(source, md5, context);
+            const range = { first: 0, last: source.sizeBytes - 1 };
+            const body = await source.open(range, context.signal);
+            const stored = await wholeDigest(source, context);
+            const digest = stored ? openDigest(stored.name, source.sizeBytes) : createDigest([], { threaded: false });
+            const hex = await receiveRange(body, range, new RangeWriter(file, 0, digest, direct), context);
+            if (stored !== undefined) await verifyWhole(source, stored, hex, context);
             await publish(file, temporaryPath, target, finish);
           } finally {
-            await file.close();
+            await Promise.all([file.close(), direct?.close()]);
           }
         },
         context.signal,
@@ -119,17 +131,16 @@ async function receiveWhole(
   }
 }
 
-/** Writes one range to its place in the file; resolves to the MD5 of its bytes. */
+/** Resolves to the digest of the range's bytes. */
 async function receiveRange(
-  source: ByteSource,
-  range: PartRange,
-  file: FileHandle,
+  body: AsyncIterable<Uint8Array>,
+  range: ByteRange,
+  writer: RangeWriter,
   context: TransferContext,
 ): Promise<string> {
   const meter = meterOf(range, context);
-  const writer = new RangeWriter(file, range.first, partSize(range));
   try {
-    for await (const chunk of meter.chunks(await source.open(range, context.signal))) await writer.write(chunk);
+    for await (const chunk of meter.chunks(body)) await writer.write(chunk);
     return await writer.finish();
   } catch (error) {
     meter.undo();
@@ -138,27 +149,32 @@ async function receiveRange(
   }
 }
 
-const PLAIN_ETAG = /^[0-9a-f]{32}$/;
+const mismatch = (source: ByteSource, stored: StoredDigest, detail = ''): ShortBody =>
+  new ShortBody(`The data received for ${source.identity} does not match its ${describeDigest(stored)}${detail}.`);
 
 /**
- * Compares with the ETag, where that is said to be an MD5. Some servers make it of something else (MinIO with --no-compat): bytes
- * that come a second time as they came are the object's.
+ * A checksum must match. An ETag only looks like an MD5 on some servers (MinIO with --no-compat), so there the bytes are
+ * accepted if a second download gives the same.
  */
-async function verifyPlainEtag(source: ByteSource, md5: string, context: TransferContext): Promise<void> {
-  const etag = source.md5Etag();
-  if (etag === undefined || !PLAIN_ETAG.test(etag) || md5 === etag) return;
-  const hash = createHash('md5');
-  for await (const chunk of await source.open({ first: 0, last: source.sizeBytes - 1 }, context.signal))
-    hash.update(chunk);
-  if (hash.digest('hex') !== md5)
-    throw new ShortBody(
-      `The data received for ${source.identity} does not match its ETag ${etag} and differs between attempts.`,
-    );
+async function verifyWhole(
+  source: ByteSource,
+  stored: StoredDigest,
+  hex: string,
+  context: TransferContext,
+): Promise<void> {
+  if (hex === stored.hex) return;
+  if (stored.name !== 'md5') throw mismatch(source, stored);
+  const again = await source.open({ first: 0, last: source.sizeBytes - 1 }, context.signal);
+  if ((await digestOf('md5', again)) !== hex) throw mismatch(source, stored, ' and differs between attempts');
 }
 
 class RangedReceive {
   readonly #ranges: PartRange[];
-  readonly #md5s = new Map<number, string>();
+  /** Of the ranges that are in the file, in hex. */
+  readonly #digests = new Map<number, string>();
+  #stored: StoredDigest | undefined;
+  /** What is computed of each range. If it does not serve verification, it only lets a later run trust the range. */
+  #rangeDigest: DigestName = 'crc32';
   #writingBack: Promise<void> | undefined;
 
   constructor(
@@ -174,6 +190,7 @@ class RangedReceive {
 
   async run(finish: (temporaryPath: string) => Promise<void>): Promise<void> {
     const { source, context, target } = this;
+    await this.#chooseDigest();
     const key: SessionKey = {
       kind: 'download',
       source: source.identity,
@@ -193,7 +210,7 @@ class RangedReceive {
       if (kept !== undefined && kept !== 'busy') await this.#adopt(kept, file);
       session = kept === 'busy' ? undefined : (kept ?? context.sessions.create(key, ''));
       await file.truncate(source.sizeBytes);
-      const missing = this.#ranges.filter((range) => !this.#md5s.has(range.number));
+      const missing = this.#ranges.filter((range) => !this.#digests.has(range.number));
       await forEachParallel(missing, context.partParallel, (range) =>
         context.slots.run(() => this.#fetch(range, file, session)),
       );
@@ -211,21 +228,36 @@ class RangedReceive {
     }
   }
 
-  /** Takes over the ranges whose bytes in the temporary file still have the MD5 they had when they were written. */
+  async #chooseDigest(): Promise<void> {
+    const { source, context } = this;
+    const digests = await withRetry(() => source.digests(context.signal), context.signal, context.retry);
+    const stored = digests.find(
+      ({ partCount }) => partCount === undefined || (this.canVerifyParts && partCount === this.#ranges.length),
+    );
+    this.#stored = stored;
+    if (stored !== undefined && (stored.partCount !== undefined || isCrc(stored.name))) this.#rangeDigest = stored.name;
+  }
+
+  /** Takes over the ranges whose bytes in the temporary file still have the digest they had when they were written. */
   async #adopt(session: Session, file: FileHandle): Promise<void> {
     for (const range of this.#ranges) {
       const part = session.parts.get(range.number);
-      if (!part || (await md5OfRange(file, range)) !== part.md5) continue;
-      this.#md5s.set(range.number, part.md5);
+      if (!part || (await digestOf(this.#rangeDigest, chunksOf(file, range))) !== part.md5) continue;
+      this.#digests.set(range.number, part.md5);
       this.context.onBytes(partSize(range));
     }
   }
 
   async #fetch(range: PartRange, file: FileHandle, session: Session | undefined): Promise<void> {
     const { source, context } = this;
-    const md5 = await withRetry(() => receiveRange(source, range, file, context), context.signal, context.retry);
-    this.#md5s.set(range.number, md5);
-    session?.add({ number: range.number, md5, etag: '', checksum: {} });
+    const attempt = async (): Promise<string> => {
+      const body = await source.open(range, context.signal);
+      const writer = new RangeWriter(file, range.first, openDigest(this.#rangeDigest, partSize(range)));
+      return receiveRange(body, range, writer, context);
+    };
+    const hex = await withRetry(attempt, context.signal, context.retry);
+    this.#digests.set(range.number, hex);
+    session?.add({ number: range.number, md5: hex, etag: '', checksum: {} });
     this.#writeBack(file);
   }
 
@@ -239,30 +271,31 @@ class RangedReceive {
     this.#writingBack = writing;
   }
 
-  /** Plain ETags are the MD5 of all bytes; composite ones of the parts' MD5s, when the ranges were the parts. */
+  /** Composite digests and CRCs follow from those of the ranges. For any other, the file is read once more. */
   async #verify(file: FileHandle): Promise<void> {
-    const { source } = this;
-    const etag = source.md5Etag();
-    if (etag === undefined) return;
-    if (PLAIN_ETAG.test(etag)) {
-      await verifyPlainEtag(
-        source,
-        await md5OfRange(file, { number: 0, first: 0, last: source.sizeBytes - 1 }),
-        this.context,
-      );
-      return;
+    const { source, context } = this;
+    const stored = this.#stored;
+    if (stored === undefined) return;
+    const parts = this.#ranges.map((range) => ({
+      crc: Buffer.from(this.#digests.get(range.number) ?? '', 'hex'),
+      size: partSize(range),
+    }));
+    if (stored.partCount === undefined) {
+      const hex = isCrc(stored.name)
+        ? Buffer.from(combineCrcs(stored.name, parts)).toString('hex')
+        : await digestOf(stored.name, chunksOf(file, { first: 0, last: source.sizeBytes - 1 }));
+      return verifyWhole(source, stored, hex, context);
     }
-    if (!this.canVerifyParts) return;
-    const composite = compositeEtag(this.#ranges.map((range) => this.#md5s.get(range.number) ?? ''));
-    if (composite !== etag && !(await this.#comesAgain())) {
-      throw new ShortBody(
-        `The data received for ${source.identity} does not match its ETag ${etag}: the multipart ETag of the ` +
-          `received parts is ${composite}.`,
-      );
-    }
+    const composite = openDigest(stored.name, 0);
+    for (const { crc } of parts) await composite.update(crc);
+    if ((await finishHex(composite)) !== stored.hex && !(await this.#comesAgain()))
+      throw mismatch(source, stored, ' and differs between attempts');
   }
 
-  /** Some servers make the ETags of multipart objects in other ways. When all bytes come a second time as they came, they are the object's. */
+  /**
+   * The parts may differ from the ranges after all, and some servers compute multipart ETags in other ways. The bytes are
+   * accepted if a second download gives the same.
+   */
   async #comesAgain(): Promise<boolean> {
     const { source, context } = this;
     let isSame = true;
@@ -270,10 +303,8 @@ class RangedReceive {
       context.slots.run(() =>
         withRetry(
           async () => {
-            const hash = createHash('md5');
-            const body = await source.open(range, context.signal);
-            for await (const chunk of body) hash.update(chunk);
-            if (hash.digest('hex') !== this.#md5s.get(range.number)) isSame = false;
+            const hex = await digestOf(this.#rangeDigest, await source.open(range, context.signal));
+            if (hex !== this.#digests.get(range.number)) isSame = false;
           },
           context.signal,
           context.retry,
@@ -289,14 +320,15 @@ async function existingMode(path: string): Promise<string> {
   return present?.isFile() ? 'r+' : 'w+';
 }
 
-async function md5OfRange(file: FileHandle, range: PartRange): Promise<string> {
-  const hash = createHash('md5');
+const isCrc = (name: DigestName): name is CrcName => name.startsWith('crc');
+
+/** Each chunk is valid until the next one is requested. */
+async function* chunksOf(file: FileHandle, range: ByteRange): AsyncGenerator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(VERIFY_CHUNK_BYTES);
   for (let position = range.first; position <= range.last;) {
     const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, range.last - position + 1), position);
-    if (bytesRead === 0) break;
-    hash.update(buffer.subarray(0, bytesRead));
+    if (bytesRead === 0) return;
+    yield buffer.subarray(0, bytesRead);
     position += bytesRead;
   }
-  return hash.digest('hex');
 }

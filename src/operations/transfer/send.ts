@@ -16,7 +16,7 @@ import {
 } from '../../client/index.js';
 import type { ByteSource, ObjectPlace } from './byte-source.js';
 import type { Checksum } from './checksum.js';
-import { BodyMd5 } from './body-md5.js';
+import { BodyDigest } from './body-digest.js';
 import { Meter } from './metered.js';
 import { forEachParallel, type Slots } from './parallel.js';
 import { choosePartSize, OBJECT_SIZE_MAX, partSize, planParts, type ByteRange, type PartRange } from './parts.js';
@@ -109,11 +109,11 @@ async function attemptSend(
 ): Promise<{ readonly md5: string; readonly written: Written }> {
   const sizeBytes = range.last - range.first + 1;
   const limits = [context.uploadLimit].filter((limit) => limit !== undefined);
-  let sent: { readonly meter: Meter; readonly md5: BodyMd5 } | undefined;
+  let sent: { readonly meter: Meter; readonly md5: BodyDigest } | undefined;
   const open = (): Readable => {
     sent?.meter.undo();
     sent?.md5.close();
-    const md5 = new BodyMd5(sizeBytes);
+    const md5 = new BodyDigest('md5', sizeBytes);
     const meter = new Meter({ sizeBytes, limits, onBytes: context.onBytes, signal: context.signal });
     sent = { meter, md5 };
     const chunks = meter.chunks(lazily(() => openRange(source, range, context.signal)));
@@ -123,7 +123,8 @@ async function attemptSend(
     });
   };
   try {
-    const body = sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open };
+    const body =
+      sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open, isFast: limits.length === 0 && source.isLocal };
     const written = await send(body, {});
     const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
     const stored = md5OfEtag(written.etag, written.headers);
@@ -140,7 +141,7 @@ async function attemptSend(
   }
 }
 
-async function* hashed(chunks: AsyncIterable<Uint8Array>, md5: BodyMd5): AsyncGenerator<Uint8Array> {
+async function* hashed(chunks: AsyncIterable<Uint8Array>, md5: BodyDigest): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     await md5.update(chunk);
     yield chunk;

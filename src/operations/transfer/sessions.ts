@@ -28,9 +28,10 @@ interface SessionHead extends SessionKey {
   readonly uploadId: string;
 }
 
-/** A finished part: MD5 of its bytes in hex; for uploads also what the server called it. */
+/** A finished part; for uploads also what the server called it. */
 interface SessionPart {
   readonly number: number;
+  /** The digest of its bytes in hex: MD5, or for a download the one that verifies it. */
   readonly md5: string;
   readonly etag: string;
   readonly checksum: Readonly<Record<string, string>>;
@@ -123,7 +124,7 @@ function isPart(value: unknown): value is SessionPart {
   return (
     typeof part === 'object' &&
     Number.isInteger(part?.number) &&
-    /^[0-9a-f]{32}$/.test(part?.md5 ?? '') &&
+    /^[0-9a-f]{8,64}$/.test(part?.md5 ?? '') &&
     typeof part?.etag === 'string' &&
     typeof part.checksum === 'object'
   );

@@ -3,6 +3,7 @@ import type { FileHandle } from 'node:fs/promises';
 
 import { expect, it } from 'vitest';
 
+import { openDigest } from '../../../src/operations/transfer/body-digest.js';
 import { RangeWriter } from '../../../src/operations/transfer/range-writer.js';
 
 /** A file that takes at most `most` bytes at a time, and no more than `room` in all. */
@@ -33,7 +34,7 @@ it.each([
   ['a large one, hashed in a thread', 150],
 ])('writes all chunks of %s in their places, though the file takes them piece by piece', async (_, count) => {
   const { file, bytes } = fileOf(100_001);
-  const writer = new RangeWriter(file, 7, sizeOf(count));
+  const writer = new RangeWriter(file, 7, openDigest('md5', sizeOf(count)));
   for (const chunk of chunks(count)) await writer.write(chunk);
   const all = Buffer.concat(chunks(count));
   expect(await writer.finish()).toBe(createHash('md5').update(all).digest('hex'));
@@ -41,9 +42,18 @@ it.each([
   expect(bytes.subarray(7 + all.length).every((byte) => byte === 0)).toBe(true);
 });
 
+it('falls back to buffered writes if direct I/O is rejected', async () => {
+  const { file, bytes } = fileOf(Infinity);
+  const direct = { write: () => Promise.reject(Object.assign(new Error('invalid'), { code: 'EINVAL' })) };
+  const writer = new RangeWriter(file, 0, openDigest('crc32', 0), direct as unknown as FileHandle);
+  for (const chunk of chunks(40)) await writer.write(chunk);
+  await writer.finish();
+  expect(bytes.subarray(0, sizeOf(40)).equals(Buffer.concat(chunks(40)))).toBe(true);
+});
+
 it('tells of a write that failed, be it the last', async () => {
   for (const room of [500_000, 2_590_000]) {
-    const writer = new RangeWriter(fileOf(Infinity, room).file, 0, sizeOf(40));
+    const writer = new RangeWriter(fileOf(Infinity, room).file, 0, openDigest('md5', sizeOf(40)));
     const write = async (): Promise<void> => {
       for (const chunk of chunks(40)) await writer.write(chunk);
       await writer.finish();

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { BodyMd5 } from '../../../src/operations/transfer/body-md5.js';
+import { BodyDigest } from '../../../src/operations/transfer/body-digest.js';
 
 const MIB = 1024 * 1024;
 
@@ -11,7 +11,7 @@ it.each([
   ['nothing', 0, 1],
 ])('is right for %s, though its memory is used again', async (_, sizeBytes, pieceBytes) => {
   const body = Buffer.alloc(sizeBytes, 'some bytes of a body, ');
-  const md5 = new BodyMd5(sizeBytes);
+  const md5 = new BodyDigest('md5', sizeBytes);
   const piece = Buffer.alloc(pieceBytes);
   for (let at = 0; at < sizeBytes; at += pieceBytes) {
     const length = body.copy(piece, 0, at, at + pieceBytes);

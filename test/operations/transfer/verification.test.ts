@@ -1,0 +1,115 @@
+/** Downloads from a server that states digests as the test says, and may corrupt what it sends. */
+import { createHash, randomBytes } from 'node:crypto';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, describe, expect, it } from 'vitest';
+
+import { crc, type CrcName } from '../../../src/hash/index.js';
+import { objectSource } from '../../../src/operations/transfer/byte-source.js';
+import { receiveObject } from '../../../src/operations/transfer/receive.js';
+import { transferContext } from '../../../src/operations/transfer/run.js';
+import { withServer, type Reply } from '../../client/fake-server.js';
+
+const MIB = 1024 * 1024;
+const DATA = randomBytes(2 * MIB + 12_345);
+const PARTS = [0, 1, 2].map((index) => DATA.subarray(index * MIB, (index + 1) * MIB));
+const NAMES = ['crc32', 'crc32c', 'crc64nvme', 'sha1', 'sha256'];
+const root = mkdtempSync(join(tmpdir(), 'mts-test-verify-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+const digest = (name: string, data: Uint8Array): Buffer =>
+  name.startsWith('crc') ? Buffer.from(crc(name as CrcName, data)) : createHash(name).update(data).digest();
+const composite = (name: string): Buffer => digest(name, Buffer.concat(PARTS.map((part) => digest(name, part))));
+const MD5 = digest('md5', DATA).toString('hex');
+
+interface Download {
+  readonly etag?: string;
+  readonly checksums?: Record<string, string>;
+  readonly isRanged: boolean;
+  /** How many responses with the first byte have it changed. */
+  readonly corruptCount?: number;
+  readonly rejectsChecksumMode?: boolean;
+}
+
+let serial = 0;
+
+/** Checks the file, and resolves to the number of GET requests. */
+async function download(options: Download): Promise<number> {
+  const { etag = MD5, checksums = {}, isRanged } = options;
+  const path = join(root, `file-${serial++}`);
+  let corruptLeft = options.corruptCount ?? 0;
+  let gets = 0;
+  const reply: Reply = ({ method, headers }, response) => {
+    const wantsChecksums = headers['x-amz-checksum-mode'] === 'ENABLED';
+    if (wantsChecksums && options.rejectsChecksumMode === true) return void response.writeHead(501).end();
+    const [first = 0, last = DATA.length - 1] = headers.range?.match(/\d+/g)?.map(Number) ?? [];
+    const body = Buffer.from(DATA.subarray(first, last + 1));
+    if (method === 'GET') gets++;
+    if (method === 'GET' && first === 0 && corruptLeft-- > 0) body[0]! ^= 1;
+    const stated = wantsChecksums && headers.range === undefined ? checksums : {};
+    response.writeHead(headers.range === undefined ? 200 : 206, { etag, 'content-length': body.length, ...stated });
+    response.end(body);
+  };
+  await withServer([reply], async (s3) => {
+    const context = {
+      ...transferContext(join(root, 'config'), new AbortController().signal, { isMultipartDisabled: !isRanged }),
+      retry: { retryCountMax: 1, delayMs: 1, delayMsMax: 1 },
+      onBytes: () => {},
+    };
+    const source = objectSource({ s3, bucket: 'bucket', key: 'key' }, { sizeBytes: DATA.length, etag });
+    await receiveObject(source, path, MIB, context, () => Promise.resolve()).catch((error: unknown) => {
+      expect(existsSync(path)).toBe(false);
+      throw error;
+    });
+  });
+  expect(readFileSync(path).equals(DATA)).toBe(true);
+  return gets;
+}
+
+describe.each([
+  ['in one request', false, 1],
+  ['in ranges', true, 3],
+])('a download %s', (_, isRanged, gets) => {
+  it.each(NAMES)('is verified by its %s checksum instead of its ETag', async (name) => {
+    const checksums = { [`x-amz-checksum-${name}`]: digest(name, DATA).toString('base64') };
+    // A wrong ETag would cause a second download.
+    expect(await download({ isRanged, checksums, etag: '0'.repeat(32) })).toBe(gets);
+    await expect(download({ isRanged, checksums, corruptCount: Infinity })).rejects.toThrow(
+      `does not match its ${name.toUpperCase()} checksum`,
+    );
+  });
+
+  it('is verified by its ETag if the server rejects requests for checksums', async () => {
+    expect(await download({ isRanged, rejectsChecksumMode: true })).toBe(gets);
+    const corrupted = download({ isRanged, rejectsChecksumMode: true, corruptCount: 1 });
+    if (isRanged) await expect(corrupted).rejects.toThrow('does not match its ETag');
+    else expect(await corrupted).toBe(3);
+  });
+
+  it('does not mistake a composite checksum without a part count for that of the whole object', async () => {
+    const checksums = { 'x-amz-checksum-crc32': composite('crc32').toString('base64') };
+    expect(await download({ isRanged, checksums, etag: `${MD5}-3` })).toBe(gets);
+  });
+});
+
+describe('a download of a multipart object', () => {
+  it.each([
+    ['composite ETag', { etag: `${composite('md5').toString('hex')}-3` }],
+    ['composite checksum', { checksums: { 'x-amz-checksum-sha256': `${composite('sha256').toString('base64')}-3` } }],
+    [
+      'full-object checksum',
+      {
+        checksums: {
+          'x-amz-checksum-crc32c': digest('crc32c', DATA).toString('base64'),
+          'x-amz-checksum-type': 'FULL_OBJECT',
+        },
+      },
+    ],
+  ])('is verified by its %s', async (_, stated) => {
+    const options = { isRanged: true, etag: `${MD5}-3`, ...stated };
+    expect(await download(options)).toBe(3);
+    await expect(download({ ...options, corruptCount: 1 })).rejects.toThrow('does not match');
+  });
+});
