@@ -53,6 +53,7 @@ import {
 import { listProvidersKeys } from './calls/openid.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
+import { replicationDiff, replicationFailures, replicationStatusCall } from './calls/replication.js';
 import { service } from './calls/service.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import { addTier, editTier, listTiers, recallTier, removeTier, tierStats, verifyTier } from './calls/tiers.js';
@@ -293,10 +294,31 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['SetBucketTarget'],
     call: removeRemoteTarget,
   },
+  {
+    method: 'POST',
+    path: 'replication/diff',
+    name: 'ReplicationDiff',
+    needs: ['ReplicationDiff'],
+    call: replicationDiff,
+  },
+  {
+    method: 'GET',
+    path: 'replication/mrf',
+    name: 'ReplicationMRF',
+    needs: ['ReplicationDiff'],
+    call: replicationFailures,
+  },
   { method: 'POST', path: 'kms/status', name: 'KMSStatus', needs: ['KMSKeyStatus'], call: kmsStatus },
   { method: 'POST', path: 'kms/key/create', name: 'KMSCreateKey', needs: ['KMSCreateKey'], call: createKey },
   { method: 'GET', path: 'kms/key/status', name: 'KMSKeyStatus', needs: ['KMSKeyStatus'], call: keyStatus },
   // What MinIO has no call for.
+  {
+    method: 'GET',
+    path: 'mts/replication/status',
+    name: 'ReplicationStatus',
+    needs: ['ServerInfo', 'GetBucketTarget'],
+    call: replicationStatusCall,
+  },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },

@@ -67,6 +67,16 @@ export { updatedReplica, type ReplicaUpdate } from './replica-update.js';
 export {
   afterLocalChange,
   awaitsReplication,
+  changeTimeNs,
+  purgeStatusOf,
+  remoteVersionOf,
+  REPLICATED_PROPERTIES,
+  sentTimeNs,
+  statusOf,
+  wasChanged,
+  withPurgeStatus,
+  withRemoteVersion,
+  withStatus,
   isReplica,
   markedAsReplica,
   purgeStatus,
@@ -75,6 +85,18 @@ export {
   withReplicaStatus,
   type ReplicatedProperty,
 } from './replication-state.js';
+export {
+  afterCreation,
+  afterDeletion,
+  afterMarking,
+  afterUpdate,
+  awaitsDeletion,
+  decidingRules,
+  isExistingFor,
+  isPendingFor,
+  owedSinceMs,
+  tagsOf,
+} from './replication-work.js';
 export {
   isRetentionMode,
   parseRetention,

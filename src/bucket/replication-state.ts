@@ -9,14 +9,17 @@
  * | `replica-timestamp`            | target | when the version or a change of it was last received                  |
  * | `purgestatus`                  | source | as `replication-status`, for a deletion that some target still lacks  |
  * | `tagging-timestamp`, `objectlock-retention-timestamp`, `objectlock-legalhold-timestamp` | both | last change |
+ * | `replication-remote-versions`  | source | `ARN=VERSION;` for plain S3 targets, which assign IDs; not MinIO's     |
  */
-import { findName, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
+import { findName, NS_PER_SECOND, nsToRfc3339, rfc3339ToNs, type DeleteMarker, type Version } from '../format/index.js';
 import type { BucketSettings } from './settings.js';
 
 export type ReplicationStatus = 'PENDING' | 'COMPLETED' | 'FAILED' | 'REPLICA';
 
 /** The properties of a version that replicate independently of each other: the later change of each one wins. */
 export type ReplicatedProperty = 'tags' | 'retention' | 'legalHold';
+
+export const REPLICATED_PROPERTIES: readonly ReplicatedProperty[] = ['tags', 'retention', 'legalHold'];
 
 type InternalMetadata = ReadonlyMap<string, Uint8Array>;
 
@@ -31,6 +34,7 @@ const SENT_TIME = 'x-minio-internal-replication-timestamp';
 const REPLICA_STATUS = 'x-minio-internal-replica-status';
 const REPLICA_TIME = 'x-minio-internal-replica-timestamp';
 const PURGE_STATUS = 'x-minio-internal-purgestatus';
+const REMOTE_VERSIONS = 'x-minio-internal-replication-remote-versions';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
   retention: 'x-minio-internal-objectlock-retention-timestamp',
@@ -98,8 +102,82 @@ export function afterLocalChange(version: TimedVersion, property: ReplicatedProp
   return withChangeTime(version.metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
 }
 
+/** True where the property was changed after the version was written. */
+export function wasChanged(version: TimedVersion, property: ReplicatedProperty): boolean {
+  return changeTimeNs(version, property) !== version.modTimeNs;
+}
+
+export type SourceStatus = Exclude<ReplicationStatus, 'REPLICA'>;
+
 /** By the ARN of the target; the empty ARN stands for the only target of an old release. */
-type TargetStatuses = ReadonlyMap<string, Exclude<ReplicationStatus, 'REPLICA'>>;
+type TargetStatuses = ReadonlyMap<string, SourceStatus>;
+
+export function statusOf(version: StoredVersion, arn: string): SourceStatus | undefined {
+  const statuses = targetStatuses(version);
+  return statuses.get(arn) ?? statuses.get('');
+}
+
+export function purgeStatusOf({ metaSys }: StoredVersion, arn: string): SourceStatus | undefined {
+  const statuses = parseStatuses(textOf(metaSys, PURGE_STATUS) ?? '');
+  return statuses.get(arn) ?? statuses.get('');
+}
+
+export const sentTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, SENT_TIME);
+export const receivedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, REPLICA_TIME);
+
+/** The version with a target's status. Without `nowNs` the time stays, so that a replica that is passed on still shows as one. */
+export function withStatus<V extends Version>(version: V, arn: string, status: SourceStatus, nowNs?: bigint): V {
+  const statuses = replacing(targetStatuses(version), arn, status);
+  let metaSys = withText(version.metaSys, SENT_STATUS, formatEntries(statuses));
+  if (nowNs !== undefined) metaSys = withText(metaSys, SENT_TIME, nsToRfc3339(nowNs));
+  if (version.kind !== 'object' || isReplica(version)) return { ...version, metaSys };
+  const metaUser = without(version.metaUser, USER_STATUS).set('X-Amz-Replication-Status', combined(statuses) ?? status);
+  return { ...version, metaSys, metaUser };
+}
+
+/**
+ * What remains of a deleted version until its targets have deleted it too: a hidden delete marker with the version's
+ * ID. It is older than every version, so the previous one becomes current at once, and it holds no data. MinIO treats it
+ * like its own pending deletions.
+ */
+export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedNs: bigint): DeleteMarker {
+  // MinIO spells this one status differently for deletions.
+  const text = formatEntries(statuses).replaceAll('=COMPLETED;', '=COMPLETE;');
+  let metaSys = withText(withText(new Map(), PURGE_STATUS, text), SENT_TIME, nsToRfc3339(deletedNs));
+  const remote = textOf(version.metaSys, REMOTE_VERSIONS);
+  if (remote !== undefined) metaSys = withText(metaSys, REMOTE_VERSIONS, remote);
+  return { kind: 'delete-marker', versionId: version.versionId, modTimeNs: NS_PER_SECOND, metaSys, isFree: false };
+}
+
+/** A deleted version as a tombstone with a target's status. */
+export function withPurgeStatus(version: Version, arn: string, status: SourceStatus, nowNs: bigint): DeleteMarker {
+  const statuses = replacing(parseStatuses(textOf(version.metaSys, PURGE_STATUS) ?? ''), arn, status);
+  return tombstoneOf(version, statuses, sentTimeNs(version) ?? nowNs);
+}
+
+/** The ID that a plain S3 target gave its copy of the version. */
+export function remoteVersionOf(version: StoredVersion, arn: string): string | undefined {
+  const id = remoteVersions(version).get(arn);
+  return id && decodeURIComponent(id);
+}
+
+export function withRemoteVersion<V extends Version>(version: V, arn: string, id: string): V {
+  const text = formatEntries(remoteVersions(version).set(arn, encodeURIComponent(id)));
+  return { ...version, metaSys: withText(version.metaSys, REMOTE_VERSIONS, text) };
+}
+
+function remoteVersions({ metaSys }: StoredVersion): Map<string, string> {
+  const entries = (textOf(metaSys, REMOTE_VERSIONS) ?? '').split(';').filter((entry) => entry !== '');
+  return new Map(entries.map((entry) => entry.split('=') as [string, string]));
+}
+
+function replacing(statuses: TargetStatuses, arn: string, status: SourceStatus): TargetStatuses {
+  return new Map([...statuses].filter(([other]) => other !== '')).set(arn, status);
+}
+
+function formatEntries(byArn: ReadonlyMap<string, string>): string {
+  return [...byArn].map(([arn, value]) => `${arn}=${value};`).join('');
+}
 
 function targetStatuses({ metaSys, metaUser }: StoredVersion): TargetStatuses {
   return parseStatuses(textOf(metaSys, SENT_STATUS) || (metaUser && findName(metaUser, USER_STATUS)) || '');
@@ -109,7 +187,7 @@ const NO_TARGETS: TargetStatuses = new Map();
 
 function parseStatuses(text: string): TargetStatuses {
   if (text === '') return NO_TARGETS;
-  const statuses = new Map<string, Exclude<ReplicationStatus, 'REPLICA'>>();
+  const statuses = new Map<string, SourceStatus>();
   for (const entry of text.split(';')) {
     const separator = entry.lastIndexOf('=');
     const arn = entry.slice(0, Math.max(separator, 0));

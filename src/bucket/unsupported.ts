@@ -10,13 +10,7 @@ export interface UnsupportedRule {
   readonly meaning: string;
 }
 
-export const UNSUPPORTED_RULES: readonly UnsupportedRule[] = [
-  {
-    document: 'ReplicationConfigXML',
-    asks: /<(\w+:)?Rule\b/,
-    meaning: 'replication: changes are not replicated; resync them with MinIO (mc replicate resync)',
-  },
-];
+export const UNSUPPORTED_RULES: readonly UnsupportedRule[] = [];
 
 /** The rules that a bucket has. */
 export function unsupportedRules({ documents }: Pick<BucketSettings, 'documents'>): UnsupportedRule[] {

@@ -96,12 +96,14 @@ export function keyVersioning(settings: VersioningSettings, key: string): Versio
 }
 
 /** True for a key that has no versions where others have: folders never have, as with MinIO, but where they can be locked. */
-export function isExcludedFromVersioning(
-  { versioning, documents, objectLockEnabled }: VersioningSettings,
-  key: string,
-): boolean {
-  if (versioning === 'unversioned' || objectLockEnabled) return false;
-  return key.endsWith('/') || excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
+export function isExcludedFromVersioning(settings: VersioningSettings, key: string): boolean {
+  if (settings.versioning === 'unversioned' || settings.objectLockEnabled) return false;
+  return key.endsWith('/') || hasExcludedPrefix(settings, key);
+}
+
+/** Such keys are neither versioned nor replicated. */
+export function hasExcludedPrefix({ documents, objectLockEnabled }: VersioningSettings, key: string): boolean {
+  return !objectLockEnabled && excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
 
 /** By the document, which is the same bytes as long as the bucket's settings are. */

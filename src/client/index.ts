@@ -8,10 +8,11 @@ export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
 export { md5Header, S3 } from './s3.js';
-export type { S3Body, S3Options } from './s3-connection.js';
+export { RateLimit } from './rate-limit.js';
+export type { S3Body, S3ClientResponse, S3Options, S3Request } from './s3-connection.js';
 export { isAscending } from './s3-listings.js';
 export type * from './s3-types.js';
-export { postPolicyFields } from './sign.js';
+export { encodeStrict, postPolicyFields } from './sign.js';
 export { Transport, type ConnectionOptions, type TlsOptions } from './transport.js';
 export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from './xml.js';
 /** Server information, healing, traces, logs and metrics. */

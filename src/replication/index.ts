@@ -5,6 +5,13 @@
  */
 export type { BucketReplication, NewTarget, ReplicationConfiguration } from './configuration.js';
 export { ReplicationError } from './errors.js';
-export { Replication } from './replication.js';
+export { ReadProxy, type ProxiedRead } from './proxy.js';
+export { Replication, type PendingVersion, type ReplicationOptions } from './replication.js';
+export type { ResyncRequest } from './resync.js';
+export { TRANSFER_WAIT_MS } from './senders.js';
+export { TargetClients } from './target-clients.js';
 export type * from './status.js';
 export type { RemoteTarget } from './targets.js';
+/** The transfer of one version to another server. */
+export const loadTransfer = () => import('./transfer/index.js');
+export type { Destination } from './transfer/index.js';

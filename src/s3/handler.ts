@@ -4,7 +4,7 @@ import type { EventName } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
-import type { Replication } from '../replication/index.js';
+import type { ReadProxy, Replication } from '../replication/index.js';
 import type { ObjectInfo, ObjectStore } from '../store/index.js';
 import type { Permission } from './access/access.js';
 import type { RequestBody, UploadBody } from './request/body.js';
@@ -24,6 +24,7 @@ export interface S3Context {
   readonly onPolicy?: PolicyListener | undefined;
   /** Undefined in a request worker, which passes these requests to its node. */
   readonly replication?: Replication | undefined;
+  readonly proxy?: ReadProxy | undefined;
   readonly deploymentId?: string | undefined;
   readonly clock: Clock;
   /** Answered by GetBucketLocation and demanded in signatures; empty accepts any. */

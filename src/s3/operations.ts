@@ -230,6 +230,27 @@ const table = [
   {
     level: 'bucket',
     method: 'GET',
+    query: ['replication-metrics'],
+    operation: 'GetBucketReplicationMetrics',
+    actions: ['GetReplicationConfiguration'],
+  },
+  {
+    level: 'bucket',
+    method: 'PUT',
+    query: ['replication-reset'],
+    operation: 'ResetBucketReplicationStart',
+    actions: ['ResetBucketReplicationState'],
+  },
+  {
+    level: 'bucket',
+    method: 'GET',
+    query: ['replication-reset-status'],
+    operation: 'ResetBucketReplicationStatus',
+    actions: ['ResetBucketReplicationState'],
+  },
+  {
+    level: 'bucket',
+    method: 'GET',
     query: ['versioning'],
     operation: 'GetBucketVersioning',
     actions: ['GetBucketVersioning'],

@@ -52,6 +52,7 @@ interface S3HandlerOptions {
   readonly authority: Authority;
   readonly onPolicy?: PolicyListener | undefined;
   readonly replication?: S3Context['replication'];
+  readonly proxy?: S3Context['proxy'];
   readonly deploymentId?: string | undefined;
   /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
   readonly region: string;
@@ -118,10 +119,11 @@ class Door {
   constructor(options: S3HandlerOptions) {
     this.#options = options;
     const { store, kms, encryptsAll = false, compression = () => undefined, events, clock, region } = options;
-    const { replication, deploymentId } = options;
+    const { replication, proxy, deploymentId } = options;
     this.#context = {
       replication,
       deploymentId,
+      proxy,
       store,
       kms,
       encryptsAll,

@@ -40,7 +40,7 @@ import { openNodeKms } from './node/kms.js';
 import { pacing } from './node/pacing.js';
 import { isFirst, ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
-import { openReplication } from './node/replication.js';
+import { openReplication, startReplication } from './node/replication.js';
 import { openStore, type StoreOptions } from './node/store.js';
 import { openTiers } from './node/tiers.js';
 import {
@@ -179,10 +179,8 @@ async function openServices(
   const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);
   const { workers, listener } = await startListening(count, listening, { ...tools, layout, front, peers });
 
-  const opened =
-    fsDrive === undefined
-      ? await openNodeDeployment(config, { ...tools, layout, drives, peers })
-      : fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
+  const fs = fsDrive && fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
+  const opened = fs ?? (await openNodeDeployment(config, { ...tools, layout, drives, peers }));
   services.defer(opened.close);
   // Other nodes see this one leave before its drives close.
   services.defer(leave);
@@ -192,7 +190,7 @@ async function openServices(
   followClasses(served, opened, log);
   const locker = peers?.lockGroup(deployment) ?? new LocalLocker();
   /** Open before anything expires. */
-  const later: { events?: EventDispatcher } = {};
+  const later: { events?: EventDispatcher; replication?: Replication } = {};
   const dayMs = lifecycleDayMs(environment, log);
   const { store, tiers, announceBucket } = await openSharedStore({
     ...tools,
@@ -204,6 +202,7 @@ async function openServices(
     workers,
     services,
     ...lifecycleListeners(later, kms),
+    onRecorded: async (change) => later.replication?.recorded(change),
     lifecycleDayMs: dayMs,
     ...pacing({ ...tools, served, jobs: jobSpeed(environment), workers, peers }),
   });
@@ -215,9 +214,10 @@ async function openServices(
   const eventTargets = new NodeEventTargets();
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
   const endpoint = `${scheme}://${self}`;
+  const replication = (later.replication = openReplication({ ...own, store, deployment, later, node: self }));
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint },
-    { opened, drives, locker, store, announceBucket, eventTargets },
+    { opened, drives, locker, store, announceBucket, eventTargets, replication },
   );
 
   const { close, onPolicy, ...identities } = openNodeIdentities(s3, { ...own, store });
@@ -231,7 +231,6 @@ async function openServices(
 
   const { asked, ...control } = serviceRequests();
   const region = regionIn(served.atStart);
-  const replication = openReplication({ ...tools, store, locker, deploymentId: deployment.id }, services);
   const admin = openAdmin({
     ...tools,
     replication,
@@ -262,6 +261,7 @@ async function openServices(
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
+    startReplication(replication, services);
     startJobs(store, services, tiers);
   }
   return {
@@ -360,6 +360,7 @@ async function letIn(
   const s3 = openS3(endpoints.s3, {
     ...endpoints,
     deploymentId: deployment.id,
+    proxy: endpoints.replication.proxy,
     defer: (close) => services.defer(close),
   });
   const web = endpoints.s3.hasConsole

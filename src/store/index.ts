@@ -7,6 +7,7 @@
  *     buckets/    bucket directories and configuration; quotas and other checks before a write
  *     multipart/  multipart uploads
  *     transfer/   copies of a version with all of its metadata and its stored bytes
+ *     replication/  the replication state of versions, written with each change
  *     heal/       healing of missing and corrupted shards
  *     scan/       the scanner and its visitors
  *     tier/       transitions, restores and the deletion of remote data
@@ -30,6 +31,7 @@ export { EtagCheck, etagOf } from './read/etag-check.js';
 export { heldStripes, salvagedRanges } from './read/held-stripes.js';
 export { judgeStripe, judgeStripes } from './read/parity.js';
 export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
+export type { RecordedChange } from './replication/change-recorder.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';

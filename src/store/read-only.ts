@@ -26,12 +26,18 @@ type Changes = Pick<
   | 'rememberPools'
   | 'expireUploads'
   | 'jobs'
+  | 'records'
   | 'addScanHook'
 >;
 
 /** `why` completes the refusal, e.g. "the server was started with --read-only; ...". */
 export function readOnlyStore(store: Store, why: string): Store {
-  return { ...store, ...refusedChanges(why, store.jobs) };
+  const changes = refusedChanges(why, store.jobs);
+  return {
+    ...store,
+    ...changes,
+    records: { ...store.records, update: (...change) => changes.records.update(...change) },
+  };
 }
 
 /** Every change, refused with `store-read-only`; what a server does by itself does nothing. */
@@ -39,6 +45,12 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
   const refuse = (): Promise<never> =>
     Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`));
   return {
+    // An FS drive has no versions.
+    records: {
+      ofKey: () => Promise.resolve([]),
+      list: () => Promise.resolve({ keys: [], isTruncated: false }),
+      update: refuse,
+    },
     makeBucket: refuse,
     updateBucket: refuse,
     deleteBucket: refuse,

@@ -21,10 +21,11 @@ import { partsAfter } from './multipart/resume.js';
 import { expireUploads, listUploads } from './multipart/list-uploads.js';
 import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
-import { keepingLock, requireLocks } from './locks.js';
 import { decommissioningPools, rememberPools } from './pool-list.js';
 import { openObject, statObject } from './read/get.js';
 import { Latency } from './read/latency.js';
+import type { RecorderOptions } from './replication/change-recorder.js';
+import { versionRecords, type VersionRecords } from './replication/version-records.js';
 import { expiryIn } from './scan/bucket-expiry.js';
 import type { ScanHook } from './scan/hooks.js';
 import { openVisitors } from './scan/visitors.js';
@@ -37,9 +38,6 @@ import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveLanes } from './write/drive-lanes.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
-import { setLock } from './write/set-lock.js';
-import { updateMetadata } from './write/update-metadata.js';
-import { updateReplica } from './write/update-replica.js';
 
 export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'> {
   readonly deployment: Deployment;
@@ -61,6 +59,8 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
   readonly scannerCycleMs?: (() => number | undefined) | undefined;
   /** How long a day lasts in the rules of buckets, where it is none: for trials of rules. */
   readonly lifecycleDayMs?: number | undefined;
+  /** Called after each change that concerns replication; the request waits for it. Never rejects. */
+  readonly onRecorded?: RecorderOptions['onRecorded'];
   /** Reads what is on a tier; nothing does where it is left out. */
   readonly tiers?: Tiers | undefined;
   readonly onTierEvent?: ((event: TierEvent) => Promise<void>) | undefined;
@@ -88,6 +88,7 @@ export interface Store extends ObjectStore {
   readonly healing: Healing;
   readonly jobs: Jobs;
   readonly tiering: Tiering;
+  readonly records: VersionRecords;
   /** Lets a feature act on every key that the scanner visits on this node. */
   addScanHook(hook: ScanHook): void;
   /** Has what is known of a bucket read again: another server changed it. */
@@ -114,10 +115,10 @@ export function createStore(options: StoreOptions): Store {
     withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
   const quotas = new Quotas({ objects, clock });
-  const admission = new Admission(context, settings, quotas);
+  const admission = new Admission(context, settings, quotas, options.onRecorded);
   const tiering = new StoreTiering({ ...options, context, settings, schedule, rescan: () => activity.change() });
   const expire: ObjectStore['delete'] = async (bucket, key, wanted) => {
-    const result = await admission.delete(bucket, key, wanted);
+    const result = await admission.delete(bucket, key, { ...wanted, isLocal: true });
     await options.onExpired?.({ bucket, key, asked: wanted.versionId, result });
     return result;
   };
@@ -173,18 +174,9 @@ export function createStore(options: StoreOptions): Store {
     put: activity.changing(tiering.following('write', admission.put)),
     stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
     open: reading((bucket, key, open) => openObject(context, bucket, key, open)),
-    updateMetadata: activity.changing((bucket, key, version, change) =>
-      updateMetadata(context, bucket, key, version, (current) => keepingLock(current, change(current))),
-    ),
-    setLock: activity.changing(async (bucket, key, options, lock) => {
-      requireLocks(bucket, await settings.read(bucket));
-      return setLock(context, bucket, key, options, lock);
-    }),
-    updateReplica: activity.changing(async (bucket, key, options, update) => {
-      const { retention, legalHold } = update.lock;
-      if (retention !== undefined || legalHold !== undefined) requireLocks(bucket, await settings.read(bucket));
-      return updateReplica(context, bucket, key, options, update);
-    }),
+    updateMetadata: activity.changing(admission.updateMetadata),
+    setLock: activity.changing(admission.setLock),
+    updateReplica: activity.changing(admission.updateReplica),
     delete: activity.changing(tiering.following('deletion', admission.delete)),
     requestRestore: activity.changing(tiering.requestRestore),
     configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
@@ -205,6 +197,7 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
+    records: versionRecords(context),
     addScanHook: (hook) => void hooks.push(hook),
     async recover(options) {
       const report = await recover(context, options);

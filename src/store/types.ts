@@ -150,6 +150,8 @@ export interface DeleteOptions {
   readonly versionId?: string;
   /** Also a version under governance, where who asks may bypass that. */
   readonly mayBypass?: boolean;
+  /** The deletion is not replicated: it came from another server, or from a lifecycle rule. */
+  readonly isLocal?: boolean;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
   readonly marker?: Origin & { readonly metaSys?: ReadonlyMap<string, Uint8Array> };
   /** Called under the object's lock with the version that has the given id, or the marker's; without one, the latest. */

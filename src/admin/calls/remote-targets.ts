@@ -1,9 +1,10 @@
 /** The remote targets of a bucket. Responses never contain their secrets. */
-import type { NewTarget, RemoteTarget } from '../../replication/index.js';
+import type { NewTarget, RemoteTarget, TargetStatus } from '../../replication/index.js';
 import { defineSchema, type SchemaOutput } from '../../schema/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealed, requiredParameter, validMembers } from '../sealed.js';
+import { nanoseconds, ZERO_TIME } from '../wire.js';
 
 const targetSchema = defineSchema((v) => {
   const text = v.nullish(v.pipe(v.string(), v.maxLength(8192)), '');
@@ -94,10 +95,29 @@ export async function listRemoteTargets(context: AdminContext, { query }: AdminR
   const buckets = bucket === '' ? (await store.listBuckets()).map(({ name }) => name) : [bucket];
   const targets: RemoteTarget[] = [];
   for (const name of buckets) targets.push(...(await replication.configuration.read(name)).targets);
+  const statuses = (await replication.status(bucket || undefined)).targets;
+  const statusOf = ({ sourcebucket, arn }: RemoteTarget): TargetStatus | undefined =>
+    statuses.find((status) => status.arn === arn && status.bucket === sourcebucket);
   return {
     json: targets
       .filter((target) => type === '' || target.type === type)
-      .map((target) => ({ ...target, credentials: { accessKey: target.credentials.accessKey } })),
+      .map((target) => ({
+        ...target,
+        credentials: { accessKey: target.credentials.accessKey },
+        ...wireHealth(statusOf(target)),
+      })),
+  };
+}
+
+/** @param status undefined for a target that no enabled rule uses, and that is therefore not checked */
+function wireHealth(status: TargetStatus | undefined): object {
+  const { current = 0, average = 0, max = 0 } = status?.latencyMs ?? {};
+  return {
+    isOnline: status?.online ?? false,
+    lastOnline: status?.lastOnline ?? ZERO_TIME,
+    totalDowntime: nanoseconds((status?.downtimeSeconds ?? 0) * 1000),
+    offlineCount: status?.offlineCount ?? 0,
+    latency: { curr: nanoseconds(current), avg: nanoseconds(average), max: nanoseconds(max) },
   };
 }
 

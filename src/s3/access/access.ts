@@ -35,12 +35,15 @@ export interface Permission {
    * were read for the decision.
    */
   readonly confirmRead: (bucket: string, opened: ObjectInfo, details?: RequestDetails) => Promise<void>;
+  /** True once a decision has consulted the tags of an existing object. */
+  readonly dependsOnTags: () => boolean;
 }
 
 export const OWNER: Permission = {
   may: () => Promise.resolve(true),
   isDenied: () => Promise.resolve(false),
   confirmRead: () => Promise.resolve(),
+  dependsOnTags: () => false,
 };
 
 /** Who may do the second may do the first. */
@@ -89,6 +92,7 @@ export class Access {
         return (await decide(other, bucket, key)) === 'allowed';
       },
       isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
+      dependsOnTags: () => dependsOnTags,
       confirmRead: async (bucket, opened, details) => {
         if (dependsOnTags && (await decide('GetObject', bucket, opened.key, details, opened)) !== 'allowed')
           throw new S3Error('AccessDenied');

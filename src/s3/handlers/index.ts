@@ -10,6 +10,7 @@ import { listenParameters } from '../parameters/notification.js';
 import { isReplicationRequest } from '../parameters/origin.js';
 import { attributesParameters, readParameters, selectParameters, versionParameters } from '../parameters/read.js';
 import { replicaUpdateParameters } from '../parameters/replica-update.js';
+import { metricsParameters, resyncParameters } from '../parameters/replication.js';
 import { checkKey } from '../parameters/values.js';
 import { putParameters } from '../parameters/write.js';
 import type { RawRequest } from '../request/request.js';
@@ -38,6 +39,7 @@ import * as notification from './notification.js';
 import * as objectLock from './object-lock.js';
 import * as policy from './policy.js';
 import { refuseSignedPost } from './post-object.js';
+import { proxied } from './proxy.js';
 import { putObject } from './put-object.js';
 import { updateReplica } from './replica-update.js';
 import * as replication from './replication.js';
@@ -79,10 +81,10 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   ListObjectsV2: operation(ofListing.objectsV2Parameters, listObjectsV2),
   ListObjectVersions: operation(ofListing.versionsParameters, listObjectVersions),
   ListMultipartUploads: operation(ofListing.uploadsParameters, listMultipartUploads),
-  GetObject: onObject(readParameters, getObject),
+  GetObject: proxied('get', onObject(readParameters, getObject)),
   SelectObjectContent: onObject(selectParameters, selectObjectContent),
   RestoreObject: onObject(ofBucket.putVersionDocumentParameters, restoreObject),
-  HeadObject: onObject(readParameters, headObject),
+  HeadObject: proxied('head', onObject(readParameters, headObject)),
   GetObjectAttributes: onObject(attributesParameters, getObjectAttributes),
   PutObject: onObject(putParameters, (context, request, parameters) =>
     parameters.archive === undefined
@@ -99,7 +101,7 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   ListParts: onObject(ofUpload.partsParameters, listParts),
   CompleteMultipartUpload: onObject(ofUpload.completeParameters, completeMultipartUpload),
   AbortMultipartUpload: onObject(ofUpload.uploadParameters, abortMultipartUpload),
-  GetObjectTagging: onObject(versionParameters, tagging.getObjectTagging),
+  GetObjectTagging: proxied('get_tagging', onObject(versionParameters, tagging.getObjectTagging)),
   PutObjectTagging: onObject(ofBucket.putVersionDocumentParameters, tagging.putObjectTagging),
   DeleteObjectTagging: onObject(versionParameters, tagging.deleteObjectTagging),
   GetBucketTagging: getDocument('TaggingConfigXML', 'NoSuchTagSet'),
@@ -121,6 +123,9 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   PutBucketReplication: operation(ofBucket.documentParameters, replication.putBucketReplication),
   DeleteBucketReplication: replication.deleteBucketReplication,
   ValidateBucketReplicationCreds: replication.checkBucketReplication,
+  GetBucketReplicationMetrics: operation(metricsParameters, replication.getBucketReplicationMetrics),
+  ResetBucketReplicationStart: operation(resyncParameters, replication.startResync),
+  ResetBucketReplicationStatus: operation(resyncParameters, replication.getResyncStatus),
   GetBucketNotification: notification.getBucketNotification,
   PutBucketNotification: document('NotificationConfigXML'),
   ListenNotification: operation(listenParameters, notification.listenNotification),

@@ -38,7 +38,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
   };
   const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
   try {
-    await context.store.delete(bucket, key, { marker: { ...origin, metaSys }, precondition });
+    await context.store.delete(bucket, key, { marker: { ...origin, metaSys }, precondition, isLocal: claim.isReplica });
     if (!claim.isReplication) await request.tell('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
   } catch (error) {
     if (!(error instanceof MarkerExists)) throw error;
@@ -54,7 +54,7 @@ async function removeMarker({ store }: S3Context, request: S3Request, versionId:
     if (current?.kind === 'object')
       throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
   };
-  await store.delete(bucket, key, { versionId, precondition });
+  await store.delete(bucket, key, { versionId, precondition, isLocal: true });
 }
 
 /** Succeeds also where the version is already gone. Compliance retention and legal holds still protect it. */
@@ -67,7 +67,8 @@ export async function receiveVersionDeletion(
   const { bucket, key, permission } = request;
   checkKey(key);
   await refuseVersionDeletion(permission, bucket, key, versionId);
-  const deleted = await store.delete(bucket, key, { versionId, mayBypass: await replicaMayBypass(request, claim) });
+  const mayBypass = await replicaMayBypass(request, claim);
+  const deleted = await store.delete(bucket, key, { versionId, mayBypass, isLocal: true });
   return {
     status: 204,
     headers: { ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }), 'x-amz-version-id': versionId },

@@ -69,7 +69,9 @@ export async function refuseExisting(
   } catch (error) {
     if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
     if (!isStorageError(error, 'delete-marker')) throw error;
-    if (claim.isReplication) return;
+    // A version that was deleted here must not come back before that deletion has reached the source.
+    const isDeleted = error.replication?.ofDeletion !== undefined && origin.versionId !== 'null';
+    if (claim.isReplication && !isDeleted) return;
   }
   throw versionExists();
 }

@@ -4,7 +4,7 @@ import { loadSnappy, type CompressionRules, type Kms } from '../../content/index
 import type { EventDispatcher } from '../../events/index.js';
 import { sourceIpWarning, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
-import type { Replication } from '../../replication/index.js';
+import type { ReadProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
 import type { IdentitySettings } from '../node/identities.js';
@@ -29,6 +29,7 @@ interface Tools {
   readonly authority: Authority;
   readonly events: EventDispatcher;
   readonly replication?: Replication;
+  readonly proxy: ReadProxy;
   readonly deploymentId: string;
   readonly clock: Clock;
   readonly random: Random;

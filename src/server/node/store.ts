@@ -7,6 +7,7 @@ import {
   readOnlyStore,
   type Expired,
   type FsDrive,
+  type RecordedChange,
   type Store,
   type TierEvent,
   type Tiers,
@@ -26,6 +27,7 @@ export interface StoreOptions extends Pick<Parameters<typeof createStore>[0], 'c
   readonly onExpired: (expired: Expired) => Promise<void>;
   /** Pause between walks over all objects. */
   readonly scannerCycleMs: () => number | undefined;
+  readonly onRecorded: (change: RecordedChange) => Promise<void>;
   readonly lifecycleDayMs: number | undefined;
   readonly tiers: Tiers;
   readonly onTierEvent: (event: TierEvent) => Promise<void>;
@@ -51,6 +53,7 @@ export function openStore(options: StoreOptions): Store {
     isBusy: options.isBusy,
     speeds: options.speeds,
     onExpired: options.onExpired,
+    onRecorded: options.onRecorded,
     scannerCycleMs: options.scannerCycleMs,
     lifecycleDayMs: options.lifecycleDayMs,
     tiers: options.tiers,

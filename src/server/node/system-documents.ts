@@ -36,7 +36,7 @@ export class SystemDocuments {
 
   /** undefined where there is none, or no key for it. Throws what the store does. */
   async read(path: string): Promise<Uint8Array | undefined> {
-    const stored = await this.#stored(path);
+    const stored = await this.readStored(path);
     return stored && openDocument(stored, path, this.keys);
   }
 
@@ -46,7 +46,7 @@ export class SystemDocuments {
     const resealed: string[] = [];
     if (rootCredential === undefined) return resealed;
     for await (const { path } of this.list(prefix)) {
-      const stored = await this.#stored(path);
+      const stored = await this.readStored(path);
       if (stored === undefined || sealOf(stored) !== 'root credential') continue;
       if ((await openDocument(stored, path, { rootCredential })) !== undefined) continue;
       const opened = await openDocument(stored, path, this.keys);
@@ -62,7 +62,8 @@ export class SystemDocuments {
     await this.#store(path, await sealDocument(bytes, path, this.keys.kms));
   }
 
-  async #stored(path: string): Promise<Uint8Array | undefined> {
+  /** Without decrypting it; undefined where there is none. */
+  async readStored(path: string): Promise<Uint8Array | undefined> {
     try {
       const chunks: Uint8Array[] = [];
       for await (const chunk of (await this.store.open(SYSTEM_VOLUME, path, {})).read())

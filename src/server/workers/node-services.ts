@@ -2,7 +2,8 @@
 import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../cluster/index.js';
 import { serveDrives } from '../../drive/index.js';
 import type { PeerService } from '../../net/index.js';
-import type { Store } from '../../store/index.js';
+import type { Replication } from '../../replication/index.js';
+import type { RecordedChange, Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
 import type { NodeEventTargets } from '../node/event-targets.js';
 
@@ -14,11 +15,12 @@ export interface NodeContext {
   /** Resolves when all other processes that serve the drives know that a bucket changed. */
   readonly announceBucket: (bucket: string) => Promise<unknown>;
   readonly eventTargets: NodeEventTargets;
+  readonly replication: Replication;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, eventTargets }: NodeContext,
+  { opened, drives, locker, store, announceBucket, eventTargets, replication }: NodeContext,
 ): void {
   // Drives of all nodes. Workers call them what people typed.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
@@ -31,6 +33,10 @@ export function serveWorkers(
     eventTargets.tell(...(payload as Parameters<NodeEventTargets['tell']>)),
   );
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
+  service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
+  service.handle('replication.proxied', ({ payload }) =>
+    replication.proxied(...(payload as Parameters<Replication['proxied']>)),
+  );
   service.handle('object.damaged', ({ payload }) => {
     const [poolIndex, setIndex, volume, path, scan] = payload as readonly [
       number,

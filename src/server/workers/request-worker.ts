@@ -31,6 +31,7 @@ import { openTiers } from '../node/tiers.js';
 import type { ServedDeployment, WorkerCalls, WorkerMessage, WorkerSettings } from './messages.js';
 import { NODE_NAME } from './node-endpoint.js';
 import { relayRequest, relayUpgrades } from './relay.js';
+import { reportingTo, workerProxy } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket's change is not answered before all know of it; who does not answer does not hold it up for longer. */
@@ -111,6 +112,7 @@ export class RequestWorker implements WorkerCalls {
       log: this.#log,
       deployment: this.#opened.deployment,
       locker: new NodeLocker(node),
+      onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
         void (await node
           .call('bucket.changed', bucket, { lane: 'control', deadlineMs: 2 * TELL_MS })
@@ -156,6 +158,7 @@ export class RequestWorker implements WorkerCalls {
       store,
       kms,
       authority: this.#identities.authority,
+      proxy: workerProxy(node, settings.authorities, { ...common, kms }),
       deploymentId: this.#opened.deployment.id,
       events,
       log: this.#log,

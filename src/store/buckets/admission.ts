@@ -1,16 +1,20 @@
-/** Writes and deletions under the settings of their bucket: versioning, object lock and quota. */
+/** Writes and deletions under the settings of their bucket: versioning, object lock, quota and replication. */
 import { isExcludedFromVersioning, keyVersioning, type Versioning } from '../../bucket/index.js';
 import { NULL_VERSION_ID, SYSTEM_VOLUME } from '../../format/index.js';
 import { objectRef, type StoreContext } from '../context.js';
-import { newMetadata } from '../locks.js';
+import { keepingLock, newMetadata, requireLocks } from '../locks.js';
 import { abortUpload } from '../multipart/abort.js';
 import { completeUpload } from '../multipart/complete.js';
 import { putPart } from '../multipart/put-part.js';
 import { createUpload } from '../multipart/upload.js';
+import { ChangeRecorder, type RecorderOptions } from '../replication/change-recorder.js';
 import type { ObjectInfo, ObjectStore, Origin, PartInfo } from '../types.js';
 import { deleteObject } from '../write/delete.js';
 import { putObject } from '../write/put.js';
 import { storedBytes } from '../write/removed-bytes.js';
+import { setLock } from '../write/set-lock.js';
+import { updateMetadata } from '../write/update-metadata.js';
+import { updateReplica } from '../write/update-replica.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import type { Quotas } from './quota.js';
 
@@ -19,7 +23,15 @@ export class Admission {
     private readonly context: StoreContext,
     private readonly settings: Pick<BucketSettingsFile, 'read'>,
     private readonly quotas: Quotas,
+    private readonly onRecorded?: RecorderOptions['onRecorded'],
   ) {}
+
+  /** Runs a change of a key so that it is marked and reported for replication. */
+  #recording<T>(bucket: string, key: string, change: (recorder: ChangeRecorder) => Promise<T>): Promise<T> {
+    const { settings, onRecorded } = this;
+    const recorder = new ChangeRecorder({ settings, clock: this.context.clock, onRecorded }, bucket, key);
+    return recorder.reporting(change(recorder));
+  }
 
   async versioningOf(bucket: string, key: string): Promise<Versioning> {
     return bucket === SYSTEM_VOLUME ? 'unversioned' : keyVersioning(await this.settings.read(bucket), key);
@@ -34,10 +46,14 @@ export class Admission {
     const metaUser = newMetadata(bucket, settings, options, context.lockTime);
     const admitted = { ...options, metaUser, versioning: () => this.versioningOf(bucket, key) };
     const ledger = await this.quotas.ledger(bucket, settings);
-    if (ledger === undefined) return putObject(context, bucket, key, body, admitted);
+    const write = (onRemoved?: (bytes: number) => void): Promise<ObjectInfo> =>
+      this.#recording(bucket, key, (recorder) =>
+        putObject(context, bucket, key, body, { ...admitted, onRemoved, recorder }),
+      );
+    if (ledger === undefined) return write();
     const growth = (body.clientSize ?? body.size ?? 0) - (await this.#replacedBytes(bucket, key, options.origin));
     return ledger.reserve(Math.max(growth, 0), Math.max(-growth, 0), async (): Promise<ObjectInfo> => {
-      const info = await putObject(context, bucket, key, body, { ...admitted, onRemoved: ledger.removed });
+      const info = await write(ledger.removed);
       ledger.added(info.size);
       return info;
     });
@@ -47,12 +63,15 @@ export class Admission {
     const { context, settings } = this;
     if (bucket === SYSTEM_VOLUME) return deleteObject(context, bucket, key, { ...options, versioning: 'unversioned' });
     const ledger = await this.quotas.ledgerIfReadable(bucket, await settings.read(bucket));
-    return deleteObject(context, bucket, key, {
-      ...options,
-      versioning: () => this.versioningOf(bucket, key),
-      isLeftOut: async () => isExcludedFromVersioning(await settings.read(bucket), key),
-      onRemoved: ledger?.removed,
-    });
+    return this.#recording(bucket, key, (recorder) =>
+      deleteObject(context, bucket, key, {
+        ...options,
+        recorder,
+        versioning: () => this.versioningOf(bucket, key),
+        isLeftOut: async () => isExcludedFromVersioning(await settings.read(bucket), key),
+        onRemoved: ledger?.removed,
+      }),
+    );
   };
 
   /** Throws quota-exceeded, lock-unavailable, retention-past, and what `createUpload` throws. */
@@ -84,14 +103,37 @@ export class Admission {
 
   readonly completeUpload: ObjectStore['completeUpload'] = async (bucket, key, uploadId, parts, options) => {
     const ledger = await this.quotas.ledgerIfReadable(bucket, await this.settings.read(bucket));
-    const info = await completeUpload(this.context, bucket, key, uploadId, parts, {
-      ...options,
-      versioning: () => this.versioningOf(bucket, key),
-      onRemoved: ledger?.removed,
-    });
+    const info = await this.#recording(bucket, key, (recorder) =>
+      completeUpload(this.context, bucket, key, uploadId, parts, {
+        ...options,
+        recorder,
+        versioning: () => this.versioningOf(bucket, key),
+        onRemoved: ledger?.removed,
+      }),
+    );
     ledger?.uploadEnded(uploadId);
     ledger?.added(info.size);
     return info;
+  };
+
+  readonly updateMetadata: ObjectStore['updateMetadata'] = (bucket, key, version, change) =>
+    this.#recording(bucket, key, (recorder) =>
+      updateMetadata(this.context, bucket, key, { ...version, recorder }, (current) =>
+        keepingLock(current, change(current)),
+      ),
+    );
+
+  readonly setLock: ObjectStore['setLock'] = async (bucket, key, options, lock) => {
+    requireLocks(bucket, await this.settings.read(bucket));
+    return this.#recording(bucket, key, (recorder) =>
+      setLock(this.context, bucket, key, { ...options, recorder }, lock),
+    );
+  };
+
+  readonly updateReplica: ObjectStore['updateReplica'] = async (bucket, key, options, update) => {
+    const { retention, legalHold } = update.lock;
+    if (retention !== undefined || legalHold !== undefined) requireLocks(bucket, await this.settings.read(bucket));
+    return updateReplica(this.context, bucket, key, options, update);
   };
 
   readonly abortUpload: ObjectStore['abortUpload'] = async (bucket, key, uploadId) => {

@@ -12,6 +12,7 @@ import { listObjectVersions } from '../list/list.js';
 import { checkNewBucketName, isBucketName } from './bucket-name.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
+import { settleTombstones } from '../replication/tombstones.js';
 import { dropFreeVersions } from './free-versions.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf, type DriveOutcome } from '../outcomes.js';
 import type { BucketInfo } from '../types.js';
@@ -153,6 +154,7 @@ export class Buckets {
     if (options.force) await this.#refuseLocked(bucket);
     else if (!(await isEmpty(context, bucket)))
       throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
+    if (!options.force) await settleTombstones(context, bucket, await this.#options.settings.read(bucket));
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     for (const set of this.#sets) {

@@ -248,6 +248,30 @@ export async function listObjectVersions(
   };
 }
 
+export interface KeyPage {
+  /** With all their records, newest first, including those that clients do not see. */
+  readonly keys: readonly Pick<SetEntry, 'key' | 'versions'>[];
+  readonly isTruncated: boolean;
+}
+
+export async function listKeys(
+  deployment: Deployment,
+  bucket: string,
+  { prefix, after, limit }: Omit<ListOptions, 'delimiter'>,
+): Promise<KeyPage> {
+  const keys: SetEntry[] = [];
+  let versionCount = 0;
+  const from = after === '' ? '' : keyAfter(after);
+  const options = { prefix, limit, from, delimiter: '', mustLookBelow: false, isBrief: false };
+  const take = (step: ListStep): boolean => {
+    if (versionCount >= limit) return false;
+    if (step.kind === 'key') keys.push(step.entry);
+    versionCount += step.kind === 'key' ? step.entry.versions.length : 0;
+    return true;
+  };
+  return { keys, isTruncated: await walkPage(deployment, bucket, options, () => true, take) };
+}
+
 /** The versions of a key that come after the marker, each decoded when it is asked for: a page may end long before them. */
 function* versionsOf(
   listed: SetEntry,

@@ -8,6 +8,7 @@ import { refuseReplacing } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
 import { runTransaction, type DriveChange } from '../write/transaction.js';
 import type { BodyVerdict, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
@@ -31,7 +32,7 @@ const HEAL_WAIT_MS = 2000;
 const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 
 type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
-  RemovalObserver & { readonly versioning: ReadVersioning };
+  RemovalObserver & { readonly versioning: ReadVersioning; readonly recorder?: ChangeRecorder };
 
 /** Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what `judge` and the precondition throw. */
 export async function completeUpload(
@@ -223,6 +224,7 @@ async function commit(
   await refuseReplacing(context, ref, versionId);
   const modTimeNs = options.origin?.modTimeNs ?? context.clock.nextModTimeNs();
   let version = { ...finalVersion(upload, chosen, verdict, modTimeNs), versionId };
+  if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const whole = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));

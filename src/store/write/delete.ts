@@ -1,7 +1,7 @@
 /** DeleteObject: a marker, one version, or the object, as the bucket's versioning says. */
 import type { LockHandle } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
-import { NULL_VERSION_ID, encodeVersion, type DeleteMarker } from '../../format/index.js';
+import { NULL_VERSION_ID, encodeVersion, isPurged, type DeleteMarker, type Version } from '../../format/index.js';
 import {
   locate,
   lockName,
@@ -15,15 +15,17 @@ import {
 import { refuseLocked, refuseReplacing } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { keyVersions } from './key-versions.js';
 import { writeOnlyCopy } from './only-copy.js';
-import { changeOnAll, removeFrom } from './remove-from.js';
+import { changeOnAll, removeFrom, replaceWithMarker } from './remove-from.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { DeleteOptions, DeleteResult } from '../types.js';
 
 interface VersionedDelete extends DeleteOptions, RemovalObserver {
   readonly versioning: KeyVersioning;
+  readonly recorder?: ChangeRecorder;
   /** True for a key that is excluded from versioning: it needs a marker only where older versions must be hidden. */
   readonly isLeftOut?: () => Promise<boolean>;
 }
@@ -54,19 +56,25 @@ export async function deleteObject(
     if (marker !== undefined) {
       const { versionId = context.random.uuid() } = marker;
       await refuseReplacing(context, ref, versionId);
-      return removing(versionId, () => putMarker(context, ref, versionId, lock, marker));
+      return removing(versionId, () => putMarker(context, ref, versionId, lock, options));
     }
     const { versionId } = ref;
     if (versionId !== undefined)
-      return removing(versionId, () => removeVersion(context, ref, versionId, lock, options.mayBypass));
+      return removing(versionId, () => removeVersion(context, ref, versionId, lock, options));
     const versioning = await currentVersioning(options.versioning);
-    if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock);
+    if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock, options);
     const hasOlder = async (): Promise<boolean> =>
       (await keyVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
     const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
-    return removing(NULL_VERSION_ID, () =>
-      needsMarker ? putMarker(context, ref, NULL_VERSION_ID, lock) : removeUnversioned(context, ref, lock),
-    );
+    return removing(NULL_VERSION_ID, async () => {
+      if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
+      if (versioning === 'unversioned' || (await options.recorder?.hasRules()) !== true)
+        return removeUnversioned(context, ref, lock);
+      // A folder object has no versions, but its deletion is replicated.
+      const nullRef = { ...ref, versionId: NULL_VERSION_ID };
+      const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
+      return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
+    });
   });
 }
 
@@ -85,37 +93,43 @@ async function removeVersion(
   ref: ObjectRef,
   versionId: string,
   lock: LockHandle,
-  mayBypass: boolean | undefined,
+  { mayBypass, recorder, isLocal = false }: VersionedDelete,
 ): Promise<DeleteResult> {
   let found: FoundVersion | undefined;
   for (;;) {
     const next = await locate(context, ref, { inline: false });
     refuseLocked(context, ref, next, mayBypass);
+    const outcome = next && found === undefined ? await recorder?.deleted(next.version, isLocal) : undefined;
     found ??= next;
+    if (outcome === 'keep') break;
+    if (next !== undefined && typeof outcome === 'object') {
+      await writeOnlyCopy(context, { ref, set: next.asked, lock, versionId }, () =>
+        replaceWithMarker(context, ref, next.asked, outcome, lock),
+      );
+      break;
+    }
     // Pools may each hold one; a version below the quorum is taken along where it lies.
     const sets = next === undefined ? (found === undefined ? setsOf(context, ref) : []) : [next.asked];
     for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
     if (next === undefined || context.deployment.pools.length === 1) break;
   }
-  return {
-    isDeleteMarker: found?.version.kind === 'delete-marker',
-    versionId,
-    ...(found === undefined && WAS_MISSING),
-  };
+  if (found === undefined || isPurged(found.version.metaSys))
+    return { isDeleteMarker: false, versionId, ...WAS_MISSING };
+  return { isDeleteMarker: found.version.kind === 'delete-marker', versionId };
 }
 
 const WAS_MISSING = { wasMissing: true } as const;
 
 /**
  * What was never there needs no marker, nor what another hides already.
- * @param source the marker on another server, whose time it keeps
+ * A marker from another server keeps its time.
  */
 async function putMarker(
   context: StoreContext,
   ref: ObjectRef,
   versionId: string,
   lock: LockHandle,
-  source?: DeleteOptions['marker'],
+  { marker: source, recorder, isLocal }: VersionedDelete,
 ): Promise<DeleteResult> {
   const sourceNs = source?.modTimeNs;
   const set = await setForMarker(context, ref);
@@ -126,6 +140,8 @@ async function putMarker(
     metaSys: source?.metaSys ?? new Map(),
     isFree: false,
   };
+  const latest = async (): Promise<Version | undefined> => (await locate(context, ref, { inline: false }))?.version;
+  if (recorder !== undefined && isLocal !== true) marker = await recorder.marked(marker, latest);
   const change = (newestModTimeNs: bigint | undefined): VersionChange => {
     if (newestModTimeNs !== undefined && sourceNs === undefined)
       marker = { ...marker, modTimeNs: newestModTimeNs + 1n };
@@ -144,5 +160,6 @@ async function putMarker(
     changeOnAll(context, ref, set, lock, change, sourceNs === undefined ? own : {}),
   );
   if (changed) return { isDeleteMarker: true, versionId };
+  recorder?.discard();
   return hiding === undefined ? { isDeleteMarker: false, ...WAS_MISSING } : { isDeleteMarker: true, versionId: hiding };
 }

@@ -21,6 +21,7 @@ import {
 } from '../context.js';
 import { encodeInline } from './inline-shards.js';
 import { refuseReplacing } from '../locks.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { isInlineSize, shapeFor, storageClassMeta, type Shape } from './shape.js';
@@ -30,7 +31,8 @@ import { runTransaction, type DriveChange } from './transaction.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { Body, BodyVerdict, ObjectInfo, PutOptions } from '../types.js';
 
-type VersionedPut = PutOptions & RemovalObserver & { readonly versioning: KeyVersioning };
+type VersionedPut = PutOptions &
+  RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
 
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
 
@@ -145,6 +147,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
       options.origin?.versionId === undefined && (await currentVersioning(options.versioning)) === 'enabled';
     const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);
     let version = newVersion(put, written, versionId);
+    if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
       // What came from elsewhere keeps its time, and takes its place among the others by it.

@@ -2,6 +2,7 @@
 import { StorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { VersionChange } from '../../drive/index.js';
+import { encodeVersion, type DeleteMarker } from '../../format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
 
@@ -15,6 +16,18 @@ export function removeFrom(
   options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
   return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options);
+}
+
+/** Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum. */
+export function replaceWithMarker(
+  context: StoreContext,
+  ref: ObjectRef,
+  set: ErasureSet,
+  marker: DeleteMarker,
+  lock: LockHandle,
+): Promise<TransactionResult> {
+  const entry = encodeVersion(marker, { shardIndex: 1 });
+  return changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }));
 }
 
 /** Throws write-quorum, and what a transaction throws. */

@@ -2,6 +2,7 @@
 import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } from '../../bucket/index.js';
 import { msToNs } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
 import type { DeleteOptions, ObjectInfo } from '../types.js';
 import { updateMetadata } from './update-metadata.js';
 
@@ -10,10 +11,10 @@ export function setLock(
   context: StoreContext,
   bucket: string,
   key: string,
-  { versionId, mayBypass }: Pick<DeleteOptions, 'versionId' | 'mayBypass'>,
+  { mayBypass, ...options }: Pick<DeleteOptions, 'versionId' | 'mayBypass'> & { readonly recorder?: ChangeRecorder },
   change: VersionLock,
 ): Promise<ObjectInfo> {
-  return updateMetadata(context, bucket, key, versionId === undefined ? {} : { versionId }, (current) => {
+  return updateMetadata(context, bucket, key, options, (current) => {
     const { metaUser } = current;
     const lock = changedLock(lockOf(metaUser), change, { nowMs: context.lockTime.earliestMs(), mayBypass });
     let { metaSys } = current;

@@ -1,6 +1,6 @@
 /** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
 import { StorageError } from '../../base/index.js';
-import { writeQuorum } from '../../cluster/index.js';
+import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import {
   LEGACY_DATA_DIR,
   encodeVersion,
@@ -8,11 +8,12 @@ import {
   withShardIndex,
   type ObjectVersion,
 } from '../../format/index.js';
-import { lockName, objectRef, requireLocated, withLock, type StoreContext } from '../context.js';
+import { lockName, objectRef, requireLocated, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
 import type { FoundVersion } from '../read/read-version.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
 import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { runTransaction, type DriveChange } from './transaction.js';
@@ -22,7 +23,7 @@ export async function updateMetadata(
   context: StoreContext,
   bucket: string,
   key: string,
-  options: { readonly versionId?: string },
+  options: { readonly versionId?: string; readonly recorder?: ChangeRecorder | undefined },
   change: Parameters<ObjectStore['updateMetadata']>[3],
 ): Promise<ObjectInfo> {
   const ref = objectRef(bucket, key, options.versionId);
@@ -30,27 +31,39 @@ export async function updateMetadata(
     const found = await requireLocated(context, ref, { inline: true, isForChange: true });
     const current = objectInfo(ref, found);
     const { metaUser, metaSys, modTimeNs } = change(current);
-    const version: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
-    const { dataShards, parityShards } = current.erasure;
-    const changes = driveChanges(found, current, version, key);
-    await writeOnlyCopy(context, { ref, set: found.set, lock, versionId: version.versionId, record: version }, () =>
-      runTransaction(
-        context.lanes,
-        {
-          ...ref,
-          id: context.random.uuid(),
-          drives: found.asked.drives,
-          volume: bucket,
-          changes: () => changes,
-          quorum: writeQuorum(dataShards, parityShards),
-          lock,
-          what: `Changing the metadata of ${key}`,
-        },
-        context.log,
-      ),
-    );
+    const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
+    const version = (await options.recorder?.updated(current, changed)) ?? changed;
+    await rewriteVersion(context, { ref, found, lock }, current, version);
     return { ...current, ...version };
   });
+}
+
+/** Writes the new record of a version that was found with its inline data, under the object's lock. */
+export async function rewriteVersion(
+  context: StoreContext,
+  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
+  current: ObjectVersion,
+  version: ObjectVersion,
+): Promise<void> {
+  const { bucket, key } = ref;
+  const { dataShards, parityShards } = current.erasure;
+  const changes = driveChanges(found, current, version, key);
+  await writeOnlyCopy(context, { ref, set: found.set, lock, versionId: version.versionId, record: version }, () =>
+    runTransaction(
+      context.lanes,
+      {
+        ...ref,
+        id: context.random.uuid(),
+        drives: found.asked.drives,
+        volume: bucket,
+        changes: () => changes,
+        quorum: writeQuorum(dataShards, parityShards),
+        lock,
+        what: `Changing the metadata of ${key}`,
+      },
+      context.log,
+    ),
+  );
 }
 
 /** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */

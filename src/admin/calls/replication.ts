@@ -1,0 +1,86 @@
+/** The backlog of bucket replication. */
+import { pause } from '../../base/index.js';
+import { purgeStatus, purgeStatusOf, replicationStatus, sentTimeNs, statusOf } from '../../bucket/index.js';
+import { isPurged, nsToMs } from '../../format/index.js';
+import type { PendingVersion } from '../../replication/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { requiredParameter } from '../sealed.js';
+import { wireTime } from '../wire.js';
+
+const KEEP_ALIVE_MS = 5000;
+const SLOW_CLIENT_PAUSE_MS = 20;
+
+export async function replicationStatusCall(
+  { replication, store }: AdminContext,
+  { query }: AdminRequest,
+): Promise<AdminResponse> {
+  const bucket = query.get('bucket') || undefined;
+  if (bucket !== undefined) await store.bucketSettings(bucket);
+  return { json: await replication.status(bucket) };
+}
+
+/** The versions of which a target lacks something, from the drives. */
+export async function replicationDiff(
+  { replication, store }: AdminContext,
+  request: AdminRequest,
+): Promise<AdminResponse> {
+  const bucket = requiredParameter(request, 'bucket');
+  await store.bucketSettings(bucket);
+  const filter = { arn: request.query.get('arn') ?? '', prefix: request.query.get('prefix') ?? '' };
+  return jsonLines(async function* (signal) {
+    for await (const pending of replication.pending(bucket, { ...filter, signal })) yield diffEntry(pending);
+  });
+}
+
+function diffEntry({ key, version, arns }: PendingVersion): object {
+  const isDeleted = isPurged(version.metaSys);
+  const timeNs = sentTimeNs(version);
+  const targetEntry = (arn: string): object =>
+    isDeleted ? { drStatus: purgeStatusOf(version, arn) } : { rStatus: statusOf(version, arn) ?? 'PENDING' };
+  return {
+    object: key,
+    versionId: version.versionId,
+    targets: Object.fromEntries(arns.map((arn) => [arn, targetEntry(arn)])),
+    ...(isDeleted ? { dStatus: purgeStatus(version) } : { rStatus: replicationStatus(version) ?? 'PENDING' }),
+    replTimestamp: wireTime(timeNs === undefined ? undefined : nsToMs(timeNs)),
+    lastModified: wireTime(nsToMs((isDeleted ? timeNs : undefined) ?? version.modTimeNs)),
+    deletemarker: version.kind === 'delete-marker' && !isDeleted,
+  };
+}
+
+/** The versions that wait for a retry; MinIO calls them the most recent failures. */
+export async function replicationFailures(context: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
+  const { replication, store } = context;
+  const [wanted, node] = [query.get('bucket') || undefined, query.get('node') || 'all'];
+  if (wanted !== undefined) await store.bucketSettings(wanted);
+  const { targets } = await replication.status(wanted);
+  const senders = new Map(
+    targets.filter((one) => node === 'all' || one.node === node).map((one) => [one.bucket, one.node]),
+  );
+  return jsonLines(async function* () {
+    for (const [bucket, nodeName] of senders)
+      for (const { key, versionId, failures } of await replication.failedVersions(bucket))
+        yield { nodeName, bucket, object: key, versionId, retryCount: failures };
+  });
+}
+
+/** One JSON value per line, at the client's pace, with spaces that keep the connection open. */
+function jsonLines(values: (signal: AbortSignal) => AsyncIterable<object>): AdminResponse {
+  return {
+    contentType: 'application/json',
+    async stream(write, signal) {
+      const keepAlive = setInterval(() => write(' '), KEEP_ALIVE_MS);
+      try {
+        for await (const value of values(signal)) {
+          const line = `${JSON.stringify(value)}\n`;
+          while (!signal.aborted && !write(line)) await pause(SLOW_CLIENT_PAUSE_MS, signal);
+          if (signal.aborted) return;
+        }
+      } catch (error) {
+        if (!signal.aborted) throw error;
+      } finally {
+        clearInterval(keepAlive);
+      }
+    },
+  };
+}

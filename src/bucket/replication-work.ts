@@ -1,0 +1,146 @@
+/** Which targets a change must reach, and what a target still lacks of a stored version. */
+import { findName, isPurged, nsToMs, type DeleteMarker, type ObjectVersion, type Version } from '../format/index.js';
+import { replicationRules, type ReplicationRule } from './replication.js';
+import {
+  changeTimeNs,
+  isReplica,
+  purgeStatusOf,
+  receivedTimeNs,
+  REPLICATED_PROPERTIES,
+  sentTimeNs,
+  statusOf,
+  tombstoneOf,
+  withChangeTime,
+  withStatus,
+  type ReplicatedProperty,
+} from './replication-state.js';
+import type { BucketSettings } from './settings.js';
+import { lockOf } from './version-lock.js';
+import { hasExcludedPrefix } from './versioning.js';
+
+/** For each target, the enabled rule with the highest priority that matches. Undefined `tags` match every rule. */
+export function decidingRules(
+  settings: BucketSettings,
+  key: string,
+  tags: string | undefined,
+  accepts: (rule: ReplicationRule) => boolean = () => true,
+): ReplicationRule[] {
+  const byArn = new Map<string, ReplicationRule>();
+  let parsed: URLSearchParams | undefined;
+  for (const rule of replicationRules(settings)) {
+    if (!rule.isEnabled || !key.startsWith(rule.prefix) || !accepts(rule)) continue;
+    if (
+      tags !== undefined &&
+      rule.tags.some(([name, value]) => (parsed ??= new URLSearchParams(tags)).get(name) !== value)
+    )
+      continue;
+    if (rule.priority >= (byArn.get(rule.arn)?.priority ?? 0)) byArn.set(rule.arn, rule);
+  }
+  return byArn.size === 0 || hasExcludedPrefix(settings, key) ? [] : [...byArn.values()];
+}
+
+/** Form-encoded; empty for none, and for a delete marker. */
+export function tagsOf(version: Version): string {
+  return (version.kind === 'object' && findName(version.metaUser, 'x-amz-tagging')) || '';
+}
+
+/** A new object version, PENDING for the targets of its rules. A replica is never sent on, which prevents loops. */
+export function afterCreation(
+  settings: BucketSettings,
+  key: string,
+  version: ObjectVersion,
+  nowNs: bigint,
+): ObjectVersion {
+  return isReplica(version) ? version : pendingFor(decidingRules(settings, key, tagsOf(version)), version, nowNs);
+}
+
+/** A new delete marker. @param tags of the version that it hides */
+export function afterMarking(
+  settings: BucketSettings,
+  { key, tags }: { readonly key: string; readonly tags: string },
+  marker: DeleteMarker,
+  nowNs: bigint,
+): DeleteMarker {
+  const rules = decidingRules(settings, key, tags).filter(({ deleteMarkers }) => deleteMarkers);
+  return isReplica(marker) ? marker : pendingFor(rules, marker, nowNs);
+}
+
+/** A version whose metadata a client changed in place. */
+export function afterUpdate(
+  settings: BucketSettings,
+  key: string,
+  { before, after }: { readonly before: ObjectVersion; readonly after: ObjectVersion },
+  nowNs: bigint,
+): ObjectVersion {
+  const changed = REPLICATED_PROPERTIES.filter((property) => valueOf(before, property) !== valueOf(after, property));
+  if (changed.length === 0 && before.modTimeNs === after.modTimeNs) return after;
+  const rules = decidingRules(settings, key, tagsOf(after)).filter(
+    ({ replicaModifications }) => replicaModifications || !isReplica(after),
+  );
+  if (rules.length === 0) return after;
+  let { metaSys } = after;
+  for (const property of changed) {
+    const previousNs = changeTimeNs(before, property);
+    metaSys = withChangeTime(metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
+  }
+  return pendingFor(rules, { ...after, metaSys }, nowNs);
+}
+
+function valueOf(version: ObjectVersion, property: ReplicatedProperty): string {
+  return property === 'tags' ? tagsOf(version) : JSON.stringify(lockOf(version.metaUser)[property] ?? '');
+}
+
+/** The tombstone that replaces a version whose permanent deletion must reach a target; otherwise undefined. */
+export function afterDeletion(
+  settings: BucketSettings,
+  key: string,
+  version: Version,
+  nowNs: bigint,
+): DeleteMarker | undefined {
+  // Tags may have changed since the version was sent, and a delete marker has none.
+  const matching = decidingRules(settings, key, tagsOf(version));
+  const sent = decidingRules(settings, key, undefined, ({ arn }) => statusOf(version, arn) !== undefined);
+  const rules = [...matching, ...sent.filter(({ arn }) => !matching.some((rule) => rule.arn === arn))];
+  const arns = rules.filter(({ deletes }) => deletes).map(({ arn }) => arn);
+  return arns.length === 0 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), nowNs);
+}
+
+function pendingFor<V extends Version>(rules: readonly ReplicationRule[], version: V, nowNs: bigint): V {
+  return rules.reduce((marked, { arn }) => withStatus(marked, arn, 'PENDING', nowNs), version);
+}
+
+/** True for a deleted version whose deletion a target of the bucket's rules has not received. */
+export function awaitsDeletion(settings: Pick<BucketSettings, 'documents'>, version: Version): boolean {
+  return replicationRules(settings).some(({ arn }) => isOpen(purgeStatusOf(version, arn)));
+}
+
+const isOpen = (status: string | undefined): boolean => status === 'PENDING' || status === 'FAILED';
+
+/** True where the version's own state says that the target lacks it, a change of it, or its deletion. */
+export function isPendingFor(version: Version, arn: string): boolean {
+  return isOpen(isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn));
+}
+
+/** Since when the target lacks something of this version; undefined where it lacks nothing. */
+export function owedSinceMs(settings: BucketSettings, key: string, version: Version, arn: string): number | undefined {
+  if (isPendingFor(version, arn)) {
+    const times = isPurged(version.metaSys)
+      ? [sentTimeNs(version) ?? version.modTimeNs]
+      : REPLICATED_PROPERTIES.map((property) => changeTimeNs(version, property));
+    return Math.max(...times.map(nsToMs));
+  }
+  if (statusOf(version, arn) !== undefined || !isExistingFor(settings, key, version, arn)) return undefined;
+  const rulesMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
+  const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
+  // Replicas and lifecycle's delete markers have no status either, but are sent only if they predate the rules.
+  const isLocalObject = version.kind === 'object' && !isReplica(version);
+  return isLocalObject || arrivedMs <= rulesMs ? Math.max(rulesMs, arrivedMs) : undefined;
+}
+
+/** True where a rule for existing objects covers the version. */
+export function isExistingFor(settings: BucketSettings, key: string, version: Version, arn: string): boolean {
+  if (isPurged(version.metaSys)) return false;
+  const tags = version.kind === 'delete-marker' && statusOf(version, arn) !== undefined ? undefined : tagsOf(version);
+  const [rule] = decidingRules(settings, key, tags, (one) => one.arn === arn && one.existingObjects);
+  return rule !== undefined && (version.kind === 'object' || rule.deleteMarkers);
+}

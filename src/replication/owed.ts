@@ -1,0 +1,54 @@
+/** What a target lacks, read from the records of versions. */
+import { owedSinceMs, type BucketSettings } from '../bucket/index.js';
+import { decodeVersion, isHidden, isPurged, type Version, type XlVersionEntry } from '../format/index.js';
+import type { Store } from '../store/index.js';
+
+const PAGE = 1000;
+
+export interface OwedVersion {
+  readonly version: Version;
+  readonly sinceMs: number;
+}
+
+/** Oldest first. Records that the target has are recognized without decoding them. */
+export function owedVersions(
+  settings: BucketSettings,
+  { key, versions }: { readonly key: string; readonly versions: readonly XlVersionEntry[] },
+  arn: string,
+): OwedVersion[] {
+  const completed = `${arn}=COMPLETED;`;
+  const owed: OwedVersion[] = [];
+  for (const entry of versions) {
+    const { buffer, byteOffset, byteLength } = entry.record;
+    if (entry.header.isFreeVersion) continue;
+    if (Buffer.from(buffer, byteOffset, byteLength).includes(completed) && !isHidden(entry)) continue;
+    const version = decodeVersion(entry);
+    const sinceMs = owedSinceMs(settings, key, version, arn);
+    if (sinceMs !== undefined) owed.push({ version, sinceMs });
+  }
+  return owed.reverse();
+}
+
+/** The bytes that sending the version takes. */
+export function sizeOf(version: Version): number {
+  return version.kind === 'object' && !isPurged(version.metaSys) ? version.size : 0;
+}
+
+type KeyPage = Awaited<ReturnType<Store['records']['list']>>['keys'];
+
+/** The keys of a bucket with all their records. Throws read-quorum, and the signal's reason. */
+export async function* keyPages(
+  { records }: Pick<Store, 'records'>,
+  bucket: string,
+  { prefix = '', after = '', signal }: { prefix?: string; after?: string; signal?: AbortSignal | undefined },
+): AsyncGenerator<KeyPage, void> {
+  for (let from = after; ;) {
+    signal?.throwIfAborted();
+    const { keys, isTruncated } = await records.list(bucket, { prefix, after: from, limit: PAGE });
+    signal?.throwIfAborted();
+    yield keys;
+    const last = keys.at(-1);
+    if (!isTruncated || last === undefined) return;
+    from = last.key;
+  }
+}

@@ -1,0 +1,45 @@
+/** The scanner's part: it finds changes that no sender was told of, and removes tombstones that no target waits for. */
+import { awaitsDeletion, replicationRules } from '../bucket/index.js';
+import { decodeVersion, isHidden, isPurged } from '../format/index.js';
+import type { ScanHook, Store } from '../store/index.js';
+import { owedVersions, sizeOf } from './owed.js';
+import type { Senders } from './senders.js';
+
+/** Younger changes are most likely being sent. */
+const AGE_MIN_MS = 60_000;
+
+export function replicationScanHook(store: Pick<Store, 'records' | 'bucketSettings'>, senders: Senders): ScanHook {
+  async function removeTombstone(bucket: string, key: string, versionId: string): Promise<void> {
+    const settings = await store.bucketSettings(bucket);
+    await store.records.update(bucket, key, versionId, (current) =>
+      current !== undefined && isPurged(current.metaSys) && !awaitsDeletion(settings, current) ? 'remove' : undefined,
+    );
+  }
+
+  return ({ bucket, settings, nowMs }) => {
+    if (settings.versioning === 'unversioned') return undefined;
+    const enabled = replicationRules(settings).filter(({ isEnabled }) => isEnabled);
+    const arns = [...new Set(enabled.map(({ arn }) => arn))];
+    return {
+      visit(listed) {
+        const { key } = listed;
+        const work: Promise<unknown>[] = listed.versions
+          .filter(
+            (entry) =>
+              !entry.header.isFreeVersion && isHidden(entry) && !awaitsDeletion(settings, decodeVersion(entry)),
+          )
+          .map(({ header }) => removeTombstone(bucket, key, header.versionId));
+        for (const arn of arns) {
+          const versions = owedVersions(settings, listed, arn);
+          const sinceMs = versions.reduce((oldest, one) => Math.min(oldest, one.sinceMs), Infinity);
+          if (nowMs - sinceMs < AGE_MIN_MS) continue;
+          const bytes = versions.reduce((sum, { version }) => sum + sizeOf(version), 0);
+          work.push(
+            senders.deliver({ kind: 'found', bucket, key, arn, owed: { count: versions.length, bytes, sinceMs } }),
+          );
+        }
+        return work.length === 0 ? undefined : Promise.all(work).then(() => undefined);
+      },
+    };
+  };
+}

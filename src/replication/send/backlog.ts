@@ -1,0 +1,202 @@
+/**
+ * The keys that one target lacks, in memory and bounded. It only says where to look: the versions on the drives say
+ * what is to be sent. Keys beyond the bound are counted, and found again by listing the bucket.
+ */
+import type { Amount } from '../status.js';
+import type { KeyResult } from './key-sync.js';
+
+/** Keys that wait for their first attempt. */
+const WAITING_MAX = 10_000;
+/** A listing fills only this many places, so that new changes do not wait behind all existing objects. */
+const LISTED_MAX = 2000;
+/** Keys that wait for a retry. */
+const FAILED_MAX = 1000;
+const LARGE_BYTES = 32 * 1024 * 1024;
+/** Large objects never take all transfers. */
+const LARGE_ACTIVE_MAX = 8;
+const RETRY_FIRST_MS = 500;
+const RETRY_MAX_MS = 60_000;
+
+export interface Owed extends Amount {
+  readonly sinceMs: number;
+}
+
+const NOTHING: Owed = { count: 0, bytes: 0, sinceMs: Infinity };
+
+/** A sum of what is owed. */
+export class Tally implements Owed {
+  count = 0;
+  bytes = 0;
+  sinceMs = Infinity;
+
+  add({ count, bytes, sinceMs }: Owed): this {
+    this.count = Math.max(0, this.count + count);
+    this.bytes = Math.max(0, this.bytes + bytes);
+    this.sinceMs = Math.min(this.sinceMs, sinceMs);
+    return this;
+  }
+}
+
+export class Entry extends Tally {
+  failures = 0;
+  retryMs = 0;
+  /** An earlier attempt may have reached the target. */
+  mayBeSent = false;
+  /** Versions before this time are compared with the target, whatever their status says. */
+  resyncBeforeMs: number | undefined;
+  /** Called after the next attempt, or with undefined if there is none soon. */
+  waiters: ((result: KeyResult | undefined) => void)[] | undefined;
+
+  constructor(readonly key: string) {
+    super();
+  }
+
+  notify(result: KeyResult | undefined): void {
+    for (const waiter of this.waiters ?? []) waiter(result);
+    this.waiters = undefined;
+    this.resyncBeforeMs = undefined;
+  }
+}
+
+type Queue = Map<string, Entry>;
+
+export class Backlog {
+  /** Changes whose keys found no place since the current listing began. */
+  dropped = new Tally();
+  /** True after such a change, which need not have added to the count. */
+  hasDropped = false;
+  /** What the current listing has counted but not yet queued. */
+  unlisted = new Tally();
+  /** Failed keys beyond the bound. */
+  parked = new Tally();
+  /** Clients wait for these. */
+  readonly #urgent: Queue = new Map();
+  readonly #small: Queue = new Map();
+  readonly #large: Queue = new Map();
+  readonly #failed: Queue = new Map();
+  /** A key is never sent twice at a time, which keeps its changes in order. It may also be waiting again. */
+  readonly #active: Queue = new Map();
+  readonly #queues = [this.#urgent, this.#large, this.#small];
+
+  get activeCount(): number {
+    return this.#active.size;
+  }
+
+  get hasRoomForListed(): boolean {
+    return this.#waitingCount < LISTED_MAX;
+  }
+
+  get isHalfDrained(): boolean {
+    return this.#waitingCount < LISTED_MAX / 2;
+  }
+
+  get #waitingCount(): number {
+    return this.#urgent.size + this.#small.size + this.#large.size;
+  }
+
+  has(key: string): boolean {
+    return this.#active.has(key) || this.#failed.has(key) || this.#waiting(key) !== undefined;
+  }
+
+  /** Queues a change, or only counts it if there is no place. */
+  add(key: string, owed: Owed): void {
+    if (this.#waitingCount < WAITING_MAX || this.has(key)) this.force(key, owed);
+    else {
+      this.dropped.add(owed);
+      this.hasDropped = true;
+    }
+  }
+
+  /** Queues a key that a listing found, unless it is known. Returns false if there is no place. */
+  offer(key: string, owed: Owed): boolean {
+    if (this.has(key)) return true;
+    if (!this.hasRoomForListed) return false;
+    this.force(key, owed).mayBeSent = true;
+    return true;
+  }
+
+  /** Queues a key regardless of the bound, for a caller that waits for it. */
+  force(key: string, owed: Owed = NOTHING, isUrgent = false): Entry {
+    const waiting = this.#waiting(key);
+    const entry = (waiting ?? this.#failed.get(key) ?? new Entry(key)).add(owed);
+    if (waiting !== undefined && !isUrgent) return entry;
+    for (const queue of [this.#failed, this.#small, this.#large]) queue.delete(key);
+    (isUrgent ? this.#urgent : this.#queueOf(entry)).set(key, entry);
+    return entry;
+  }
+
+  /** The next key to send, which is active from now on. */
+  take(): Entry | undefined {
+    for (const queue of this.#queues) {
+      if (queue.size === 0 || (queue === this.#large && this.#largeActive() >= LARGE_ACTIVE_MAX)) continue;
+      for (const entry of queue.values()) {
+        if (this.#active.has(entry.key)) continue;
+        queue.delete(entry.key);
+        this.#active.set(entry.key, entry);
+        return entry;
+      }
+    }
+    return undefined;
+  }
+
+  finish(entry: Entry, { remaining, failure }: KeyResult, nowMs: number): void {
+    this.#active.delete(entry.key);
+    if (remaining?.count === 0 && failure === undefined) return;
+    const owed = remaining ?? entry;
+    const waiting = this.#waiting(entry.key);
+    const next = waiting ?? new Entry(entry.key);
+    next.add(owed);
+    next.mayBeSent = true;
+    next.failures = entry.failures + (failure === undefined ? 0 : 1);
+    next.retryMs = nowMs + Math.min(RETRY_FIRST_MS * 2 ** entry.failures, RETRY_MAX_MS);
+    if (waiting !== undefined) return;
+    if (failure !== undefined && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);
+    else if (failure?.isRejection === true) this.parked.add(owed);
+    else this.#queueOf(next).set(next.key, next);
+  }
+
+  /** Queues the failed keys whose retry is due by this time. */
+  release(untilMs: number): void {
+    for (const entry of this.#failed.values()) if (entry.retryMs <= untilMs) this.force(entry.key);
+  }
+
+  /** Queues the failed key that has waited longest, to find out early whether the cause is gone. */
+  releaseOne(): void {
+    const entry = [...this.#failed.values()].find(({ bytes }) => bytes < LARGE_BYTES);
+    if (entry !== undefined) this.force(entry.key);
+  }
+
+  /** Ends the wait of all callers: the target is offline. */
+  dismissWaiters(): void {
+    for (const queue of this.#queues) for (const entry of queue.values()) entry.notify(undefined);
+    for (const entry of this.#urgent.values()) this.#queueOf(entry).set(entry.key, entry);
+    this.#urgent.clear();
+  }
+
+  totals(): { readonly all: Owed; readonly failing: Owed } {
+    const failing = new Tally().add(this.parked);
+    const all = new Tally().add(this.parked).add(this.dropped).add(this.unlisted);
+    for (const queue of [...this.#queues, this.#failed, this.#active])
+      for (const entry of queue.values()) {
+        all.add(entry);
+        if (entry.failures > 0) failing.add(entry);
+      }
+    return { all, failing };
+  }
+
+  failedKeys(): { readonly key: string; readonly failures: number }[] {
+    return [...this.#failed.values()].map(({ key, failures }) => ({ key, failures }));
+  }
+
+  #waiting(key: string): Entry | undefined {
+    return this.#small.get(key) ?? this.#large.get(key) ?? this.#urgent.get(key);
+  }
+
+  #queueOf({ bytes }: Entry): Queue {
+    return bytes < LARGE_BYTES ? this.#small : this.#large;
+  }
+
+  #largeActive(): number {
+    return [...this.#active.values()].filter(({ bytes }) => bytes >= LARGE_BYTES).length;
+  }
+}

@@ -1,0 +1,253 @@
+/**
+ * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
+ * while anything is sent; a version that changed meanwhile stays pending.
+ */
+import { isStorageError, type Clock } from '../../base/index.js';
+import {
+  afterDeletion,
+  awaitsDeletion,
+  changeTimeNs,
+  decidingRules,
+  isExistingFor,
+  isPendingFor,
+  isReplica,
+  purgeStatusOf,
+  remoteVersionOf,
+  REPLICATED_PROPERTIES,
+  statusOf,
+  tagsOf,
+  withPurgeStatus,
+  withRemoteVersion,
+  withStatus,
+  type BucketSettings,
+} from '../../bucket/index.js';
+import { isS3Error } from '../../client/index.js';
+import type { Kms } from '../../content/index.js';
+import { decodeVersion, isPurged, msToNs, nsToMs, type Version, type XlVersionEntry } from '../../format/index.js';
+import { exportVersion, type Store } from '../../store/index.js';
+import { reasonOf } from '../errors.js';
+import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
+import type { Amount } from '../status.js';
+import { TransferRefusal, type Destination, type Outcome } from '../transfer/destination.js';
+import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
+import { syncPlainCopy, syncReplica } from './version-sync.js';
+
+export interface KeyFailure {
+  readonly message: string;
+  /** The target or this server refused this version; other versions and keys are not affected. */
+  readonly isRejection: boolean;
+}
+
+export interface KeyResult {
+  readonly done: Amount;
+  /** Undefined where the key's versions could not be read. */
+  readonly remaining: (Amount & { readonly sinceMs: number }) | undefined;
+  readonly failure: KeyFailure | undefined;
+}
+
+export interface VersionOutcome {
+  readonly bucket: string;
+  readonly key: string;
+  readonly version: Version;
+  readonly etag: string | undefined;
+  readonly isFailed: boolean;
+}
+
+export interface KeySyncOptions {
+  readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open'>;
+  readonly kms: Kms | undefined;
+  readonly clock: Clock;
+  readonly bucket: string;
+  readonly arn: string;
+  readonly destination: Destination;
+  /** Versions from before this time may have been sent by another process. */
+  readonly startedMs: number;
+  /** Called for each version that was sent, and for its first failure. Never rejects. */
+  readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
+}
+
+export interface KeyRequest {
+  readonly key: string;
+  readonly mayBeSent: boolean;
+  readonly resyncBeforeMs: number | undefined;
+}
+
+export class KeySync {
+  readonly #done = { count: 0, bytes: 0 };
+  readonly #remaining = { count: 0, bytes: 0, sinceMs: Infinity };
+  #failure: KeyFailure | undefined;
+  /** For a plain target: the IDs of its copies, and whether one was added in this pass. */
+  readonly #claimed = new Set<string>();
+  #hasAppended = false;
+
+  constructor(
+    private readonly options: KeySyncOptions,
+    private readonly request: KeyRequest,
+  ) {}
+
+  /** Never rejects. */
+  async run(): Promise<KeyResult> {
+    const { store, bucket } = this.options;
+    try {
+      const settings = await store.bucketSettings(bucket);
+      await this.#sendAll(settings, await store.records.ofKey(bucket, this.request.key));
+      return { done: this.#done, remaining: this.#remaining, failure: this.#failure };
+    } catch (error) {
+      return { done: this.#done, remaining: undefined, failure: failureOf(error) };
+    }
+  }
+
+  get #isPlain(): boolean {
+    return this.options.destination.protocol === 'plain';
+  }
+
+  async #sendAll(settings: BucketSettings, versions: readonly XlVersionEntry[]): Promise<void> {
+    const { arn, clock } = this.options;
+    const { key, resyncBeforeMs } = this.request;
+    const owed = new Map(owedVersions(settings, { key, versions }, arn).map((one) => [one.version.versionId, one]));
+    const needsAll = this.#isPlain || resyncBeforeMs !== undefined;
+    const all = needsAll
+      ? versions.map((entry) => decodeVersion(entry)).reverse()
+      : [...owed.values()].map((one) => one.version);
+    if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
+    let isStopped = false;
+    for (const version of all) {
+      const isResynced =
+        nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
+      const isExtra = isResynced || this.#isSuperseded(version);
+      const work = owed.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
+      if (work === undefined) continue;
+      const failure: KeyFailure | undefined = isStopped ? undefined : await this.#sendOne(settings, work);
+      if (isStopped) this.#keep(work);
+      this.#failure ??= failure;
+      // A replica takes its place by its time, so later versions may pass a rejected one. A plain copy may not.
+      const holdsOrder = this.#isPlain && remoteVersionOf(version, arn) === undefined;
+      isStopped ||= failure !== undefined && (!failure.isRejection || holdsOrder);
+    }
+  }
+
+  #isSuperseded(version: Version): boolean {
+    return this.#hasAppended && !isPurged(version.metaSys) && remoteVersionOf(version, this.options.arn) !== undefined;
+  }
+
+  #keep({ version, sinceMs }: OwedVersion): void {
+    this.#remaining.count++;
+    this.#remaining.bytes += sizeOf(version);
+    this.#remaining.sinceMs = Math.min(this.#remaining.sinceMs, sinceMs);
+  }
+
+  async #sendOne(settings: BucketSettings, work: OwedVersion): Promise<KeyFailure | undefined> {
+    const { store, kms, bucket, arn, destination, onOutcome } = this.options;
+    const { key } = this.request;
+    const { version } = work;
+    let object: OutgoingObject | undefined;
+    let outcome: Outcome;
+    try {
+      if (version.kind === 'object' && !isPurged(version.metaSys))
+        object = await openOutgoing(exportVersion(store, bucket, { ...version, key, isLatest: false }), kms);
+      outcome = await this.#send(settings, version, object);
+    } catch (error) {
+      // It was deleted or replaced while it was read, and that change has queued the key again.
+      if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker', 'precondition-failed'))
+        return undefined;
+      this.#keep(work);
+      const status = isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn);
+      if (status !== 'FAILED' && !destination.signal.aborted) {
+        await this.#record(version, (current) => this.#withStatus(current, 'FAILED'));
+        await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: true });
+      }
+      return failureOf(error);
+    }
+    if (await this.#recordSuccess(settings, version, outcome)) {
+      this.#done.count++;
+      this.#done.bytes += sizeOf(version);
+      if (outcome.wasSent || isPendingFor(version, arn))
+        await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: false });
+    } else this.#keep(work);
+    return undefined;
+  }
+
+  async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<Outcome> {
+    const { arn, destination, startedMs } = this.options;
+    const { key, mayBeSent } = this.request;
+    const [rule] = decidingRules(settings, key, tagsOf(version), (one) => one.arn === arn);
+    const task = {
+      destination: { ...destination, storageClass: rule?.storageClass || destination.storageClass },
+      arn,
+      key,
+      version,
+      object,
+      isFirstAttempt: !mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs,
+    };
+    if (!this.#isPlain) return syncReplica(task);
+    const outcome = await syncPlainCopy(task, { claimed: this.#claimed, isSuperseded: this.#hasAppended });
+    this.#hasAppended ||= outcome.wasSent;
+    this.#claimed.add(outcome.versionId ?? '');
+    return outcome;
+  }
+
+  /** Returns false where the target still lacks something of the version. */
+  async #recordSuccess(settings: BucketSettings, sent: Version, outcome: Outcome): Promise<boolean> {
+    const { store, bucket, arn, clock } = this.options;
+    const { key } = this.request;
+    const remoteId = this.#isPlain ? outcome.versionId : undefined;
+    const isRecorded = !isPendingFor(sent, arn) && statusOf(sent, arn) === 'COMPLETED';
+    if (isRecorded && !outcome.wasSent) return true;
+    let isComplete = true;
+    await store.records.update(bucket, key, sent.versionId, (found) => {
+      if (found === undefined) {
+        // The target's own deletion may have overtaken this copy, which must not survive there alone.
+        const mayBeOvertaken = outcome.wasSent && !this.#isPlain && (isPendingFor(sent, arn) || isReplica(sent));
+        const tombstone = mayBeOvertaken ? afterDeletion(settings, key, sent, msToNs(clock.now())) : undefined;
+        isComplete = tombstone === undefined;
+        return tombstone;
+      }
+      const current = remoteId === undefined ? found : withRemoteVersion(found, arn, remoteId);
+      if (!isUnchanged(sent, current)) {
+        isComplete = false;
+        return current === found ? undefined : current;
+      }
+      const next = this.#withStatus(current, 'COMPLETED');
+      return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
+    });
+    return isComplete;
+  }
+
+  /** Changes the record unless the version has changed since it was read. */
+  #record(sent: Version, change: (current: Version) => Version): Promise<void> {
+    const { store, bucket } = this.options;
+    return store.records.update(bucket, this.request.key, sent.versionId, (current) =>
+      current !== undefined && isUnchanged(sent, current) ? change(current) : undefined,
+    );
+  }
+
+  #withStatus(version: Version, status: 'COMPLETED' | 'FAILED'): Version {
+    const { arn, clock } = this.options;
+    const nowNs = msToNs(clock.now());
+    if (isPurged(version.metaSys)) return withPurgeStatus(version, arn, status, nowNs);
+    return withStatus(version, arn, status, isReplica(version) ? undefined : nowNs);
+  }
+}
+
+function isUnchanged(sent: Version, current: Version): boolean {
+  if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
+  return (
+    sent.modTimeNs === current.modTimeNs &&
+    REPLICATED_PROPERTIES.every((property) => changeTimeNs(sent, property) === changeTimeNs(current, property))
+  );
+}
+
+function failureOf(error: unknown): KeyFailure {
+  if (isS3Error(error)) {
+    const isRejection = (error.status < 500 && error.status !== 408 && error.status !== 429) || error.status === 501;
+    return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection };
+  }
+  const isUnreadable = isStorageError(
+    error,
+    'kms-key-missing',
+    'kms-key-unknown',
+    'content-corrupt',
+    'content-unknown',
+  );
+  return { message: reasonOf(error), isRejection: error instanceof TransferRefusal || isUnreadable };
+}

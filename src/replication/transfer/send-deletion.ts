@@ -1,0 +1,32 @@
+/** Sends a delete marker, or the permanent deletion of a version. */
+import { isS3Error } from '../../client/index.js';
+import { nsToRfc3339, type DeleteMarker } from '../../format/index.js';
+import { exchange, protocolHeaders, type Destination, type Outcome } from './destination.js';
+import { inspectVersion } from './inspect.js';
+
+/** Throws S3Error, ConnectionError. */
+export async function sendDeleteMarker(destination: Destination, key: string, marker: DeleteMarker): Promise<Outcome> {
+  if (destination.protocol === 'plain') {
+    const headers = await exchange(destination, key, { method: 'DELETE', attempts: 1 });
+    return { wasSent: true, versionId: headers['x-amz-version-id']?.toString() };
+  }
+  // On MinIO the same request removes a marker that exists, so it is never sent without looking first.
+  const { versionId } = marker;
+  if ((await inspectVersion(destination, key, versionId)) === 'marker') return { wasSent: false, versionId };
+  const headers = {
+    ...protocolHeaders(destination),
+    'x-minio-source-deletemarker': 'true',
+    'x-minio-source-mtime': nsToRfc3339(marker.modTimeNs),
+  };
+  await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers, attempts: 1 });
+  return { wasSent: true, versionId };
+}
+
+/** Succeeds also where the destination lacks the version. Throws S3Error, ConnectionError. */
+export async function deleteVersion(destination: Destination, key: string, versionId: string): Promise<void> {
+  try {
+    await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers: protocolHeaders(destination) });
+  } catch (error) {
+    if (!isS3Error(error, 'NoSuchKey', 'NoSuchVersion')) throw error;
+  }
+}

@@ -1,0 +1,106 @@
+/** Sends later changes of tags, retention and legal hold to a version that the destination has. */
+import {
+  legalHoldDocument,
+  lockOf,
+  retentionDocument,
+  retentionTime,
+  taggingDocument,
+  tagsOf,
+  wasChanged,
+  type ReplicatedProperty,
+} from '../../bucket/index.js';
+import { encodeStrict, md5Header, type ObjectHead } from '../../client/index.js';
+import { msToNs, nsToRfc3339, type ObjectVersion } from '../../format/index.js';
+import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
+import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
+import { inspectVersion } from './inspect.js';
+import type { OutgoingObject } from './outgoing.js';
+
+/** The properties in which the destination's copy differs. */
+export function differences(version: ObjectVersion, { headers }: ObjectHead): ReplicatedProperty[] {
+  const text = (name: string): string => headers[name]?.toString() ?? '';
+  const sorted = (tags: string): string => JSON.stringify([...new URLSearchParams(tags)].sort());
+  const seconds = (ms: number | undefined): number => Math.floor((ms ?? 0) / 1000);
+  const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
+  const differs: Record<ReplicatedProperty, boolean> = {
+    // Old releases and restricted credentials give only the number of tags.
+    tags:
+      sorted(text('x-amz-tagging')) !== sorted(tagsOf(version)) ||
+      (tagsOf(version) === '' && Number(text('x-amz-tagging-count')) > 0),
+    retention:
+      text('x-amz-object-lock-mode') !== (retention?.mode ?? '') ||
+      seconds(retentionTime(text('x-amz-object-lock-retain-until-date'))) !== seconds(retention?.untilMs),
+    legalHold: (text('x-amz-object-lock-legal-hold') || 'OFF') !== legalHold,
+  };
+  return (Object.keys(differs) as ReplicatedProperty[]).filter((property) => differs[property]);
+}
+
+/**
+ * Updates a replica in place; for each property the later change wins there. MinIO clears retention and legal hold on
+ * every such request and restores only those with a strictly later time. So a lock that it has already is sent with
+ * the current time, and so is one that is missing afterwards.
+ *
+ * @param head of the replica, where it can be seen
+ */
+export async function updateReplica(
+  destination: Destination,
+  object: OutgoingObject,
+  head: ObjectHead | undefined,
+): Promise<void> {
+  const { version } = object;
+  const lock = lockOf(version.metaUser);
+  const held = (['retention', 'legalHold'] as const).filter((property) => lock[property] !== undefined);
+  const mayLoseLock = held.length > 0 && head?.headers['server']?.toString().startsWith('mts') !== true;
+  const different = head === undefined ? [] : differences(version, head);
+  await copyOntoItself(destination, object, mayLoseLock ? held.filter((one) => !different.includes(one)) : []);
+  if (!mayLoseLock || head === undefined) return;
+  const after = await inspectVersion(destination, object.key, version.versionId);
+  const shown = { retention: 'x-amz-object-lock-mode', legalHold: 'x-amz-object-lock-legal-hold' };
+  if (typeof after === 'object' && held.some((property) => !after.headers[shown[property]]))
+    await copyOntoItself(destination, object, held);
+}
+
+async function copyOntoItself(
+  destination: Destination,
+  object: OutgoingObject,
+  renewed: readonly ReplicatedProperty[],
+): Promise<void> {
+  const { version } = object;
+  const { versionId } = version;
+  const { bucket, key = object.key } = destination;
+  const headers: Headers = {
+    ...descriptiveHeaders(version),
+    // Empty values remove a retention.
+    ...(wasChanged(version, 'retention') && {
+      'x-amz-object-lock-mode': '',
+      'x-amz-object-lock-retain-until-date': '',
+    }),
+    ...lockHeaders(version, destination),
+    ...timeHeaders(version),
+    ...protocolHeaders(destination),
+    ...originHeaders(destination, object),
+    'x-amz-copy-source': `${bucket}/${encodeStrict(key, true)}?versionId=${versionId}`,
+    'x-amz-tagging': tagsOf(version),
+    'x-amz-tagging-directive': 'REPLACE',
+  };
+  for (const property of renewed) headers[TIME_HEADERS[property]] = nsToRfc3339(msToNs(Date.now()));
+  await exchange(destination, object.key, { method: 'PUT', query: { versionId }, headers });
+}
+
+/** The same with ordinary S3 requests, for the properties that were changed after the version was written. */
+export async function updatePlainCopy(
+  destination: Destination,
+  { key, version }: Pick<OutgoingObject, 'key' | 'version'>,
+  versionId: string,
+): Promise<void> {
+  const put = async (resource: string, document: string): Promise<void> => {
+    const body = Buffer.from(document);
+    const request = { query: { [resource]: '', versionId }, body, headers: md5Header(body) };
+    await exchange(destination, key, { method: 'PUT', ...request });
+  };
+  const { retention, legalHold } = lockOf(version.metaUser);
+  if (wasChanged(version, 'tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
+  if (wasChanged(version, 'legalHold') && legalHold) await put('legal-hold', legalHoldDocument(legalHold));
+  if (wasChanged(version, 'retention') && (retention === undefined || retention.untilMs > Date.now()))
+    await put('retention', retention === undefined ? '<Retention></Retention>' : retentionDocument(retention));
+}

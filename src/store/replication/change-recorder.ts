@@ -1,0 +1,123 @@
+/** Marks a change for replication in the commit that makes it, and reports it afterwards. */
+import type { Clock } from '../../base/index.js';
+import {
+  afterCreation,
+  afterDeletion,
+  afterMarking,
+  afterUpdate,
+  awaitsDeletion,
+  isPendingFor,
+  isReplica,
+  replicationRules,
+  tagsOf,
+  type BucketSettings,
+} from '../../bucket/index.js';
+import { isPurged, msToNs, type DeleteMarker, type ObjectVersion, type Version } from '../../format/index.js';
+
+/** A committed change that concerns replication. */
+export interface RecordedChange {
+  readonly bucket: string;
+  readonly key: string;
+  /** For each target that lacks the change: how much its backlog has grown. */
+  readonly targets: readonly { readonly arn: string; readonly count: number; readonly bytes: number }[];
+  /** The size of the version, where it is a replica from another server. */
+  readonly receivedBytes?: number;
+}
+
+export interface RecorderOptions {
+  readonly settings: { read(bucket: string): Promise<BucketSettings> };
+  readonly clock: Clock;
+  /** The request waits for it, holding no lock. Never rejects. */
+  readonly onRecorded: ((change: RecordedChange) => Promise<void>) | undefined;
+}
+
+/** For one operation on one key. Its methods are called under the object's lock, with the bucket's current rules. */
+export class ChangeRecorder {
+  #change: RecordedChange | undefined;
+
+  constructor(
+    private readonly options: RecorderOptions,
+    private readonly bucket: string,
+    private readonly key: string,
+  ) {}
+
+  /** Reports the change also if the operation fails, because a failed commit may still become visible. */
+  async reporting<T>(operation: Promise<T>): Promise<T> {
+    try {
+      return await operation;
+    } finally {
+      if (this.#change !== undefined) await this.options.onRecorded?.(this.#change);
+    }
+  }
+
+  async hasRules(): Promise<boolean> {
+    return (await this.#settings()) !== undefined;
+  }
+
+  async created(version: ObjectVersion): Promise<ObjectVersion> {
+    if (isReplica(version)) {
+      this.#change = { bucket: this.bucket, key: this.key, targets: [], receivedBytes: version.size };
+      return version;
+    }
+    const settings = await this.#settings();
+    if (settings === undefined) return version;
+    return this.#noted(settings, undefined, afterCreation(settings, this.key, version, this.#nowNs));
+  }
+
+  /** @param latest reads the version that the marker hides; only rules with tags need it */
+  async marked(marker: DeleteMarker, latest: () => Promise<Version | undefined>): Promise<DeleteMarker> {
+    const settings = await this.#settings();
+    if (settings === undefined) return marker;
+    const hasTags = replicationRules(settings).some(({ tags, deleteMarkers }) => deleteMarkers && tags.length > 0);
+    const hidden = hasTags ? await latest() : undefined;
+    const place = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
+    return this.#noted(settings, undefined, afterMarking(settings, place, marker, this.#nowNs));
+  }
+
+  async updated(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {
+    const settings = await this.#settings();
+    if (settings === undefined) return after;
+    const marked = afterUpdate(settings, this.key, { before, after }, this.#nowNs);
+    return marked === after ? after : this.#noted(settings, before, marked);
+  }
+
+  /**
+   * What becomes of a version that is deleted: a tombstone takes its place, it is removed, or it is a tombstone already
+   * and is kept. @param isLocal the deletion is not replicated
+   */
+  async deleted(version: Version, isLocal: boolean): Promise<DeleteMarker | 'remove' | 'keep'> {
+    const settings = await this.#settings();
+    if (settings === undefined) return 'remove';
+    if (isPurged(version.metaSys)) return awaitsDeletion(settings, version) ? 'keep' : 'remove';
+    const tombstone = isLocal ? undefined : afterDeletion(settings, this.key, version, this.#nowNs);
+    return tombstone === undefined ? 'remove' : this.#noted(settings, version, tombstone);
+  }
+
+  /** The operation turned out to change nothing. */
+  discard(): void {
+    this.#change = undefined;
+  }
+
+  get #nowNs(): bigint {
+    return msToNs(this.options.clock.now());
+  }
+
+  /** Undefined for a bucket without rules. */
+  async #settings(): Promise<BucketSettings | undefined> {
+    const settings = await this.options.settings.read(this.bucket);
+    return replicationRules(settings).length === 0 ? undefined : settings;
+  }
+
+  #noted<V extends Version>(settings: BucketSettings, before: Version | undefined, after: V): V {
+    const sizeOf = (version: Version): number => (version.kind === 'object' ? version.size : 0);
+    const targets = [...new Set(replicationRules(settings).map(({ arn }) => arn))]
+      .filter((arn) => isPendingFor(after, arn))
+      .map((arn) =>
+        before !== undefined && isPendingFor(before, arn)
+          ? { arn, count: 0, bytes: sizeOf(after) - sizeOf(before) }
+          : { arn, count: 1, bytes: sizeOf(after) },
+      );
+    if (targets.length > 0) this.#change = { bucket: this.bucket, key: this.key, targets };
+    return after;
+  }
+}
