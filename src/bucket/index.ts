@@ -107,7 +107,6 @@ export {
 } from './retention.js';
 export { settingsOf, withDocuments, type BucketSettings } from './settings.js';
 export { checkTags, parseTagging, taggingDocument, type Tag } from './tags.js';
-export { UNSUPPORTED_RULES, unsupportedRules } from './unsupported.js';
 export {
   changedLock,
   isLocked,

@@ -1,6 +1,6 @@
 /** What the drives of a MinIO ask for and mts does not do, said once when the server is up. */
 import type { Log } from '../../base/index.js';
-import { notificationRules, UNSUPPORTED_RULES, unsupportedRules, type BucketSettings } from '../../bucket/index.js';
+import { notificationRules } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
 import { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from '../../format/index.js';
 import type { Store } from '../../store/index.js';
@@ -33,14 +33,12 @@ export async function logUnsupportedRules(
 ): Promise<void> {
   try {
     for (const warning of await standingWarnings(documents, deployment.id)) log.warn(warning);
-    const asking = await bucketsByRule(store, targets.names, onPolicy);
-    for (const meaning of [...UNSUPPORTED_RULES.map((rule) => rule.meaning), UNHEARD]) {
-      const buckets = asking.get(meaning) ?? [];
-      if (buckets.length === 0) continue;
+    const buckets = await bucketsWithUnknownTargets(store, targets.names, onPolicy);
+    if (buckets.length > 0) {
       const named = isWhole ? buckets : buckets.slice(0, NAMED_MAX);
       const more = buckets.length - named.length;
       log.warn(
-        `not supported: ${meaning}. Buckets: ` +
+        `not supported: ${UNHEARD}. Buckets: ` +
           `${named.join(', ')}${more > 0 ? ` and ${more} more (--json lists all)` : ''}`,
       );
     }
@@ -79,26 +77,21 @@ async function hasAny(documents: SystemDocuments, prefix: string): Promise<boole
   return false;
 }
 
-async function bucketsByRule(
+async function bucketsWithUnknownTargets(
   store: Asked,
   targets: readonly string[],
   onPolicy: PolicyListener | undefined,
-): Promise<Map<string, string[]>> {
-  const asking = new Map<string, string[]>();
+): Promise<string[]> {
+  const found: string[] = [];
   const names = (await store.listBuckets()).map(({ name }) => name);
   for (let at = 0; at < names.length; at += READ_AT_ONCE) {
     const some = names.slice(at, at + READ_AT_ONCE);
     const settings = await Promise.all(some.map((name) => store.bucketSettings(name).catch(() => undefined)));
     for (const [index, name] of some.entries()) {
       onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'));
-      for (const meaning of missedIn(settings[index] ?? { documents: new Map() }, targets))
-        asking.set(meaning, [...(asking.get(meaning) ?? []), name]);
+      const rules = notificationRules(settings[index] ?? { documents: new Map() });
+      if (rules.some(({ target }) => !targets.includes(target))) found.push(name);
     }
   }
-  return asking;
-}
-
-function missedIn(settings: Pick<BucketSettings, 'documents'>, targets: readonly string[]): readonly string[] {
-  const isUnheard = notificationRules(settings).some(({ target }) => !targets.includes(target));
-  return [...unsupportedRules(settings).map(({ meaning }) => meaning), ...(isUnheard ? [UNHEARD] : [])];
+  return found;
 }
