@@ -15,6 +15,7 @@ const ACTIVE_POLL_MS = 2000;
 const CANCEL_WAIT_MS = 10_000;
 const CANCEL_POLL_MS = 100;
 const ACTIVE_MAX = 100;
+const ENDED_CACHE_MAX = 200;
 const DESCRIPTION_LENGTH_MAX = 500;
 
 export class JobManager implements Jobs {
@@ -23,6 +24,8 @@ export class JobManager implements Jobs {
   readonly #groups = new Map<string, TaskGroup>();
   /** Jobs whose round is in progress. A slow `finish` delays no other job. */
   readonly #advancing = new Map<string, Promise<void>>();
+  /** An ended job changes only when it is resumed, so its checkpoints are read once. */
+  readonly #ended = new Map<string, JobStatus>();
   readonly #runner: PeriodicTask;
   #isRoundMissed = false;
 
@@ -157,7 +160,11 @@ export class JobManager implements Jobs {
   async #status(entry: JobEntry): Promise<JobStatus> {
     const known = this.#groups.get(entry.run);
     const group = known?.options.attempt === entry.attempt ? known : this.#group(entry);
-    return jobStatus(entry, await group.records(), this.context.clock.now());
+    const key = `${entry.run}/${entry.attempt}`;
+    const status = this.#ended.get(key) ?? jobStatus(entry, await group.records(), this.context.clock.now());
+    if (this.#ended.size >= ENDED_CACHE_MAX) this.#ended.clear();
+    if (status.endedMs !== undefined) this.#ended.set(key, status);
+    return status;
   }
 
   #group(entry: JobEntry): TaskGroup {

@@ -72,12 +72,16 @@ export class TaskRun<State = unknown> implements Task<State> {
   #samples: readonly [Sample, Sample];
   #phase: TaskRecord['phase'] = 'running';
   #error = '';
+  #paces = 0;
+  /** The throttle's total when this task last continued after a pause. */
+  #pausedMs: number;
   #saving: Promise<void> = Promise.resolve();
   readonly #waiting = new Set<() => void>();
 
   constructor(private readonly options: TaskRunOptions<State>) {
     const { set, lease, signal, from, clock } = options;
     this.set = set;
+    this.#pausedMs = options.throttle.pausedMs;
     this.signal = AbortSignal.any([signal, lease.signal]);
     this.position = from.position;
     this.state = from.state;
@@ -107,6 +111,25 @@ export class TaskRun<State = unknown> implements Task<State> {
   }
 
   async pace(): Promise<void> {
+    const { throttle } = this.options;
+    this.#paces++;
+    throttle.charge(this.#pausedMs);
+    await this.#pause();
+    this.#pausedMs = throttle.pausedMs;
+  }
+
+  async paced<T>(work: () => Promise<T>): Promise<T> {
+    const { throttle } = this.options;
+    await this.#pause();
+    const since = (this.#pausedMs = throttle.pausedMs);
+    const paces = this.#paces;
+    const result = await work();
+    // Work that calls `pace` has waited during the pauses, and has been charged there.
+    if (this.#paces === paces) throttle.charge(since);
+    return result;
+  }
+
+  async #pause(): Promise<void> {
     const pause = this.signal.aborted ? undefined : this.options.throttle.pause();
     if (pause !== undefined)
       await new Promise<void>((resolve) => {

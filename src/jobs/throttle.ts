@@ -28,7 +28,11 @@ export class Throttle {
   #tasks = 0;
   #items = 0;
   #sliceStartMs = 0;
-  #pauseEndMs = 0;
+  #pauseStartMs = 0;
+  #pausedMs = 0;
+  /** Work during pauses that no pause has made up for yet, and the last range of `pausedMs` that was charged. */
+  #debtMs = 0;
+  #charged = { from: 0, to: 0 };
   #pause: Promise<void> | undefined;
   #idle = new AbortController();
 
@@ -45,37 +49,57 @@ export class Throttle {
     };
   }
 
+  /** The total length of all pauses so far. Work reads it when it begins, and passes it to `charge` when it ends. */
+  get pausedMs(): number {
+    return this.#pausedMs + (this.#pause === undefined ? 0 : this.options.clock.monotonicMs() - this.#pauseStartMs);
+  }
+
+  /** Accounts for work that continued during pauses, such as a large object. Overlapping work counts once. */
+  charge(sincePausedMs: number): void {
+    const { pausedMs } = this;
+    if (pausedMs <= sincePausedMs) return;
+    const { from, to } = this.#charged;
+    const overlapMs = Math.max(0, to - Math.max(from, sincePausedMs));
+    this.#debtMs += pausedMs - sincePausedMs - overlapMs;
+    this.#charged = { from: sincePausedMs <= to ? Math.min(from, sincePausedMs) : sincePausedMs, to: pausedMs };
+  }
+
   /** The pause that is due, if any. It never rejects. */
   pause(): Promise<void> | undefined {
+    if (this.#pause !== undefined) return this.#pause;
     const { clock, isBusy, speed, sliceItems = 0 } = this.options;
     const nowMs = clock.monotonicMs();
     const workedMs = nowMs - this.#sliceStartMs;
-    if (workedMs < (++this.#items < sliceItems ? SLICE_MAX_MS : SLICE_MS)) return undefined;
-    const { pauseFactor, pauseMaxMs, isAlways = false } = speed();
-    if (this.#pause === undefined && (pauseFactor === 0 || !(isAlways || isBusy()))) {
+    if (workedMs + this.#debtMs < (++this.#items < sliceItems ? SLICE_MAX_MS : SLICE_MS)) return undefined;
+    const current = speed();
+    if (current.pauseFactor === 0 || !(current.isAlways === true || isBusy())) {
       this.#beginSlice();
       return undefined;
     }
-    // A caller that arrives during a pause has been working until now, which extends the pause.
-    this.#pauseEndMs = nowMs + Math.min(workedMs * pauseFactor, pauseMaxMs);
-    return (this.#pause ??= this.#wait(nowMs));
+    this.#pauseStartMs = nowMs;
+    return (this.#pause = this.#wait(workedMs, current));
   }
 
-  async #wait(startMs: number): Promise<void> {
-    const { schedule } = this.options;
+  async #wait(workedMs: number, { pauseFactor, pauseMaxMs }: Speed): Promise<void> {
     const { signal } = this.#idle;
-    let sleptUntilMs = startMs;
+    let leftMs = pauseMaxMs;
+    let dueMs = workedMs * pauseFactor;
     do {
-      const delayMs = this.#pauseEndMs - sleptUntilMs;
-      sleptUntilMs = this.#pauseEndMs;
-      await sleep(schedule, delayMs, signal).catch(() => undefined);
-    } while (sleptUntilMs < this.#pauseEndMs && !signal.aborted);
-    this.#beginSlice();
+      // The debt was neither a pause, nor followed by one.
+      const delayMs = Math.min(dueMs + this.#debtMs * (pauseFactor + 1), leftMs);
+      this.#debtMs = 0;
+      dueMs = 0;
+      leftMs -= delayMs;
+      await sleep(this.options.schedule, delayMs, signal).catch(() => undefined);
+    } while (this.#debtMs > 0 && leftMs > 0 && !signal.aborted);
+    this.#pausedMs = this.pausedMs;
     this.#pause = undefined;
+    this.#beginSlice();
   }
 
   #beginSlice(): void {
     this.#sliceStartMs = this.options.clock.monotonicMs();
     this.#items = 0;
+    this.#debtMs = 0;
   }
 }

@@ -39,6 +39,8 @@ export interface Task<State = unknown> {
   fail(item: FailedItem, bytes?: number): void;
   /** Pauses while foreground requests need the drives. Call it between items, holding no lock. Throws aborted. */
   pace(): Promise<void>;
+  /** Runs one of several concurrent items: pauses first if that is due, and accounts for the item's duration. */
+  paced<T>(work: () => Promise<T>): Promise<T>;
   /** Saves the checkpoint now. It is also saved every few seconds and when the task stops. */
   save(): Promise<void>;
 }

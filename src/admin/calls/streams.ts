@@ -4,6 +4,7 @@ import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { RecentLog, LogRecord } from '../recent-log.js';
 import { nanoseconds, wireTime } from '../wire.js';
+import { scannerMetrics } from './scanner-metrics.js';
 
 const STREAM_TYPE = 'text/event-stream';
 const TRACE_KEEPALIVE_MS = 1000;
@@ -192,15 +193,24 @@ export function realtimeMetrics(room: AdminContext, request: AdminRequest): Admi
     contentType: 'application/json',
     stream: async (write, signal) => {
       for (let round = 1; round <= rounds && !signal.aborted; round++) {
-        write(`${JSON.stringify(await realtime(room, query.get('by-host') === 'true', types, round === rounds))}\n`);
+        write(`${JSON.stringify(await realtime(room, query, types, round === rounds))}\n`);
         if (round < rounds) await sleep(intervalMs, undefined, { signal }).catch(() => undefined);
       }
     },
   };
 }
 
-async function realtime(room: AdminContext, isByHost: boolean, types: number, isFinal: boolean): Promise<object> {
-  const reports = (await room.nodes.reports()).filter(({ state }) => state === 'online');
+async function realtime(
+  room: AdminContext,
+  query: AdminRequest['query'],
+  types: number,
+  isFinal: boolean,
+): Promise<object> {
+  const isByHost = query.get('by-host') === 'true';
+  const hosts = (query.get('hosts') ?? '').split(',').filter((host) => host !== '');
+  const reports = (await room.nodes.reports()).filter(
+    ({ state, endpoint }) => state === 'online' && (hosts.length === 0 || hosts.includes(endpoint)),
+  );
   const collected = wireTime(room.clock.now());
   const section = <T>(bit: number, name: string, value: () => T): object =>
     (types & bit) === 0 ? {} : { [name]: value() };
@@ -249,22 +259,6 @@ async function realtime(room: AdminContext, isByHost: boolean, types: number, is
     final: isFinal,
   };
 }
-
-function scannerMetrics(reports: readonly { readonly scanner: AdminRoomScanner }[], collected: string): object {
-  const scanner = reports.map((report) => report.scanner).find((one) => one?.isLeader === true) ?? reports[0]?.scanner;
-  return {
-    collected,
-    current_cycle: scanner?.cycle ?? 0,
-    current_started: wireTime(scanner?.startedMs),
-    cycle_complete_times: scanner?.finishedMs === undefined ? [] : [wireTime(scanner.finishedMs)],
-    ongoing_buckets: scanner?.isRunning === true ? 1 : 0,
-    life_time_ops: { ScanObject: scanner?.scanned ?? 0, HealCheck: scanner?.checked ?? 0 },
-    last_minute: { actions: {} },
-    ...(scanner?.isRunning === true && { active: [scanner.bucket] }),
-  };
-}
-
-type AdminRoomScanner = Awaited<ReturnType<AdminContext['nodes']['reports']>>[number]['scanner'];
 
 function driveOperations(reports: Awaited<ReturnType<AdminContext['nodes']['reports']>>): object {
   const lifeTime: Record<string, number> = {};

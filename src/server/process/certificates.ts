@@ -1,5 +1,6 @@
 /** The certificate of a running server: taken again when its files change, as MinIO does, or at once at SIGHUP. */
 import { UsageError, type Log } from '../../base/index.js';
+import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
 import { certificateFault, isSameCertificate, type Certificate } from '../../net/index.js';
 import type { OpenServer } from '../server.js';
 
@@ -40,11 +41,16 @@ export function followCertificate(
     }
   };
   const onHangUp = (): void => void look(true);
-  const timer = setInterval(() => void look(false), LOOK_MS);
-  timer.unref();
+  const loop = new PeriodicTask(
+    scheduleByTimers,
+    LOOK_MS,
+    () => look(false),
+    (error) => log.error(`reloading the certificate in ${folder} failed`, { reason: reasonOf(error) }),
+  );
+  loop.start({ isDelayed: true });
   process.on('SIGHUP', onHangUp);
   return () => {
-    clearInterval(timer);
+    void loop.close();
     process.off('SIGHUP', onHangUp);
   };
 }

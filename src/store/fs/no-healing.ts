@@ -25,7 +25,6 @@ export const NO_HEALING: Healing = {
   }),
   scannerJob: () => Promise.resolve(undefined),
   wakeScanner: () => undefined,
-  driveHealJobs: () => [],
   usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
   journal: () => Promise.resolve([]),
   quarantine: { list: () => Promise.resolve([]), restore: refuse, empty: () => Promise.resolve(0) },

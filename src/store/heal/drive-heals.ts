@@ -2,7 +2,6 @@
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { HealingTracker } from '../../format/index.js';
-import type { JobStatus } from '../../jobs/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { DriveHeal, type DriveHealOptions } from './drive-heal.js';
 import { healJob } from './heal-job.js';
@@ -21,25 +20,16 @@ export class DriveHeals {
   ) {}
 
   status(): DriveHealStatus[] {
-    return allSets(this.deployment).flatMap(({ drives }) =>
-      drives.flatMap((drive): DriveHealStatus[] => {
-        const heal = drive && this.#heals.get(drive);
-        const tracker = heal?.tracker ?? (drive && this.#trackers.get(drive));
-        return tracker === undefined ? [] : [statusOf(tracker, heal?.failures ?? [])];
-      }),
-    );
-  }
-
-  jobs(): JobStatus[] {
     const { clock, node, troubles } = this.options;
     return allSets(this.deployment).flatMap(({ drives }) =>
-      drives.flatMap((drive) => {
-        if (drive?.isLocal !== true) return [];
+      drives.flatMap((drive): DriveHealStatus[] => {
+        if (drive === undefined) return [];
         const heal = this.#heals.get(drive);
         const tracker = heal?.tracker ?? this.#trackers.get(drive);
         if (tracker === undefined) return [];
+        const status = statusOf(tracker, heal?.failures ?? []);
         const live = { node, task: heal?.record, problem: troubles.of(drive)?.reason };
-        return [healJob(statusOf(tracker, heal?.failures ?? []), live, clock.now())];
+        return [drive.isLocal ? { ...status, job: healJob(status, live, clock.now()) } : status];
       }),
     );
   }

@@ -219,10 +219,6 @@ export class StoreHealing implements Healing {
     this.#scanner.wake();
   }
 
-  driveHealJobs(): JobStatus[] {
-    return this.#driveHeals.jobs();
-  }
-
   usage(): DataUsage {
     return this.#scanner.usage();
   }

@@ -130,6 +130,8 @@ export interface DriveHealStatus {
   readonly healedBuckets: readonly string[];
   /** The last of them; `itemsFailed` counts all. */
   readonly failures: readonly HealFailure[];
+  /** The same as a job; only on the drive's own node. */
+  readonly job?: JobStatus | undefined;
 }
 
 /**
@@ -154,6 +156,16 @@ export interface BackgroundHealStatus {
   readonly failures: readonly HealFailure[];
 }
 
+export type ScanOperation = 'keys' | 'versions' | 'checks';
+
+export interface ScanOperationCounts {
+  /** Since this node started. */
+  readonly total: number;
+  /** In the last minute, and the time that they took. */
+  readonly recent: number;
+  readonly recentMs: number;
+}
+
 export interface ScannerStatus {
   /** True on the node that starts cycles and publishes their results. */
   readonly isLeader: boolean;
@@ -169,6 +181,7 @@ export interface ScannerStatus {
   /** Keys that this node has visited in this cycle, and those that it has checked on all drives. */
   readonly scanned: number;
   readonly checked: number;
+  readonly operations?: Readonly<Record<ScanOperation, ScanOperationCounts>> | undefined;
 }
 
 export type { BucketUsage };
@@ -232,8 +245,6 @@ export interface Healing {
   scannerJob(): Promise<JobStatus | undefined>;
   /** Another node has started or finished a scan cycle, or its part of one. */
   wakeScanner(): void;
-  /** The rebuilds of this node's drives. */
-  driveHealJobs(): JobStatus[];
   usage(): DataUsage;
   /** What drives miss, as far as the drives of this server know. */
   journal(): Promise<JournalStatus[]>;

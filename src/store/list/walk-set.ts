@@ -101,10 +101,7 @@ export async function walkRange<Result>(
 ): Promise<void> {
   const { set, signal } = task;
   const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: Math.ceil(set.size / 2), signal });
-  const results = inOrder(keys, concurrency, async (key) => {
-    await task.pace();
-    return { key, result: await work(key) };
-  });
+  const results = inOrder(keys, concurrency, async (key) => ({ key, result: await task.paced(() => work(key)) }));
   for await (const { key, result } of results) {
     // Work that was cut short by the signal may have returned normally.
     if (signal.aborted) throw new StorageError('aborted', 'The job was stopped');

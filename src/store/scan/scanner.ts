@@ -24,6 +24,7 @@ import { changeMark, isSingleNode } from './change-mark.js';
 import { DEEP_STEPS } from './drive-check.js';
 import { STATE_PATH, USAGE_PATH } from './last-count.js';
 import { DAY_MS, NOTHING_SCANNED, canResume, clockDoubt, type RunningCycle, type ScanState } from './scan-state.js';
+import { ScanStatistics } from './scan-statistics.js';
 import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
 
 export interface ScanTiming {
@@ -48,7 +49,7 @@ export interface ScannerOptions extends JobContext, SetScanOptions {
 type ScanGroup = TaskGroup<BucketCount[]>;
 type ScanRecords = readonly SetRecord<BucketCount[]>[];
 
-export const SCANNER_JOB = 'scanner';
+const SCANNER_JOB = 'scanner';
 /** Bitrot hashes are checked in steps of an hour. */
 const DEEP_STEP_MS = 3_600_000;
 /** Without changes, the scanner looks for bitrot and manual changes twice a day. */
@@ -62,6 +63,7 @@ const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
 
 export class Scanner {
   readonly #loop: PeriodicTask;
+  readonly #statistics: ScanStatistics;
   #lock: LockHandle | undefined;
   #state: ScanState = NOTHING_SCANNED;
   #usage: DataUsage = { lastUpdateMs: undefined, buckets: new Map() };
@@ -76,6 +78,7 @@ export class Scanner {
 
   constructor(private readonly options: ScannerOptions) {
     const { schedule, timing, onFailure } = options;
+    this.#statistics = new ScanStatistics(options.clock);
     const pauseMs = (): number => timing().cycleMs ?? timing().pollMs;
     this.#loop = new PeriodicTask(schedule, pauseMs, (signal) => this.#round(signal), onFailure);
   }
@@ -107,6 +110,7 @@ export class Scanner {
       finishedMs: finishedMs === 0 ? undefined : finishedMs,
       history,
       ...this.#activity,
+      operations: this.#statistics.report(),
     };
   }
 
@@ -251,7 +255,7 @@ export class Scanner {
       isAlone,
       beforeSave: isAlone ? isWorthStoring : undefined,
       isCurrent: async () => isAlone || this.#isStored(cycle),
-      work: (task) => new SetScan(options, task, cycle, this.#activity).run(),
+      work: (task) => new SetScan(options, task, cycle, this.#activity, this.#statistics).run(),
       onEnded: () => {
         this.#woken.abort();
         if (!isAlone) void options.announce();

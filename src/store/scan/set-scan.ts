@@ -10,6 +10,7 @@ import { countKey, emptyCount, type BucketCount } from './bucket-count.js';
 import { DriveCheck, type DriveCheckOptions } from './drive-check.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { isClockSuspect, type RunningCycle } from './scan-state.js';
+import type { ScanStatistics } from './scan-statistics.js';
 
 export interface SetScanOptions extends DriveCheckOptions {
   readonly clock: Clock;
@@ -38,6 +39,7 @@ export class SetScan {
     private readonly task: Task<BucketCount[]>,
     private readonly cycle: RunningCycle,
     private readonly activity: ScanActivity,
+    private readonly statistics: ScanStatistics,
   ) {
     this.#check = new DriveCheck(options, task.set, cycle.plan);
   }
@@ -84,7 +86,11 @@ export class SetScan {
     return walkRange(task, range, {
       concurrency: KEYS_AT_ONCE,
       work: async (key) => {
+        const { clock } = this.options;
+        const beganMs = clock.monotonicMs();
         const items = await this.#checkKey(range.bucket, key);
+        if (items !== undefined) this.statistics.add('checks', items.length, beganMs);
+        const checkedMs = clock.monotonicMs();
         for (const visitor of visitors) {
           try {
             await visitor.visit(key);
@@ -92,6 +98,8 @@ export class SetScan {
             this.#hookFailed(range.bucket, key.key, error);
           }
         }
+        this.statistics.add('versions', key.versions.length, checkedMs);
+        this.statistics.add('keys', 1, beganMs);
         return items;
       },
       commit: (key, items) => {
