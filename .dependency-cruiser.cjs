@@ -51,7 +51,7 @@ const layers = {
 const pages = '^src/web/app/';
 
 /** Has no imports, so code that also runs in browsers can use it. */
-const adminTypes = '^src/client/admin/types\\.ts$';
+const adminTypes = '^src/client/admin/(job-)?types\\.ts$';
 
 const rules = Object.entries(layers).flatMap(([name, allowed]) => [
   {

@@ -4,7 +4,7 @@ import { AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster in a live terminal dashboard.';
   static override description =
-    'Shows the state of pools, erasure sets, nodes and drives, along with traffic, healing, the scanner, recent ' +
+    'Shows the state of pools, erasure sets, nodes and drives, along with traffic, healing, background jobs, recent ' +
     'errors, slow requests and buckets by size. Works with mts and MinIO servers.\n' +
     'Keys: arrow keys to move, Tab for the next panel, / to filter, h to heal the selection (after ' +
     'confirmation), t for a live trace, ? for help, q to quit.\n' +

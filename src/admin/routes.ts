@@ -27,6 +27,7 @@ import {
 import { listDeadLetters, removeDeadLetters, replayDeadLetters } from './calls/dead-letters.js';
 import { adoptFormerRoot } from './calls/former-root.js';
 import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQuarantined } from './calls/heal.js';
+import * as jobs from './calls/jobs.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
 import { dataUsageInfo, serverInfo, storageInfo } from './calls/info.js';
 import { exportIam, importIam, importIamV1 } from './calls/iam-archive.js';
@@ -322,6 +323,10 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
+  { method: 'GET', path: 'mts/jobs', name: 'ListJobs', needs: jobs.VIEW_ACTIONS, call: jobs.listJobs },
+  { method: 'GET', path: 'mts/jobs/status', name: 'JobStatus', needs: jobs.VIEW_ACTIONS, call: jobs.describeJob },
+  { method: 'POST', path: 'mts/jobs/cancel', name: 'CancelJob', needs: jobs.CANCEL_ACTIONS, call: jobs.cancelJob },
+  { method: 'POST', path: 'mts/jobs/resume', name: 'ResumeJob', needs: jobs.RESUME_ACTIONS, call: jobs.resumeJob },
   { method: 'GET', path: 'mts/quarantine', name: 'ListQuarantine', needs: ['Heal'], call: listQuarantine },
   {
     method: 'POST',

@@ -7,6 +7,7 @@ import { fit, line, lineWidth, span, spread, type Line } from './line.js';
 import { bucketDetail, bucketsPanel } from './panels/buckets.js';
 import { driveDetail, drivesPanel } from './panels/drives.js';
 import { healingPanel } from './panels/healing.js';
+import { jobsPanel } from './panels/jobs.js';
 import { nodeDetail, nodesPanel } from './panels/nodes.js';
 import type { PanelContent } from './panels/panel.js';
 import { clock, requestDetail, requestsPanel, tracePanel } from './panels/requests.js';
@@ -34,6 +35,7 @@ const CONTENTS: Readonly<Record<Panel, (state: State, place: Place) => PanelCont
   buckets: bucketsPanel,
   traffic: trafficPanel,
   healing: healingPanel,
+  jobs: jobsPanel,
   requests: requestsPanel,
 };
 

@@ -34,10 +34,13 @@ export function isTooSmall({ columns, rows }: Pick<State, 'columns' | 'rows'>): 
   return columns < COLUMNS_MIN || rows < ROWS_MIN;
 }
 
+/** More are shown when the panel is zoomed. */
+const JOBS_SHOWN = 4;
+
 export function layoutOf(state: State): Layout {
   const height = bodyHeight(state);
   if (state.isZoomed) return [[{ panel: state.panel, width: state.columns, height }]];
-  const { cluster, buckets } = state.value;
+  const { cluster, buckets, jobs } = state.value;
   const driveLines = driveGroups({ ...state, filters: { ...state.filters, drives: '' } }).reduce(
     (sum, { drives }) => sum + 1 + drives.length,
     0,
@@ -54,6 +57,9 @@ export function layoutOf(state: State): Layout {
     share(height, right, [
       { panel: 'traffic', least: 4, wanted: 7 },
       { panel: 'healing', least: 4, wanted: 4 + healingDrives + state.heals.length },
+      ...(jobs === undefined
+        ? []
+        : [{ panel: 'jobs', least: 2, wanted: 1 + Math.min(jobs.length, JOBS_SHOWN) } as const]),
       { panel: 'requests', least: 4, wanted: Infinity },
     ]),
   ];
@@ -82,8 +88,9 @@ export function placeOf(panel: Panel, state: State): Place {
   );
 }
 
-export function nextPanel(panel: Panel, step: 1 | -1): Panel {
-  return PANELS[(PANELS.indexOf(panel) + step + PANELS.length) % PANELS.length] ?? panel;
+export function nextPanel({ panel, value }: State, step: 1 | -1): Panel {
+  const shown = PANELS.filter((name) => name !== 'jobs' || value.jobs !== undefined);
+  return shown[(shown.indexOf(panel) + step + shown.length) % shown.length] ?? panel;
 }
 
 /** The first line shown of `count`, so that line `chosen` is among the `height` that are. */

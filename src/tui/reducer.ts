@@ -82,9 +82,7 @@ function onKey(state: State, key: string): Step {
       return onEscape(state);
     case 'tab':
     case 'shift-tab':
-      return still(
-        state.view === 'trace' ? state : { ...state, panel: nextPanel(state.panel, key === 'tab' ? 1 : -1) },
-      );
+      return still(state.view === 'trace' ? state : { ...state, panel: nextPanel(state, key === 'tab' ? 1 : -1) });
     case 'enter':
       return still(state.view === 'trace' ? state : { ...state, isZoomed: !state.isZoomed });
     default:

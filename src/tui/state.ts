@@ -1,7 +1,7 @@
 /** What the dashboard knows and what its user chose, as one value. */
 import type { DashboardValue, SeenRequest } from '../operations/index.js';
 
-export const PANELS = ['drives', 'nodes', 'buckets', 'traffic', 'healing', 'requests'] as const;
+export const PANELS = ['drives', 'nodes', 'buckets', 'traffic', 'healing', 'jobs', 'requests'] as const;
 export type Panel = (typeof PANELS)[number];
 
 /** Panels that are lists, and the list that takes the whole screen. */
@@ -89,5 +89,5 @@ export function initialState(
 /** The list that keys move in; undefined in panels that are none. */
 export function listOf({ view, panel }: State): ListName | undefined {
   if (view === 'trace') return 'trace';
-  return panel === 'traffic' || panel === 'healing' ? undefined : panel;
+  return panel === 'traffic' || panel === 'healing' || panel === 'jobs' ? undefined : panel;
 }

@@ -4,6 +4,7 @@
  * to text; only `cli/command.ts` and `output/output.ts` write to the terminal.
  */
 export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
+export { JobsCommand, jobArguments } from './admin/jobs-command.js';
 export { infoText } from './admin/admin-info.js';
 /** Renderers that need packages which most commands do without. */
 export const loadClusterView = () => import('./admin/cluster-status.js');

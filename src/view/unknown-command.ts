@@ -8,7 +8,7 @@ import { failureObject, failureSentence } from './cli/failure.js';
 const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 
 /** What mc does and mts does not yet, where mts's own servers answer it, and where only MinIO's do. */
-const MC_ON_ALL = ['od', 'admin scanner'];
+const MC_ON_ALL = ['od'];
 const MC_ON_MINIO = [
   ...['batch', 'replicate'],
   ...['cluster bucket', 'config', 'decom', 'decommission', 'rebalance', 'replicate', 'top'].map(

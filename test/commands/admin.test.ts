@@ -27,6 +27,14 @@ const environment = (): Record<string, string> => ({
 });
 const run = (...words: string[]): Promise<Ended> => runMts(words, environment());
 
+describe('admin jobs and admin scanner', () => {
+  it('show the scan cycle', async () => {
+    expect((await run('admin', 'jobs', 'status', '--wait', 'loc', 'scanner')).stdout).toMatch(/^Kind: +scanner$/m);
+    expect((await run('admin', 'jobs', 'list', '--json', 'loc')).objects).toMatchObject([{ id: 'scanner' }]);
+    expect((await run('admin', 'scanner', 'status', 'loc')).stdout).toMatch(/^Last minute: +\d+ objects? scanned/m);
+  });
+});
+
 describe('admin info', () => {
   it('shows the servers and the sentence that operators know', async () => {
     const { code, stdout } = await run('admin', 'info', 'loc');

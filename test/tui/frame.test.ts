@@ -117,6 +117,16 @@ describe('the screen of a cluster', () => {
     expect(text).toMatch(/200 +2\.50s GetObject \/photos\/big/);
   });
 
+  it('lists background jobs with their progress', () => {
+    const amount = (objects: number) => ({ objects, bytes: 0 });
+    const counts = { done: amount(40), failed: amount(2), total: amount(100), rate: amount(5) };
+    const job = { id: 'a', kind: 'rebalance', description: '', state: 'running', percent: 40, etaSeconds: 12 } as const;
+    const jobs = [{ ...job, ...counts, canCancel: true, canResume: false }];
+    expect(textOf({ columns: 140, value: { jobs } })).toContain(
+      'rebalance running 40%, 12s left, 2 failed, 40 versions, 5/s',
+    );
+  });
+
   it('says what the scanner does and what was healed in passing', () => {
     expect(textOf({ columns: 120 })).toContain('Scanner: cycle 5, 300 scanned, 20 checked, in photos');
     expect(textOf({ value: { scanner: { isRunning: false, cycle: 4, finishedMs: NOW_MS - 5000 } } })).toContain(

@@ -84,6 +84,7 @@ it.each([
   'settings/hostile',
   'cluster',
   'cluster/healing',
+  'cluster/jobs',
   'cluster/traffic',
   'cluster/configuration',
   'access/users',

@@ -3,7 +3,16 @@
  * slow requests, buckets by size. What cannot be had is left as it was, with the reason.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Admin, DataUsageInfo, TraceLine, WireScanner, WireScannerMetrics } from '../../client/index.js';
+import {
+  loadAdmin,
+  type Admin,
+  type DataUsageInfo,
+  type JobSummary,
+  type JobsClient,
+  type TraceLine,
+  type WireScanner,
+  type WireScannerMetrics,
+} from '../../client/index.js';
 import { clusterState, type ClusterState } from './cluster-state.js';
 import type { TrafficRates } from './prometheus.js';
 import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from './traffic-meter.js';
@@ -43,6 +52,8 @@ export interface DashboardValue {
     readonly queued: number;
   };
   readonly scanner: WireScanner | undefined;
+  /** Running ones first; undefined until the server has reported them. */
+  readonly jobs?: readonly JobSummary[] | undefined;
   /** Newest first. */
   readonly errors: readonly SeenRequest[];
   readonly slow: readonly SeenRequest[];
@@ -73,6 +84,7 @@ export class DashboardFeed {
   readonly #closed = new AbortController();
   #value: DashboardValue;
   readonly #meter = new TrafficMeter();
+  #jobs: JobsClient | undefined;
   #usageAtMs = -Infinity;
   #polling: Promise<DashboardValue> | undefined;
 
@@ -121,7 +133,7 @@ export class DashboardFeed {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(POLL_LIMIT_MS)]);
     const startedMs = this.#now();
     try {
-      const [info, storage, background, metrics, usage] = await Promise.all([
+      const [info, storage, background, metrics, usage, jobs] = await Promise.all([
         this.#admin.info(signal),
         this.#admin.storageInfo(signal).catch(() => undefined),
         // Servers with a single drive have nothing to heal from.
@@ -130,6 +142,7 @@ export class DashboardFeed {
         startedMs - this.#usageAtMs >= USAGE_EVERY_MS
           ? this.#admin.dataUsage(signal).catch(() => undefined)
           : undefined,
+        this.#listJobs(startedMs, signal).catch(() => undefined),
       ]);
       if (usage !== undefined) this.#usageAtMs = startedMs;
       const atMs = this.#now();
@@ -152,11 +165,8 @@ export class DashboardFeed {
           itemsFailed: sum(backgrounds.map(({ itemsFailed }) => itemsFailed)),
           queued: sum(backgrounds.map(({ queued }) => queued)),
         },
-        ...(isOfMts && {
-          scanner:
-            servers.map(({ mts }) => mts?.scanner).find((scanner) => scanner?.isLeader === true) ??
-            servers[0]?.mts?.scanner,
-        }),
+        ...(isOfMts && { scanner: clusterScanner(servers.flatMap(({ mts }) => mts?.scanner ?? [])) }),
+        ...(jobs !== undefined && { jobs }),
         ...(foreignScanner !== undefined && { scanner: scannerOf(foreignScanner) }),
       };
     } catch (error) {
@@ -171,6 +181,13 @@ export class DashboardFeed {
       };
     }
     return this.#value;
+  }
+
+  /** MinIO needs several calls for this, so it is asked less often. */
+  async #listJobs(nowMs: number, signal: AbortSignal): Promise<readonly JobSummary[] | undefined> {
+    if (this.#jobs?.isMinio === true && nowMs - this.#usageAtMs < USAGE_EVERY_MS) return undefined;
+    this.#jobs ??= new (await loadAdmin()).JobsClient(this.#admin.s3);
+    return this.#jobs.list(signal);
   }
 
   #traffic(metrics: string | undefined, atMs: number, countsEveryMs: number): Partial<DashboardValue> {
@@ -220,6 +237,17 @@ function bucketsOf(usage: DataUsageInfo): Pick<DashboardValue, 'buckets' | 'coun
   }));
   const countedMs = Date.parse(usage.lastUpdate ?? '');
   return { buckets: buckets.sort((a, b) => b.bytes - a.bytes), countedMs: countedMs > 0 ? countedMs : undefined };
+}
+
+/** The leader's cycle, with the work of all nodes that take part in it. */
+function clusterScanner(nodes: readonly WireScanner[]): WireScanner {
+  const leader = nodes.find(({ isLeader }) => isLeader === true) ?? nodes[0];
+  const sharing = nodes.filter(({ startedMs }) => startedMs === leader?.startedMs);
+  return {
+    ...leader,
+    scanned: sum(sharing.map(({ scanned = 0 }) => scanned)),
+    checked: sum(sharing.map(({ checked = 0 }) => checked)),
+  };
 }
 
 function scannerOf({

@@ -1,8 +1,9 @@
 /** Identities that several processes know: a change on one counts on all before it is answered. */
-import { pause, type Clock, type Log } from '../../base/index.js';
+import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { Changes } from '../../iam/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { OpenIdentities } from './identities.js';
 import type { Peers } from './peers.js';
@@ -44,13 +45,8 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
     }
   };
   peers?.followIdentities(learnHere, () => void refresh());
-  const closing = new AbortController();
-  const refreshing = (async () => {
-    while (!closing.signal.aborted) {
-      await pause(REFRESH_MS, closing.signal);
-      if (!closing.signal.aborted) await refresh();
-    }
-  })();
+  const loop = new PeriodicTask(scheduleByTimers, REFRESH_MS, refresh, () => undefined);
+  loop.start({ isDelayed: true });
   return {
     changes: new Changes({
       identities,
@@ -70,9 +66,6 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
         await Promise.all([peers?.tell('identities.changed', paths), workers?.learnIdentities(paths)]);
       },
     }),
-    close: () => {
-      closing.abort();
-      return refreshing;
-    },
+    close: () => loop.close(),
   };
 }

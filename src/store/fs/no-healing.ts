@@ -28,6 +28,7 @@ export const NO_HEALING: Healing = {
   usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
   journal: () => Promise.resolve([]),
   quarantine: { list: () => Promise.resolve([]), restore: refuse, empty: () => Promise.resolve(0) },
+  unreadable: { list: () => [], refresh: () => Promise.resolve() },
   start: () => undefined,
   close: () => Promise.resolve(),
 };

@@ -1,4 +1,4 @@
-/** The views for operators: the map, healing, traffic and settings. */
+/** The views for operators: the map, healing, jobs, traffic and settings. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { usePlace } from '../base/place.js';
@@ -7,6 +7,7 @@ import { t } from '../base/text.js';
 import { TabbedPage } from '../ui/page.js';
 import { Configuration } from './configuration.js';
 import { Healing } from './healing.js';
+import { Jobs } from './jobs.js';
 import { ClusterMap } from './map.js';
 import { clusterNow } from './state.js';
 import { TrafficView } from './traffic.js';
@@ -24,6 +25,7 @@ export function Cluster(): JSX.Element {
       tabs={[
         { name: t('Overview'), view: () => <ClusterMap now={now} /> },
         { name: t('Healing'), part: 'healing', isAllowed: may('admin:Heal'), view: () => <Healing now={now} /> },
+        { name: t('Jobs'), part: 'jobs', view: () => <Jobs /> },
         { name: t('Traffic'), part: 'traffic', view: () => <TrafficView /> },
         {
           name: t('Configuration'),

@@ -27,6 +27,7 @@ export const MESSAGES = {
     '默认对新对象进行服务器端加密。需要配置 KMS。',
   'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
   'At least 8 characters.': '至少 8 个字符。',
+  'Cancel this job?': '取消此任务？',
   'Change access to {bucket}?': '更改 {bucket} 的访问权限？',
   'Change the default retention?': '更改默认保留设置？',
   'Changes apply immediately to every user and group that has this policy.':
@@ -62,6 +63,7 @@ export const MESSAGES = {
   'Existing versions are kept. Objects written from now on are lost permanently when overwritten or deleted.':
     '现有版本将保留。此后写入的对象一旦被覆盖或删除，将永久丢失。',
   'Filter by prefix, or press Enter to search subfolders': '按前缀筛选，或按回车键搜索子文件夹',
+  'Finished work is not undone. The job can be resumed later.': '已完成的工作不会撤销。之后可以继续此任务。',
   'Finished.': '已完成。',
   'Governance mode: for {period}, only users with s3:BypassGovernanceRetention can delete a new object version or shorten its retention.':
     '监管模式：在 {period}内，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除新的对象版本或缩短其保留期限。',
@@ -237,6 +239,7 @@ export const MESSAGES = {
     '{action} 不是有效的操作。请使用 s3:GetObject 或 admin:* 等名称。',
   '{count|match|matches} in this folder and its subfolders': '此文件夹及其子文件夹中有 {count} 个匹配项',
   '{count|object already exists|objects already exist}.': '已存在 {count} 个同名对象。',
+  '{count|version|versions} ({size}) done, {failed} failed': '已完成 {count} 个版本（{size}），{failed} 个失败',
   '{count|version|versions} healed, {failed} failed': '已修复 {count} 个版本，{failed} 个失败',
   '{count} found, {looked|object|objects} searched…': '已找到 {count} 项，已搜索 {looked} 个对象…',
   '{data} data + {parity} parity. Drive failures tolerated: {reads} for reads, {writes} for writes':

@@ -1,0 +1,21 @@
+import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/view/index.js';
+
+export default class AdminJobsCancel extends JobsCommand<typeof AdminJobsCancel> {
+  static override summary = 'Cancel a background job.';
+  static override description =
+    'Finished work is not undone, and `admin jobs resume` continues the job. The scanner and drive rebuilds cannot ' +
+    `be canceled. ${EXIT_HELP}`;
+  static override args = jobArguments;
+  static override examples = [
+    { description: 'Cancel a job.', command: '<%= config.bin %> admin jobs cancel local rebalance-3f2c8b1e' },
+  ];
+
+  async run(): Promise<void> {
+    const [alias = '', id = ''] = await this.given(2, 2);
+    const job = await (await this.jobs(alias)).cancel(id).catch((error: unknown) => {
+      throw new Failure('Unable to cancel the job.', error);
+    });
+    const outcome = job.state === 'canceling' ? 'stops when its current items are finished' : `is ${job.state}`;
+    this.say({ status: 'success', ...job }, `Job \`${id}\` ${outcome}.`);
+  }
+}

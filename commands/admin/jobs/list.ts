@@ -1,0 +1,21 @@
+import { Args } from '@oclif/core';
+import { EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
+
+export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
+  static override summary = 'List background jobs with their progress.';
+  static override description =
+    'Lists the scanner, drive rebuilds, and running and recent jobs such as decommission, rebalance and batch jobs. ' +
+    `On a MinIO server it lists drive healing, decommission, rebalance and batch jobs. ${EXIT_HELP}`;
+  static override aliases = ['admin:jobs:ls'];
+  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override examples = [{ description: 'List all jobs.', command: '<%= config.bin %> admin jobs list local' }];
+
+  async run(): Promise<void> {
+    const [alias = ''] = await this.given(1, 1);
+    const jobs = await (await this.jobs(alias)).list(this.signal).catch((error: unknown) => {
+      throw new Failure('Unable to list the jobs.', error);
+    });
+    if (this.flags.json) for (const job of jobs) this.say({ status: 'success', ...job }, undefined);
+    else this.print(await (await this.loadView()).jobsTable(jobs));
+  }
+}

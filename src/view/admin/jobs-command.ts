@@ -1,0 +1,21 @@
+/** The base of the commands about background jobs. */
+import { Args, type Command } from '@oclif/core';
+import { loadAdmin, type JobsClient } from '../../client/index.js';
+import { AdminCommand } from './admin-command.js';
+import type * as view from './jobs.js';
+
+export const jobArguments = {
+  target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
+  id: Args.string({ description: 'job ID from `admin jobs list`', ignoreStdin: true }),
+};
+
+export abstract class JobsCommand<T extends typeof Command> extends AdminCommand<T> {
+  protected async jobs(alias: string): Promise<JobsClient> {
+    const { admin } = await this.target(alias);
+    return new (await loadAdmin()).JobsClient(admin.s3);
+  }
+
+  protected loadView(): Promise<typeof view> {
+    return import('./jobs.js');
+  }
+}
