@@ -6,7 +6,7 @@ import type { Worker } from 'node:worker_threads';
 import { assert, PlaceSender, startThread, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
-/** What a digest thread is told. A stream is one body; its messages come in order. */
+/** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
   | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[] }
@@ -66,13 +66,14 @@ class DigestThread {
   #nextStream = 1;
   #unansweredCount = 0;
   #failure: Error | undefined;
-  readonly #places: PlaceSender;
+  readonly #places = new PlaceSender({ postMessage: (memory) => this.#post(memory) });
+  #requests: DigestRequest[] = [];
+  #transfers: ArrayBuffer[] = [];
 
   constructor() {
     this.#worker = startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' });
-    this.#places = new PlaceSender(this.#worker);
     this.#worker.unref();
-    this.#worker.on('message', (answer: DigestResponse) => this.#take(answer));
+    this.#worker.on('message', (answers: readonly DigestResponse[]) => answers.forEach((answer) => this.#take(answer)));
     this.#worker.on('error', (cause) => this.#fail(new Error('a digest thread failed', { cause })));
     this.#worker.on('exit', () => this.#fail(new Error('a digest thread exited')));
   }
@@ -88,7 +89,7 @@ class DigestThread {
   open(names: readonly DigestName[]): number {
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false });
-    this.#worker.postMessage({ kind: 'open', stream, names } satisfies DigestRequest);
+    this.#post({ kind: 'open', stream, names });
     return stream;
   }
 
@@ -112,7 +113,7 @@ class DigestThread {
     const stream = this.#streams.get(id);
     if (!stream || stream.isEnded) return;
     stream.isEnded = true;
-    this.#worker.postMessage({ kind: 'close', stream: id } satisfies DigestRequest);
+    this.#post({ kind: 'close', stream: id });
     if (stream.waiters.length === 0) this.#streams.delete(id);
   }
 
@@ -130,7 +131,18 @@ class DigestThread {
       if (request.kind === 'finish') stream.isEnded = true;
       stream.waiters.push({ resolve, reject });
       if (this.#unansweredCount++ === 0) this.#worker.ref();
-      this.#worker.postMessage(request, transfer);
+      this.#post(request, transfer);
+    });
+  }
+
+  /** The requests of one turn of the event loop are sent together, so that their chunks fill the MD5 lanes. */
+  #post(request: DigestRequest, transfer: readonly ArrayBuffer[] = []): void {
+    this.#transfers.push(...transfer);
+    if (this.#requests.push(request) > 1) return;
+    setImmediate(() => {
+      this.#worker.postMessage(this.#requests, this.#transfers);
+      this.#requests = [];
+      this.#transfers = [];
     });
   }
 

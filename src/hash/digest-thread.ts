@@ -25,10 +25,15 @@ const bodies = new Map<number, Body>();
 const kernel = Md5Kernel.open();
 const lanes = kernel && new Md5Lanes(kernel);
 const places = new PlaceReceiver();
+const answers: DigestResponse[] = [];
 let isWorking = false;
 
 function answer(message: DigestResponse): void {
-  port.postMessage(message);
+  answers.push(message);
+}
+
+function sendAnswers(): void {
+  if (answers.length > 0) port.postMessage(answers.splice(0));
 }
 
 function openBody(names: readonly DigestName[]): Body {
@@ -75,11 +80,12 @@ function startWork(): void {
 /** Between two stretches of work the messages that came meanwhile are taken: their chunks join those under way. */
 function work(): void {
   lanes?.work();
+  sendAnswers();
   isWorking = false;
   startWork();
 }
 
-port.on('message', (request: DigestRequest) => {
+function handle(request: DigestRequest): void {
   switch (request.kind) {
     case 'memory':
       places.keep(request);
@@ -96,6 +102,13 @@ port.on('message', (request: DigestRequest) => {
     case 'close':
       close(request.stream);
       break;
+  }
+}
+
+port.on('message', (requests: readonly DigestRequest[]) => {
+  for (const request of requests) {
+    handle(request);
+    sendAnswers();
   }
   startWork();
 });

@@ -132,7 +132,8 @@ export class RequestBody implements UploadBody {
 }
 
 async function* decodeChunks(reader: MessageReader, parser: ChunkParser): AsyncGenerator<Uint8Array> {
-  for await (const bytes of reader) yield* parser.feed(bytes);
+  // `yield*` would wrap the array in an asynchronous iterator, which costs several promises per piece.
+  for await (const bytes of reader) for (const piece of parser.feed(bytes)) yield piece;
   parser.finish();
 }
 

@@ -74,11 +74,10 @@ export class DataReaders {
     const reader = this.#readers.get(id);
     assert(reader !== undefined, 'a data directory is read only while it is open');
     if (reader.failure !== undefined) throw reader.failure;
-    this.root.check();
-    const action = `read ${reader.folder}/part.${partNumber}`;
-    this.root.inVolume(reader.volume, action, () => {
+    let at = offset;
+    try {
+      // The drive's identity is checked when the file is opened; the descriptor stays with that drive.
       const fd = reader.files.get(partNumber) ?? this.#openPart(reader, partNumber);
-      let at = offset;
       for (const target of targets) {
         const count = readFully(fd, target, at);
         if (count < target.length) {
@@ -87,7 +86,9 @@ export class DataReaders {
         }
         at += count;
       }
-    });
+    } catch (error) {
+      throw this.root.failureIn(reader.volume, `read ${reader.folder}/part.${partNumber}`, error);
+    }
   }
 
   /** A file of the same name on another disk is another shard, which nothing in it would tell. */

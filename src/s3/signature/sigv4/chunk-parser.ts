@@ -137,15 +137,15 @@ export class ChunkParser {
   }
 
   #checkChunk(payloadHash: string): void {
-    this.#advance('AWS4-HMAC-SHA256-PAYLOAD', `${EMPTY_SHA256}\n${payloadHash}`, this.#chunkSignature);
+    this.#advance('AWS4-HMAC-SHA256-PAYLOAD', [`${EMPTY_SHA256}\n${payloadHash}`], this.#chunkSignature);
   }
 
   /** Checks a signature that covers the previous one and one of some texts, and takes its place. */
-  #advance(algorithm: string, covered: string | readonly string[], given: string): void {
+  #advance(algorithm: string, covered: readonly string[], given: string): void {
     const { seed } = this.encoding;
     if (!seed) return;
     const before = `${algorithm}\n${seed.amzDate}\n${seed.scope}\n${this.#previousSignature}\n`;
-    if (![covered].flat().some((text) => signaturesEqual(sign(seed.key, before + text), given))) {
+    if (!covered.some((text) => signaturesEqual(sign(seed.key, before + text), given))) {
       throw new S3Error('SignatureDoesNotMatch', 'The signature of a chunk does not match its data.');
     }
     this.#previousSignature = given;
