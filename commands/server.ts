@@ -48,7 +48,7 @@ export default class Server extends Command {
     'sets any of these variables), MINIO_VOLUMES (drives), MINIO_OPTS (flags), MINIO_ADDRESS, MINIO_BROWSER (off ' +
     'disables the web console), MINIO_REGION, MINIO_DOMAIN (domain for virtual-hosted-style requests), ' +
     'MINIO_ERASURE_SET_DRIVE_COUNT, MINIO_STORAGE_CLASS_STANDARD and MINIO_STORAGE_CLASS_RRS (EC:n), ' +
-    'MTS_REQUEST_WORKERS (number of request worker processes, for machines with many cores; default 1).\n' +
+    'MTS_REQUEST_WORKERS (number of request worker processes; default: one per two cores, as memory allows).\n' +
     'For other MinIO settings, see docs/settings.md. No setting is silently ignored.\n\n' +
     'Exit status: 0 stopped by a signal, 1 failed to start.';
   static override examples = [

@@ -191,15 +191,15 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     },
   );
 
-  it(
-    'by hanging: every write is answered in time without it, and it has what it missed when it goes on',
+  it.each(['1', '2'])(
+    'by hanging: writes succeed without it, and are healed when it resumes (request workers: %s)',
     { tags: ['long'] },
-    async () => {
+    async (MTS_REQUEST_WORKERS) => {
       await server.end();
       using hanging = new LoopDrive(folder.toString());
       const drives = [...mounts.paths.slice(0, 3), hanging.path];
       execFileSync('cp', ['-a', `${mounts.paths[3]!}/.`, hanging.path]);
-      await using other = await ServerProcess.start(drives);
+      await using other = await ServerProcess.start(drives, { MTS_REQUEST_WORKERS });
       const client = clientOf(other);
       const keys = Array.from({ length: 9 }, (_, i) => `frozen-${i}`);
       const tookMs: number[] = [];

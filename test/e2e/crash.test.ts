@@ -149,16 +149,17 @@ describe('kill -9 under load', () => {
   const folder = temporaryFolder('crash');
   afterAll(() => folder[Symbol.dispose]());
 
-  for (const { rounds, tags } of [
+  for (const { rounds, tags, env = {}, name = '' } of [
     { rounds: 3, tags: [] },
     { rounds: 50, tags: ['long'] },
+    { rounds: 2, tags: ['long'], env: { MTS_REQUEST_WORKERS: '2' }, name: ', with request workers' },
   ])
     it(
-      `loses no acknowledged write, shows no partial one and leaves no litter in ${rounds} crashes`,
+      `loses no acknowledged write, shows no partial one and leaves no litter in ${rounds} crashes${name}`,
       { tags, timeout: 120_000 + rounds * 30_000 },
       async () => {
         const drives = [1, 2, 3, 4].map((n) => join(folder.toString(), `${rounds}-${n}`));
-        await using server = await ServerProcess.start(drives);
+        await using server = await ServerProcess.start(drives, env);
         const ledger = new Ledger();
         await clientOf(server).send(new CreateBucketCommand({ Bucket: BUCKET }));
 

@@ -1,7 +1,6 @@
 // @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,12 +19,22 @@ import {
   S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import { unfinishedPut } from './cluster/s3.js';
+import {
+  ACCESS_KEY,
+  SECRET_KEY,
+  ServerProcess,
+  stagedOn,
+  temporaryFolder,
+  workersOf,
+  writesPartFile,
+} from './server-process.js';
 
 const WORKERS = 3;
-const BUCKET = 'shared';
+const BUCKET = 'test1';
+const WAIT = { timeout: 90_000, interval: 50 };
 
 /** A client that connects anew for every request, so that all workers get some. */
 function clientOf(server: ServerProcess, maxAttempts = 1): S3Client {
@@ -37,15 +46,6 @@ function clientOf(server: ServerProcess, maxAttempts = 1): S3Client {
     credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
     requestHandler: { httpAgent: new Agent({ keepAlive: false }) },
   });
-}
-
-/** Process ids of the request workers. */
-function workersOf(server: ServerProcess): number[] {
-  return readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, 'utf8')
-    .trim()
-    .split(' ')
-    .filter(Boolean)
-    .map(Number);
 }
 
 const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
@@ -164,10 +164,33 @@ describe(`${WORKERS} request workers`, () => {
         await expect(s3.send(new ListObjectsV2Command({ Bucket }))).rejects.toThrow(/bucket/);
     }
   });
+
+  const restarts = (): number => server.output.match(/request worker \d is serving again/g)?.length ?? 0;
+
+  it('write shards themselves, and one that is killed mid-upload leaves the old object and no staged data', async () => {
+    await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'cut', Body: 'old' }));
+    const upload = unfinishedPut(server, 'cut');
+    const writer = await vi.waitUntil(() => workersOf(server).find(writesPartFile), WAIT);
+    expect(writesPartFile(server.pid)).toBe(false);
+    process.kill(writer, 'SIGKILL');
+    await upload;
+    await vi.waitFor(() => expect([stagedOn(drives), restarts()]).toEqual([[], 1]), WAIT);
+    expect(Buffer.from(await contentOf(s3, 'cut')).toString()).toBe('old');
+  });
+
+  it('close a connection that was on its way to one that died', async () => {
+    const victim = workersOf(server)[0]!;
+    process.kill(victim, 'SIGSTOP');
+    let answered = 0;
+    const requests = Array.from({ length: 4 * WORKERS }, () => contentOf(s3, 'cut').then(() => answered++));
+    const failures = failuresOf(requests);
+    await vi.waitUntil(() => answered >= requests.length - 1, WAIT).finally(() => process.kill(victim, 'SIGKILL'));
+    expect(await failures).toHaveLength(1);
+  });
 });
 
 describe('a request worker that is killed', { tags: ['long'] }, () => {
-  it('takes no acknowledged write with it, and its clients go on', async () => {
+  it('loses no acknowledged write, and leaves no staged data or lock', async () => {
     using folder = temporaryFolder('killed-worker');
     await using server = await ServerProcess.start(
       [1, 2, 3, 4].map((n) => join(folder.toString(), `d${n}`)),
@@ -195,6 +218,8 @@ describe('a request worker that is killed', { tags: ['long'] }, () => {
     isOver = true;
     await clients;
     for (const [Key, content] of written) expect(sha256(await contentOf(s3, Key)), Key).toBe(content);
+    for (const Key of written.keys()) await clientOf(server).send(new DeleteObjectCommand({ Bucket: BUCKET, Key }));
+    await vi.waitFor(() => expect(stagedOn(server.drives)).toEqual([]), WAIT);
     expect(countOf(/request worker \d exited \(SIGKILL\) and is being restarted/g)).toBe(3);
     expect(await server.end('SIGTERM')).toBe(0);
   });

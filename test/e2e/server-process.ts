@@ -1,5 +1,5 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,6 +45,26 @@ export function wipe(folder: string): void {
     }
   }
 }
+
+/** Process IDs of a server's request workers. */
+export function workersOf({ pid }: { readonly pid: number }): number[] {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+}
+
+/** True if the process has a part file of an unfinished write open. */
+export function writesPartFile(pid: number): boolean {
+  try {
+    const files = readdirSync(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`);
+    return files.some((fd) => existsSync(fd) && /\/\.minio\.sys\/tmp\/.*\/part\.\d+$/.test(readlinkSync(fd)));
+  } catch {
+    // The process has exited, or has closed a file meanwhile.
+    return false;
+  }
+}
+
+/** The files of unfinished transactions on these drives. */
+export const stagedOn = (drives: readonly string[]): string[] =>
+  drives.flatMap((drive) => readdirSync(join(drive, '.minio.sys/tmp')));
 
 interface Launch {
   /** Where the drives name it, as those of several hosts do. */

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../../net/test-certificates.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, freePort, wipe } from '../server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, freePort, wipe, workersOf } from '../server-process.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
 
 export interface ClusterOptions {
@@ -134,6 +134,8 @@ export class TestNode {
   readonly client: S3Client;
   #child: ChildProcess | undefined;
   #output = '';
+  /** The main process and the request workers, while they are suspended. */
+  #frozen: number[] = [];
 
   constructor(
     readonly cluster: TestCluster,
@@ -161,6 +163,10 @@ export class TestNode {
   /** What it printed so far, both streams, all its lives. */
   get output(): string {
     return this.#output;
+  }
+
+  get pid(): number {
+    return this.#child!.pid!;
   }
 
   get isRunning(): boolean {
@@ -287,6 +293,7 @@ export class TestNode {
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return child?.exitCode ?? null;
     const gone = new Promise<number | null>((resolve) => child.once('exit', resolve));
     child.kill(signal);
+    if (signal === 'SIGKILL') for (const pid of this.#frozen.splice(0).slice(1)) process.kill(pid, signal);
     return gone;
   }
 
@@ -301,11 +308,13 @@ export class TestNode {
 
   /** It stands still, with its connections open. */
   freeze(): void {
-    this.#child?.kill('SIGSTOP');
+    if (!this.isRunning) return;
+    this.#frozen = [this.pid, ...workersOf(this)];
+    for (const pid of this.#frozen) process.kill(pid, 'SIGSTOP');
   }
 
   thaw(): void {
-    this.#child?.kill('SIGCONT');
+    for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGCONT');
   }
 
   /** Drive 1, 2, ... */

@@ -14,8 +14,9 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
+import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf, writesPartFile } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
+import { makeBucket, unfinishedPut } from './s3.js';
 
 /** Connects anew for every request, so that all workers get some. */
 function clientOf({ url }: TestNode): S3Client {
@@ -61,5 +62,31 @@ for (const isTls of [false, true]) {
       clients[index % 2]!.send(new PutObjectCommand({ Bucket: 'photos', Key: 'once', Body: 'x', IfNoneMatch: '*' })),
     );
     expect((await Promise.allSettled(creations)).filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
+    if (!isTls) await killWorkerMidUpload(cluster);
   });
+}
+
+/** Shards travel from worker to worker, and disappear from both nodes when the sending one is killed. */
+async function killWorkerMidUpload(cluster: TestCluster): Promise<void> {
+  const [sender, receiver] = cluster.nodes as [TestNode, TestNode];
+  const drives = cluster.nodes.flatMap((node) => node.drives);
+  await makeBucket(sender, 'test1');
+  // Until a worker has its own connection, its shards pass through the main processes.
+  await until(
+    'a worker of the other node writes the shards',
+    async () => {
+      await until('no staged data is left', () => stagedOn(drives).length === 0);
+      const upload = unfinishedPut(sender, 'cut');
+      const writer = await until('a worker writes shards', () => workersOf(sender).find(writesPartFile));
+      const remote = await until('the other node writes shards', () =>
+        [receiver.pid, ...workersOf(receiver)].find(writesPartFile),
+      );
+      process.kill(writer, 'SIGKILL');
+      await upload;
+      if (remote === receiver.pid) await sender.says(/request worker \d is serving again/, 60_000);
+      return remote !== receiver.pid;
+    },
+    100_000,
+  );
+  await until('no staged data is left', () => stagedOn(drives).length === 0);
 }

@@ -65,7 +65,7 @@ export async function beginUpload(node: TestNode, key: string, bodies: readonly 
 }
 
 /** An upload of a large object of which only a part is sent; resolves when its connection ends. */
-export function unfinishedPut(node: TestNode, key: string): Promise<void> {
+export function unfinishedPut(node: Pick<TestNode, 'url'>, key: string): Promise<void> {
   const { host } = new URL(node.url);
   const path = `/test1/${key}`;
   const signable = { method: 'PUT', host, path, query: {}, headers: { 'content-length': '100000000' } };
