@@ -54,7 +54,7 @@ import {
 import { listProvidersKeys } from './calls/openid.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
-import { replicationDiff, replicationFailures, replicationStatusCall } from './calls/replication.js';
+import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
 import { service } from './calls/service.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import { addTier, editTier, listTiers, recallTier, removeTier, tierStats, verifyTier } from './calls/tiers.js';
@@ -319,6 +319,13 @@ export const ADMIN_CALLS: readonly Row[] = [
     name: 'ReplicationStatus',
     needs: ['ServerInfo', 'GetBucketTarget'],
     call: replicationStatusCall,
+  },
+  {
+    method: 'POST',
+    path: 'mts/replication/verify',
+    name: 'VerifyReplication',
+    needs: ['ReplicationDiff'],
+    call: verifyReplication,
   },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },

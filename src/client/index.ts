@@ -21,6 +21,9 @@ export type * from './admin/index.js';
 /** Users, groups, policies and access keys. */
 export const loadIdentities = () => import('./identities/index.js');
 export type * from './identities/index.js';
+/** The comparison of a bucket with its replica. */
+export const loadVerify = () => import('./verify/index.js');
+export type * from './verify/index.js';
 /** Server configuration. */
 export const loadConfiguration = () => import('./configuration/index.js');
 export type * from './configuration/index.js';

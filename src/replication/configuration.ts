@@ -45,6 +45,14 @@ export class ReplicationConfiguration {
     return this.#of(bucket, await this.options.store.bucketSettings(bucket));
   }
 
+  /** The targets of enabled rules, or the one of them with this ARN. Throws if there is none. */
+  async usedTargets(bucket: string, arn: string | undefined): Promise<readonly RemoteTarget[]> {
+    const { rules, targets } = await this.read(bucket);
+    const used = targets.filter((target) => rules.some((rule) => rule.isEnabled && rule.arn === target.arn));
+    if (used.length === 0) throw noConfiguration(bucket);
+    return arn === undefined ? used : [findTarget(bucket, used, arn)];
+  }
+
   /** Returns the ARN. A target with the same address and access key keeps its ARN, and takes the new secret. */
   async addTarget(bucket: string, wanted: NewTarget): Promise<string> {
     const id = this.options.random.uuid();
@@ -186,6 +194,6 @@ export function findTarget(bucket: string, targets: readonly RemoteTarget[], arn
 export function noConfiguration(bucket: string): ReplicationError {
   return new ReplicationError(
     'ReplicationConfigurationNotFoundError',
-    `The bucket ${bucket} has no replication rules.`,
+    `The bucket ${bucket} has no enabled replication rule.`,
   );
 }

@@ -11,7 +11,7 @@ export type { ResyncRequest } from './resync.js';
 export { TRANSFER_WAIT_MS } from './senders.js';
 export { TargetClients } from './target-clients.js';
 export type * from './status.js';
-export type { RemoteTarget } from './targets.js';
+export { targetName, type RemoteTarget } from './targets.js';
 /** The transfer of one version to another server. */
 export const loadTransfer = () => import('./transfer/index.js');
 export type { Destination } from './transfer/index.js';

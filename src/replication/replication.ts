@@ -1,6 +1,7 @@
 /** Bucket replication in a node's main process. */
 import { isStorageError, withLimit } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
+import type { VerifyLine, VerifyOptions } from '../client/index.js';
 import type { Version } from '../format/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { ReplicationConfiguration } from './configuration.js';
@@ -11,7 +12,7 @@ import { replicationScanHook } from './scan-hook.js';
 import { Senders, TRANSFER_WAIT_MS, type SendersOptions } from './senders.js';
 import type { BucketCounts, ReplicationStatus } from './status.js';
 import { TargetClients } from './target-clients.js';
-import { readTargets } from './targets.js';
+import { readTargets, type RemoteTarget } from './targets.js';
 
 const STATUS_MS = 3000;
 
@@ -150,6 +151,19 @@ export class Replication {
     const { done } = await pending.next();
     await pending.return();
     return done !== true;
+  }
+
+  /** Compares the bucket with a target, version by version. Throws what listing either side throws. */
+  async *verify(
+    bucket: string,
+    target: RemoteTarget,
+    options: VerifyOptions & { readonly repair: boolean },
+  ): AsyncGenerator<VerifyLine, void> {
+    const { verifyTarget } = await import('./verify.js');
+    const queue = options.repair
+      ? (change: RecordedChange) => this.#senders.deliver({ ...change, kind: 'change' })
+      : undefined;
+    yield* verifyTarget({ ...this.options, bucket, target, s3: await this.clients.of(target), queue }, options);
   }
 
   async close(): Promise<void> {

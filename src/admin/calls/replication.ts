@@ -2,7 +2,7 @@
 import { pause } from '../../base/index.js';
 import { purgeStatus, purgeStatusOf, replicationStatus, sentTimeNs, statusOf } from '../../bucket/index.js';
 import { isPurged, nsToMs } from '../../format/index.js';
-import type { PendingVersion } from '../../replication/index.js';
+import { targetName, type PendingVersion } from '../../replication/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
@@ -61,6 +61,29 @@ export async function replicationFailures(context: AdminContext, { query }: Admi
     for (const [bucket, nodeName] of senders)
       for (const { key, versionId, failures } of await replication.failedVersions(bucket))
         yield { nodeName, bucket, object: key, versionId, retryCount: failures };
+  });
+}
+
+/** The differences from each target, then its totals or its error, and a last line that marks a complete response. */
+export async function verifyReplication({ replication }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { query } = request;
+  const bucket = requiredParameter(request, 'bucket');
+  const repair = query.get('repair') === 'true';
+  if (repair) request.demand(['SetBucketTarget']);
+  const targets = await replication.configuration.usedTargets(bucket, query.get('arn') || undefined);
+  const options = { prefix: query.get('prefix') ?? '', withBytes: query.get('bytes') === 'true', repair };
+  return jsonLines(async function* (signal) {
+    for (const target of targets) {
+      const about = { arn: target.arn, target: targetName(target) };
+      try {
+        for await (const line of replication.verify(bucket, target, { ...options, signal }))
+          yield { ...line, ...about };
+      } catch (error) {
+        if (signal.aborted || !(error instanceof Error)) throw error;
+        yield { error: error.message, ...about };
+      }
+    }
+    yield { isComplete: true };
   });
 }
 

@@ -1,0 +1,29 @@
+/** Has an mts server compare a bucket with its replication targets, whose credentials only the server knows. */
+import { jsonObjects } from '../admin/json-stream.js';
+import type { S3 } from '../s3.js';
+import type { VerifyLine, VerifyOptions } from './types.js';
+
+export interface ServerVerifyOptions extends VerifyOptions {
+  /** Undefined for all targets. */
+  readonly arn: string | undefined;
+  readonly repair: boolean;
+}
+
+/** `target` is the URL of the bucket. A target that could not be listed ends with `error` instead of totals. */
+export type TargetLine = (VerifyLine | { readonly error: string }) & { readonly arn: string; readonly target: string };
+
+/** Throws S3Error and ConnectionError, and an Error where the response ends early. */
+export async function* verifyOnServer(
+  s3: S3,
+  bucket: string,
+  { prefix, arn, withBytes, repair, signal }: ServerVerifyOptions,
+): AsyncGenerator<TargetLine, void> {
+  const query = { bucket, prefix, arn, bytes: String(withBytes), repair: String(repair) };
+  const plainPath = '/minio/admin/v3/mts/replication/verify';
+  const { body } = await s3.request({ method: 'POST', plainPath, query, signal, attempts: 1 });
+  for await (const line of jsonObjects(body)) {
+    if ('isComplete' in (line as object)) return;
+    yield line as TargetLine;
+  }
+  throw new Error('The server stopped before the comparison was complete.');
+}

@@ -1,0 +1,59 @@
+export interface ListedVersion {
+  readonly versionId: string;
+  readonly isDeleteMarker: boolean;
+  readonly size: number;
+  readonly modifiedMs: number;
+  /** The ID on the target where that assigns its own; empty if the version was never sent there. */
+  readonly targetVersionId?: string;
+  /** No rule requires the target to have it. */
+  readonly isOptional?: boolean;
+}
+
+export interface ListedKey {
+  readonly key: string;
+  readonly versions: readonly ListedVersion[];
+}
+
+/** What must be equal on both sides, by name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. */
+export type Facts = Readonly<Record<string, string>>;
+
+/** `sealed`: an SSE-C object, which shows nothing without its key. */
+export type Described = Facts | 'absent' | 'marker' | 'sealed';
+
+export interface Side {
+  /** In the order of their UTF-8 bytes. */
+  keys(): AsyncIterable<ListedKey>;
+  describe(key: string, versionId: string, withBytes: boolean): Promise<Described>;
+}
+
+export interface Difference {
+  /** `missing` and `extra` are said of the target. `unreadable`: one side could not be read. */
+  readonly difference: 'missing' | 'extra' | 'different' | 'unreadable';
+  readonly key: string;
+  readonly versionId: string;
+  readonly isDeleteMarker: boolean;
+  /** For `different`: the names of the facts. */
+  readonly fields?: readonly string[];
+  readonly reason?: string;
+  /** The version was queued for replication. */
+  readonly queued?: boolean;
+}
+
+export interface Totals {
+  /** Versions and delete markers that were compared. */
+  readonly versions: number;
+  readonly differences: number;
+  /** Only on one side, as the rules allow. */
+  readonly outsideRules: number;
+  /** SSE-C objects, of which only ID, time and size were compared. */
+  readonly sealed: number;
+}
+
+/** The last line about a target has the totals. */
+export type VerifyLine = Difference | { readonly totals: Totals };
+
+export interface VerifyOptions {
+  readonly prefix: string;
+  readonly withBytes: boolean;
+  readonly signal: AbortSignal;
+}

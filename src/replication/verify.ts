@@ -1,0 +1,120 @@
+/** Compares a bucket with one of its targets, and queues the versions that sending again can repair. */
+import type { Clock } from '../base/index.js';
+import {
+  changeTimeNs,
+  decidingRules,
+  isExistingFor,
+  isPendingFor,
+  remoteVersionOf,
+  REPLICATED_PROPERTIES,
+  statusOf,
+  tagsOf,
+  withChangeTime,
+  withStatus,
+  type BucketSettings,
+} from '../bucket/index.js';
+import {
+  loadVerify,
+  type Difference,
+  type ListedVersion,
+  type S3,
+  type Side,
+  type VerifyLine,
+  type VerifyOptions,
+} from '../client/index.js';
+import { clientSize, encryptionKind, type Kms } from '../content/index.js';
+import { decodeVersion, isHidden, isPurged, msToNs, nsToMs, type Version } from '../format/index.js';
+import { exportVersion, type RecordedChange, type Store } from '../store/index.js';
+import { keyPages, sizeOf } from './owed.js';
+import type { RemoteTarget } from './targets.js';
+import { openOutgoing } from './transfer/outgoing.js';
+
+/** A target replaces a replica with another ETag, and updates these properties in place. */
+const REPAIRABLE: readonly string[] = ['etag', ...REPLICATED_PROPERTIES];
+
+export interface VerifyContext {
+  readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open'>;
+  readonly kms: Kms | undefined;
+  readonly clock: Clock;
+  readonly s3: S3;
+  readonly target: RemoteTarget;
+  readonly bucket: string;
+  /** Queues a repair; undefined where none is wanted. */
+  readonly queue: ((change: RecordedChange) => Promise<unknown>) | undefined;
+}
+
+/** Throws what the listings throw. */
+export async function* verifyTarget(context: VerifyContext, options: VerifyOptions): AsyncGenerator<VerifyLine, void> {
+  const { store, bucket, s3, target } = context;
+  const { compareBuckets, s3Side } = await loadVerify();
+  const settings = await store.bucketSettings(bucket);
+  const lines = compareBuckets({
+    source: localSide(context, settings, options),
+    target: s3Side(s3, target.targetbucket, options),
+    withBytes: options.withBytes,
+    isMirrored: (key) => decidingRules(settings, key, undefined, ({ arn }) => arn === target.arn)[0]?.deletes === true,
+  });
+  for await (const line of lines)
+    yield 'totals' in line || context.queue === undefined ? line : { ...line, queued: await repair(context, line) };
+}
+
+function localSide(context: VerifyContext, settings: BucketSettings, { prefix, signal }: VerifyOptions): Side {
+  const { store, kms, bucket, target } = context;
+  const listed = (key: string, version: Version): ListedVersion => ({
+    versionId: version.versionId,
+    isDeleteMarker: version.kind === 'delete-marker',
+    size: version.kind === 'object' ? clientSize(version) : 0,
+    modifiedMs: nsToMs(version.modTimeNs),
+    isOptional: statusOf(version, target.arn) === undefined && !isExistingFor(settings, key, version, target.arn),
+    ...(target.plainS3 === true && { targetVersionId: remoteVersionOf(version, target.arn) ?? '' }),
+  });
+  return {
+    async *keys() {
+      for await (const page of keyPages(store, bucket, { prefix, signal }))
+        for (const { key, versions } of page)
+          yield {
+            key,
+            versions: versions.filter((one) => !isHidden(one)).map((one) => listed(key, decodeVersion(one))),
+          };
+    },
+    async describe(key, versionId, withBytes) {
+      const entry = (await store.records.ofKey(bucket, key)).find(({ header }) => header.versionId === versionId);
+      if (entry === undefined || isHidden(entry)) return 'absent';
+      const version = decodeVersion(entry);
+      if (version.kind !== 'object') return 'marker';
+      if (encryptionKind(version.metaSys) === 'SSE-C') return 'sealed';
+      const { digestOf, factsOf } = await loadVerify();
+      const object = await openOutgoing(
+        exportVersion(store, bucket, { ...version, key, isLatest: false }, signal),
+        kms,
+      );
+      const facts = factsOf(object.etag, version.metaUser, new URLSearchParams(tagsOf(version)));
+      return withBytes ? { ...facts, bytes: await digestOf(object.read({ start: 0, length: object.length })) } : facts;
+    },
+  };
+}
+
+/** Nothing is ever deleted on the target. Returns false for a difference that sending cannot repair. */
+async function repair(
+  context: VerifyContext,
+  { difference, key, versionId, fields = [] }: Difference,
+): Promise<boolean> {
+  const { store, clock, bucket, target, queue } = context;
+  const { arn } = target;
+  const isReplaced = target.plainS3 !== true && fields.includes('size');
+  if (difference !== 'missing' && !isReplaced && !fields.some((name) => REPAIRABLE.includes(name))) return false;
+  let targets: RecordedChange['targets'] = [];
+  await store.records.update(bucket, key, versionId, (current) => {
+    if (current === undefined || isPurged(current.metaSys)) return undefined;
+    const nowNs = msToNs(clock.now());
+    // The target keeps the later change, so this server's value gets a new time.
+    let { metaSys } = current;
+    for (const property of REPLICATED_PROPERTIES)
+      if (fields.includes(property) && changeTimeNs(current, property) < nowNs)
+        metaSys = withChangeTime(metaSys, property, nowNs);
+    targets = [isPendingFor(current, arn) ? { arn, count: 0, bytes: 0 } : { arn, count: 1, bytes: sizeOf(current) }];
+    return withStatus({ ...current, metaSys }, arn, 'PENDING');
+  });
+  if (targets.length > 0) await queue?.({ bucket, key, targets });
+  return targets.length > 0;
+}

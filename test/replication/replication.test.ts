@@ -1,0 +1,305 @@
+/** Bucket replication between two servers in this process. Each test has its own bucket and its own link to the target. */
+import { execFile } from 'node:child_process';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { legalHoldDocument } from '../../src/bucket/index.js';
+import { startServer, type RunningServer } from '../../src/server/index.js';
+import { MTS } from '../e2e/server-process.js';
+import { Link, Site, WAIT, type Fate } from './site.js';
+
+const TARGET_SECRET = 'secret-of-the-target';
+const logged: string[] = [];
+let servers: RunningServer[];
+let a: Site;
+let b: Site;
+let link: Link;
+let bucket: string;
+let bucketCount = 0;
+
+beforeAll(async () => {
+  const keep = (message: string, fields?: object): void => void logged.push(message + JSON.stringify(fields));
+  const log = { info: keep, warn: keep, error: keep };
+  servers = await Promise.all([
+    startServer({ drives: 4, log }),
+    startServer({ accessKey: 'target', secretKey: TARGET_SECRET }),
+  ]);
+  [a, b] = servers.map((server) => new Site(server)) as [Site, Site];
+});
+
+afterAll(async () => {
+  for (const site of [a, b]) site.close();
+  await Promise.all(servers.map((server) => server.close()));
+});
+
+beforeEach(async () => {
+  const own = (bucket = `papers-${++bucketCount}`);
+  const opened = (link = await Link.to(b.address));
+  await Promise.all([a.makeBucket(bucket), b.makeBucket(bucket)]);
+  onTestFinished(async () => {
+    for (const site of [a, b]) await site.call({ method: 'DELETE', bucket: own, query: { replication: '' } });
+    await opened[Symbol.asyncDispose]();
+  });
+});
+
+async function converged(): Promise<void> {
+  await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+  await vi.waitFor(async () => expect(await b.contents(bucket)).toEqual(await a.contents(bucket)), WAIT);
+}
+
+const status = async () => (await a.targets(bucket))[0];
+
+function mts(...words: string[]): Promise<{ code: number; lines: Record<string, unknown>[] }> {
+  const urlOf = ({ address }: Site): string =>
+    address.url.replace('//', `//${address.accessKey}:${address.secretKey}@`);
+  const env = { ...process.env, MC_HOST_a: urlOf(a), MC_HOST_b: urlOf(b) };
+  return new Promise((resolve) =>
+    execFile(process.execPath, [MTS, ...words, '--json'], { env }, (error, stdout) => {
+      const lines = stdout.split('\n').filter(Boolean);
+      resolve({
+        code: Number(error?.code ?? 0),
+        lines: lines.map((line) => JSON.parse(line) as Record<string, unknown>),
+      });
+    }),
+  );
+}
+
+describe('a rule', () => {
+  it('is refused for a target that cannot take the replicas', async () => {
+    await b.s3.createBucket('unversioned');
+    await a.makeBucket('locked', true);
+    const refusals = [
+      [bucket, { ...b.address, secretKey: 'a-wrong-secret' }, {}, 'XMinioAdminReplicationRemoteConnectionError'],
+      [bucket, b.address, { targetbucket: 'unversioned' }, 'RemoteTargetNotVersionedError'],
+      [bucket, b.address, { targetbucket: 'absent' }, 'RemoteDestinationNotFoundError'],
+      [bucket, a.address, {}, 'XMinioAdminRemoteIdenticalToSource'],
+      ['locked', b.address, { targetbucket: bucket }, 'ReplicationDestinationMissingLockError'],
+    ] as const;
+    for (const [source, to, more, code] of refusals)
+      await expect(a.addTarget(source, to, more)).rejects.toMatchObject({ code });
+    await expect(a.setRules(bucket, { arn: 'arn:minio:replication::unknown:papers' })).rejects.toMatchObject({
+      code: 'XMinioAdminRemoteTargetNotFoundError',
+    });
+    expect(await a.admin('GET', 'list-remote-targets', { bucket })).toBe('[]');
+  });
+
+  it('sends existing and new versions, later changes and deletions', async () => {
+    const old = await a.put(bucket, 'note', 'old', { 'x-amz-meta-by': 'Zoë', 'x-amz-tagging': 'state=new' });
+    await a.put(bucket, 'hidden');
+    const marker = await a.mark(bucket, 'hidden');
+    await a.replicate(bucket, link.address);
+    const newest = await a.put(bucket, 'note', Buffer.alloc(1_200_000, 'new'));
+    for (const key of ['odd +%&?#/ключ', 'folder/']) await a.put(bucket, key, '');
+    await converged();
+    expect([await a.statusOf(bucket, 'note'), await b.statusOf(bucket, 'note')]).toEqual(['COMPLETED', 'REPLICA']);
+
+    await a.tag(bucket, 'note', old, { state: 'read' });
+    await a.s3.delete(bucket, 'note', { versionId: newest });
+    await a.s3.delete(bucket, 'hidden', { versionId: marker });
+    await a.s3.delete(bucket, 'folder/');
+    await a.mark(bucket, 'odd +%&?#/ключ');
+    await converged();
+    expect(await b.keys(bucket)).toEqual(['hidden', 'note']);
+    await a.call({ method: 'GET', bucket, query: { 'replication-check': '' } });
+  });
+
+  it('sends to each target what its rule with the highest priority selects', async () => {
+    await b.makeBucket(`${bucket}-tagged`);
+    const arn = await a.addTarget(bucket, link.address);
+    const tagged = await a.addTarget(bucket, link.address, { targetbucket: `${bucket}-tagged` });
+    await a.setRules(
+      bucket,
+      { arn, prefix: 'out/' },
+      { arn, prefix: 'out/kept', priority: 2, deletes: false, deleteMarkers: false },
+      { arn: tagged, priority: 3, tags: [['send', 'yes']], deleteMarkers: false },
+    );
+    const [inside, kept] = [await a.put(bucket, 'in'), await a.put(bucket, 'out/kept')];
+    await a.put(bucket, 'out/gone');
+    await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+    expect(await a.statusOf(bucket, 'in')).toBeUndefined();
+    await a.tag(bucket, 'in', inside, { send: 'yes' });
+    await a.mark(bucket, 'out/gone');
+    await a.s3.delete(bucket, 'out/kept', { versionId: kept });
+    await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+    expect([await b.keys(bucket), await b.keys(`${bucket}-tagged`)]).toEqual([['out/kept'], ['in']]);
+  });
+
+  it('sends retention and legal hold', async () => {
+    const name = `${bucket}-locked`;
+    await Promise.all([a.makeBucket(name, true), b.makeBucket(name, true)]);
+    await a.replicate(name, b.address, { replicationSync: true });
+    const lock = {
+      'x-amz-object-lock-mode': 'GOVERNANCE',
+      'x-amz-object-lock-retain-until-date': '2199-01-01T00:00:00Z',
+    };
+    const versionId = await a.put(name, 'deed', 'signed', lock);
+    await a.putDocument(name, 'deed', { 'legal-hold': '', versionId }, legalHoldDocument('ON'));
+    // Synchronous mode: the replica is there when the request is answered.
+    expect(await b.contents(name)).toEqual(await a.contents(name));
+    expect((await b.s3.head(name, 'deed')).headers).toMatchObject({ 'x-amz-object-lock-legal-hold': 'ON' });
+  });
+});
+
+describe('the backlog', () => {
+  it('is reported during an outage, hides nothing from clients, and drains afterwards', async () => {
+    await a.replicate(bucket, link.address, { replicationSync: true });
+    await a.put(bucket, 'note', 'old');
+    const newest = await a.put(bucket, 'note', 'new');
+    link.isDown = true;
+    await a.s3.delete(bucket, 'note', { versionId: newest });
+    await a.put(bucket, 'later', '12345');
+    await a.mark(bucket, 'later');
+    expect(await text((await a.s3.get(bucket, 'note')).body)).toBe('old');
+    await expect.poll(status, WAIT).toMatchObject({
+      online: false,
+      backlog: { count: 3, bytes: 5, oldestAgeSeconds: expect.any(Number) as number },
+      lastError: { message: expect.stringContaining('unreachable') as string },
+    });
+    const diff = await a.admin('POST', 'replication/diff', { bucket });
+    expect(diff.trim().split('\n')).toHaveLength(3);
+    const shown = [
+      await a.admin('GET', 'list-remote-targets', { bucket }),
+      await a.call({ method: 'GET', bucket, query: { 'replication-metrics': '2' } }),
+      ...logged,
+    ];
+    expect(shown.join()).not.toContain(TARGET_SECRET);
+    link.isDown = false;
+    await converged();
+  });
+
+  it('passes an object that the target rejects, and sends it once it is accepted', async () => {
+    await a.replicate(bucket, link.address);
+    link.fate = ({ method, url = '' }) => (method === 'PUT' && url.includes('/bad') ? 403 : 'pass');
+    for (const key of ['bad', 'good']) await a.put(bucket, key);
+    await expect.poll(() => a.statusOf(bucket, 'bad'), WAIT).toBe('FAILED');
+    await expect
+      .poll(status, WAIT)
+      .toMatchObject({ backlog: { count: 1 }, failing: { count: 1 }, lastError: { key: 'bad' } });
+    expect(await b.keys(bucket)).toEqual(['good']);
+    link.isDown = false;
+    await converged();
+  });
+
+  it('holds no lock while a transfer stalls, and keeps the order of the key', async () => {
+    await a.replicate(bucket, link.address);
+    let release = (): void => undefined;
+    const stall = new Promise<void>((resolve) => (release = resolve));
+    let isStalled = false;
+    link.fate = ({ method }) => (method === 'PUT' && (isStalled = true) ? stall : 'pass');
+    const first = await a.put(bucket, 'note', 'first');
+    await expect.poll(() => isStalled, WAIT).toBe(true);
+    await a.tag(bucket, 'note', first, { changed: 'meanwhile' });
+    const later = [await a.put(bucket, 'note', 'second'), await a.put(bucket, 'note', 'third')];
+    release();
+    await converged();
+    const ids = link.writes.filter((line) => line.includes('/note')).map((line) => line.split('versionId=')[1]);
+    expect([...new Set(ids)]).toEqual([first, ...later]);
+  });
+
+  it('keeps a bucket from being removed until its deletions are sent or its rules are removed', async () => {
+    const name = `${bucket}-removed`;
+    await a.makeBucket(name);
+    await a.replicate(name, link.address, { targetbucket: bucket });
+    link.isDown = true;
+    await a.s3.delete(name, 'note', { versionId: await a.put(name, 'note') });
+    await expect(a.s3.deleteBucket(name)).rejects.toMatchObject({ code: 'BucketNotEmpty' });
+    await a.call({ method: 'DELETE', bucket: name, query: { replication: '' } });
+    await a.s3.deleteBucket(name);
+  });
+});
+
+it('a read of what only the target has is passed to it, unless that is disabled', async () => {
+  const arn = await a.replicate(bucket, link.address);
+  await b.put(bucket, 'remote', '0123456789', { 'x-amz-meta-by': 'b' });
+  const { body, headers } = await a.s3.get(bucket, 'remote', { range: { first: 2, last: 4 } });
+  expect([await text(body), headers['x-amz-meta-by']]).toEqual(['234', 'b']);
+  await expect(a.s3.head(bucket, 'nowhere')).rejects.toMatchObject({ status: 404 });
+  await a.addTarget(bucket, link.address, { arn, disableProxy: true }, { update: 'true', proxy: 'true' });
+  await expect(a.s3.head(bucket, 'remote')).rejects.toMatchObject({ status: 404 });
+});
+
+it('a resync fills a target that lost its bucket, within the bandwidth limit', async () => {
+  const arn = await a.replicate(bucket, link.address, { bandwidthlimit: 5_000_000 });
+  await a.put(bucket, 'note', Buffer.alloc(100_000, 'old'));
+  await a.put(bucket, 'note');
+  await a.mark(bucket, 'note');
+  await converged();
+  await b.s3.deleteBucket(bucket, { force: true });
+  await b.makeBucket(bucket);
+  await a.call({ method: 'PUT', bucket, query: { 'replication-reset': '', arn, 'reset-id': 'again' } });
+  const resyncStatus = async (): Promise<unknown> =>
+    JSON.parse(await a.call({ method: 'GET', bucket, query: { 'replication-reset-status': '' } }));
+  await expect
+    .poll(resyncStatus, WAIT)
+    .toMatchObject({ target: [{ arn, resetid: 'again', resyncStatus: 'Completed', replicationCount: 3 }] });
+  expect(await b.contents(bucket)).toEqual(await a.contents(bucket));
+});
+
+it('a plain S3 service gets each version once, in order, with its changes', async () => {
+  const plain = (url = ''): Fate => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
+  const extensions: string[] = [];
+  link.fate = ({ url }) => plain(url);
+  await a.replicate(bucket, link.address);
+  let hasLostOne = false;
+  link.fate = ({ url, method, headers }) => {
+    extensions.push(...Object.keys(headers).filter((name) => /minio|replication/.test(name)));
+    return method === 'PUT' && !hasLostOne && (hasLostOne = true) ? 'lose-response' : plain(url);
+  };
+  const ids = [
+    await a.put(bucket, 'note', 'one'),
+    await a.put(bucket, 'note', 'two'),
+    await a.put(bucket, 'note', 'three'),
+  ];
+  await a.mark(bucket, 'note');
+  await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+  await a.tag(bucket, 'note', ids[0]!, { state: 'read' });
+  await a.s3.delete(bucket, 'note', { versionId: ids[1] });
+  await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+  const withoutIds = async (site: Site) =>
+    (await site.contents(bucket)).map((one) => ({ ...one, versionId: '', modifiedAt: 0 }));
+  expect(await withoutIds(b)).toEqual(await withoutIds(a));
+  expect(extensions).toEqual([]);
+  expect(await a.admin('POST', 'mts/replication/verify', { bucket, bytes: 'true' })).toContain(
+    '"versions":3,"differences":0',
+  );
+});
+
+it('replicate verify reports each difference, and queues repairs', async () => {
+  await a.replicate(bucket, link.address);
+  const [lost, retagged, rotten] = [
+    await a.put(bucket, 'lost'),
+    await a.put(bucket, 'retagged'),
+    await a.put(bucket, 'rotten'),
+  ];
+  await converged();
+  await b.s3.delete(bucket, 'lost', { versionId: lost });
+  await b.tag(bucket, 'retagged', retagged, { by: 'b' });
+  const extra = await b.put(bucket, 'extra');
+  const { etag, modifiedAt } = (await b.s3.listVersions(bucket, { prefix: 'rotten' })).entries[0]!;
+  await b.s3.delete(bucket, 'rotten', { versionId: rotten });
+  const headers = { 'x-minio-source-etag': etag, 'x-minio-source-mtime': modifiedAt.toISOString() };
+  await b.s3.put(bucket, 'rotten', Buffer.from('ROTTEN'), { versionId: rotten, headers });
+
+  const differences = [
+    { key: 'extra', difference: 'extra' },
+    { key: 'lost', difference: 'missing' },
+    { key: 'retagged', difference: 'different', fields: ['tags'] },
+  ];
+  expect(await mts('replicate', 'verify', `a/${bucket}`, `b/${bucket}`)).toMatchObject({
+    code: 1,
+    lines: [...differences, { totals: { versions: 4, differences: 3 } }],
+  });
+  expect(await mts('replicate', 'verify', '--bytes', '--repair', `a/${bucket}`)).toMatchObject({
+    code: 1,
+    lines: [
+      ...differences.map((one) => ({ ...one, queued: one.key !== 'extra' })),
+      { key: 'rotten', fields: ['bytes'], queued: false },
+      { totals: { differences: 4 } },
+    ],
+  });
+  await b.s3.delete(bucket, 'extra', { versionId: extra });
+  await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+  expect(await mts('replicate', 'verify', `a/${bucket}`)).toMatchObject({
+    code: 0,
+    lines: [{ totals: { versions: 3 } }],
+  });
+});
