@@ -37,6 +37,7 @@ export const ADMIN_ERRORS = {
   XMinioAdminTierBucketNotFound: { status: 400, message: 'The bucket of the tier does not exist.' },
   XMinioAdminTierBackendInUse: { status: 409, message: 'The prefix of the new tier already contains objects.' },
   XMinioAdminTierBackendNotEmpty: { status: 400, message: 'The tier still contains objects.' },
+  XMinioNoSuchMetrics: { status: 404, message: 'No metrics exist at this path; /minio/metrics/v3?list lists them.' },
   XMinioAdminNoSuchAccessKey: { status: 404, message: 'The specified access key does not exist.' },
   XMinioAdminNoSuchQuarantineItem: { status: 404, message: 'No quarantine entry with this ID exists.' },
   XMinioAdminNoSuchJob: { status: 404, message: 'No job with this ID exists.' },

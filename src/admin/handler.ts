@@ -1,5 +1,5 @@
 /**
- * The admin door: everything below `/minio/admin/`, `/minio/kms/` and `/minio/v2/metrics/`. A request's life: route, signature, call,
+ * The admin door: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. A request's life: route, signature, call,
  * answer; failures are JSON here.
  */
 import { promisify } from 'node:util';
@@ -12,7 +12,6 @@ import { createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s
 import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
 import { AdminError, describeError } from './errors.js';
 import { checkMetricsToken } from './prometheus/token.js';
-import { METRIC_KINDS, metricsText } from './prometheus/metrics.js';
 import { ADMIN_CALLS, KMS_CALLS, routeCall } from './routes.js';
 
 export interface AdminHandlerOptions {
@@ -31,7 +30,8 @@ const VERSIONS = [
   { start: `${ADMIN}v3/`, rows: ADMIN_CALLS, family: 'admin' },
   { start: `${KMS}v1/`, rows: KMS_CALLS, family: 'kms' },
 ] as const;
-const METRICS = '/minio/v2/metrics/';
+const METRICS_V2 = '/minio/v2/metrics/';
+const METRICS_V3 = '/minio/metrics/v3';
 /** Smaller answers gain nothing from being compressed. */
 const GZIP_SIZE_MIN = 1024;
 /** What a slow listener may have waiting before it loses events. */
@@ -41,7 +41,7 @@ const LINGER_MS = 1000;
 
 /** True where a path belongs to this door. */
 export function isAdminPath(url: string): boolean {
-  return [ADMIN, KMS, METRICS].some((start) => url.startsWith(start));
+  return [ADMIN, KMS, METRICS_V2, METRICS_V3].some((start) => url.startsWith(start));
 }
 
 /** `isUnsealed`: bodies with secrets go as they are, both ways, for one who has no key of his own to seal them with. */
@@ -72,6 +72,8 @@ class AdminDoor {
     const { room } = this.#options;
     message.on('error', ignore);
     response.on('error', ignore);
+    // Once a header is set, the response also remembers those given to writeHead, which the audit record reads.
+    response.setHeader('Server', this.#options.serverName);
     const startedMs = room.clock.monotonicMs();
     let name = 'Unknown';
     let failure: unknown;
@@ -115,7 +117,7 @@ class AdminDoor {
       status: response.statusCode,
       answerHeaders: {},
       receivedBytes: Number(message.headers['content-length'] ?? 0),
-      sentBytes: 0,
+      sentBytes: Number(response.getHeader('content-length') ?? 0),
       startedMs,
       durationMs,
       firstByteMs: undefined,
@@ -132,8 +134,8 @@ class AdminDoor {
     const target = parseTarget(message.url ?? '/');
     const path = decodeComponent(target.rawPath, false);
     const method = message.method ?? '';
-    if (path.startsWith(METRICS))
-      return { name: 'Prometheus', run: () => this.#metrics(message, path.slice(METRICS.length)) };
+    if (path.startsWith(METRICS_V2) || path.startsWith(METRICS_V3))
+      return { name: 'Prometheus', run: () => this.#metrics(message, path, target.query.has('list')) };
     const version = VERSIONS.find(({ start }) => path.startsWith(start));
     const route = version && routeCall(version.rows, method, path.slice(version.start.length));
     if (version === undefined || route === undefined) throw unknownCall(path.replace(/^\/minio\/(?:admin|kms)\//, ''));
@@ -173,16 +175,19 @@ class AdminDoor {
     };
   }
 
-  async #metrics(message: IncomingMessage, name: string): Promise<AdminResponse> {
+  async #metrics(message: IncomingMessage, path: string, isList: boolean): Promise<AdminResponse> {
     const { room, arePublicMetrics } = this.#options;
-    const kind = METRIC_KINDS.find((candidate) => candidate === name);
-    if (kind === undefined) throw unknownCall(name);
     if (message.method !== 'GET') throw new S3Error('MethodNotAllowed');
     if (!arePublicMetrics) await checkMetricsToken(message, room.authority, room.clock);
-    return {
-      bytes: Buffer.from(await metricsText(room, kind)),
-      contentType: 'text/plain; version=0.0.4; charset=utf-8',
-    };
+    const { metricsV2, metricsV3 } = await import('./prometheus/metrics.js');
+    if (path.startsWith(METRICS_V3)) {
+      const format = message.headers['content-type'] === 'application/json' ? 'json' : 'table';
+      return metricsV3(room, path.slice(METRICS_V3.length), isList ? format : undefined);
+    }
+    const name = path.slice(METRICS_V2.length);
+    const metrics = metricsV2(room, name);
+    if (metrics === undefined) throw unknownCall(name);
+    return metrics;
   }
 
   async #send(message: IncomingMessage, response: ServerResponse, answer: AdminResponse): Promise<void> {

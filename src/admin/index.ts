@@ -10,11 +10,13 @@ export { RecentLog } from './recent-log.js';
 export { driveReport, localReport, type LocalNodeInfo } from './local-report.js';
 export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
+export { ResourceMeter } from './resource-meter.js';
 export { processReport } from './process-report.js';
 export {
   offlineNode,
   soleNode,
   type DriveReport,
+  type IdentitySync,
   type NodeReport,
   type Nodes,
   type ServiceAction,

@@ -1,6 +1,6 @@
 /** This node's report: its drives asked now, its counters as they stand. */
 import { sanitize, withLimit, type Clock } from '../base/index.js';
-import { NO_COUNTS, type Kms, type KmsCounts } from '../content/index.js';
+import type { Kms, KmsCounts } from '../content/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { DriveInfo } from '../drive/index.js';
 import type { EventTargets, LogTargets } from '../events/index.js';
@@ -8,6 +8,7 @@ import { sumTraffic, type Traffic } from '../s3/index.js';
 import type { DriveProblem, Healing } from '../store/index.js';
 import type { DriveReport, DriveSpace, WireDriveState, NodeReport, WorkerReport } from './node-report.js';
 import { processReport, sumProcesses } from './process-report.js';
+import type { ResourceMeter } from './resource-meter.js';
 
 export interface LocalNodeInfo {
   /** `host:port`. */
@@ -25,7 +26,11 @@ export interface LocalNodeInfo {
   /** Of the request workers, where this process has any. */
   readonly workers: () => Promise<readonly WorkerReport[]>;
   readonly healing: Healing;
-  readonly peerTraffic?: () => NodeReport['peerTraffic'];
+  readonly resources: ResourceMeter;
+  /** Requests that wait in this process while the service is frozen. */
+  readonly waiting: () => number;
+  /** The rest of the report. */
+  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'connections'>;
 }
 
 /** A drive that does not say within this time how it is is told without its space. */
@@ -45,7 +50,11 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
   const hasJournal = journal !== undefined && journal !== 'late';
   const ids = new Set(drives.map(({ id }) => id));
   const troubles = new Map(healing.troubles().map((trouble) => [trouble.driveId, trouble]));
+  const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
+  const deviceIds = drives.flatMap(({ space }) => space?.deviceId ?? []);
+  const resources = await facts.resources.report(process, deviceIds);
   return {
+    ...facts.more(),
     endpoint,
     state: 'online',
     reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
@@ -56,17 +65,18 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     roundTripMs: 0,
     drives: drives.map((drive) => withTrouble(drive, troubles.get(drive.id))),
     environment: shownEnvironment(facts.environment),
-    kms: sumKms([facts.kms?.counts ?? NO_COUNTS, ...workers.map(({ kms }) => kms)]),
+    ...(facts.kms && { kms: sumKms([facts.kms.counts, ...workers.map(({ kms }) => kms)]) }),
     eventTargets: Object.fromEntries(facts.eventTargets.states()),
     recordTargets: Object.fromEntries(facts.recordTargets.states()),
-    traffic: sumTraffic([facts.traffic.report(), ...workers.map(({ traffic }) => traffic)]),
-    process: sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]),
+    traffic: sumTraffic([facts.traffic.report(facts.waiting()), ...workers.map(({ traffic }) => traffic)]),
+    process: processes,
+    resources,
     heals: healing.driveHeals().filter(({ driveId }) => ids.has(driveId)),
     background: healing.background(),
     scanner: healing.scanner(),
     journal: hasJournal ? journal : [],
     unreadable: healing.unreadable.list(),
-    peerTraffic: facts.peerTraffic?.() ?? { receivedBytes: 0, sentBytes: 0 },
+    peerTraffic: processes.internode,
   };
 }
 

@@ -6,6 +6,7 @@ import type { DriveCondition } from '../cluster/index.js';
 import type { KmsCounts } from '../content/index.js';
 import type { DriveCalls } from '../drive/index.js';
 import type { DeliveryState } from '../events/index.js';
+import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../net/index.js';
 import type { TrafficReport } from '../s3/index.js';
 import type {
   BackgroundHealStatus,
@@ -16,6 +17,8 @@ import type {
   ScannerStatus,
   UnreadableObject,
 } from '../store/index.js';
+import type { MachineInfo } from './proc.js';
+import type { ResourceReport } from './resource-meter.js';
 
 export interface DriveSpace {
   readonly totalBytes: number;
@@ -58,35 +61,25 @@ export interface DriveReport {
 }
 
 /** The node's process and machine, as far as its system tells. */
-export interface ProcessReport {
+export interface ProcessReport extends MachineInfo {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
+  readonly virtualBytes: number | undefined;
+  readonly virtualBytesMax: number | undefined;
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
-  readonly openFiles: number;
-  readonly openFilesMax: number;
+  readonly openFiles: number | undefined;
+  readonly openFilesMax: number | undefined;
   /** By read and write calls of any kind, of files and sockets. */
-  readonly readBytes: number;
-  readonly writtenBytes: number;
+  readonly readBytes: number | undefined;
+  readonly writtenBytes: number | undefined;
   /** From and to block devices. */
-  readonly deviceReadBytes: number;
-  readonly deviceWrittenBytes: number;
-  readonly readCalls: number;
-  readonly writeCalls: number;
-  readonly threads: number;
-  readonly cpuCount: number;
-  /** Load averages of 1, 5 and 15 minutes. */
-  readonly load: readonly [number, number, number];
-  readonly memoryTotalBytes: number;
-  readonly memoryFreeBytes: number;
-  readonly memoryAvailableBytes: number;
-  readonly networks: readonly {
-    readonly name: string;
-    readonly receivedBytes: number;
-    readonly sentBytes: number;
-    readonly receiveErrors: number;
-    readonly sendErrors: number;
-  }[];
+  readonly deviceReadBytes: number | undefined;
+  readonly deviceWrittenBytes: number | undefined;
+  readonly readCalls: number | undefined;
+  readonly writeCalls: number | undefined;
+  readonly threads: number | undefined;
+  readonly internode: InternodeTraffic;
 }
 
 /** What a request worker adds to its node's report. */
@@ -95,6 +88,13 @@ export interface WorkerReport {
   /** undefined for one that has ended. */
   readonly process: ProcessReport | undefined;
   readonly kms: KmsCounts;
+}
+
+/** Loads of all IAM data from the drives. */
+export interface IdentitySync {
+  readonly successes: number;
+  readonly failures: number;
+  readonly last: { readonly endedMs: number; readonly durationMs: number } | undefined;
 }
 
 export interface NodeReport {
@@ -115,8 +115,14 @@ export interface NodeReport {
   readonly drives: readonly DriveReport[];
   /** MINIO_* variables, secrets hidden. */
   readonly environment: Readonly<Record<string, string>>;
-  /** undefined where the node did not answer. */
+  /** Absent without a KMS. */
   readonly kms?: KmsCounts;
+  readonly resources?: ResourceReport;
+  readonly identitySync?: IdentitySync;
+  /** Distributed locks that it has granted. Absent on a single node, like `connections`. */
+  readonly locks?: { readonly read: number; readonly write: number };
+  /** Whether it is connected to each of the other nodes. */
+  readonly connections?: Readonly<Record<string, boolean>>;
   /** Targets of events, by name: `primary:webhook`. */
   readonly eventTargets?: Readonly<Record<string, DeliveryState>>;
   /** Who is given a record of each request, or the log: `main:audit_webhook`. */
@@ -129,8 +135,7 @@ export interface NodeReport {
   readonly journal: readonly JournalStatus[];
   /** Absent where the node did not answer. */
   readonly unreadable?: readonly UnreadableObject[];
-  /** Bytes exchanged with other nodes. */
-  readonly peerTraffic: { readonly receivedBytes: number; readonly sentBytes: number };
+  readonly peerTraffic: InternodeTraffic;
 }
 
 export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';
@@ -152,6 +157,7 @@ export interface Nodes {
   readonly self: string;
   /** False where this server is alone: it then calls itself what the client calls it. */
   readonly isDistributed: boolean;
+  ownReport(): Promise<NodeReport>;
   reports(): Promise<readonly NodeReport[]>;
   /** Tells the other nodes what this one is about to do; `error` where one could not be told. */
   announce(action: ServiceAction): Promise<readonly { readonly host: string; readonly error?: string }[]>;
@@ -185,7 +191,7 @@ export function offlineNode(
     background: undefined,
     scanner: undefined,
     journal: [],
-    peerTraffic: { receivedBytes: 0, sentBytes: 0 },
+    peerTraffic: NO_INTERNODE_TRAFFIC,
   };
 }
 
@@ -194,6 +200,7 @@ export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes
   return {
     self,
     isDistributed: false,
+    ownReport: report,
     reports: async () => [await report()],
     announce: () => Promise.resolve([]),
     follow: () => {},

@@ -126,6 +126,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
   return {
     self,
     isDistributed: true,
+    ownReport: report,
     reports: async () => Promise.all([report(), ...peers.map(ask)]),
     announce: (action) =>
       Promise.all(

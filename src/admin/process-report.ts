@@ -1,7 +1,9 @@
-/** What Linux tells of this process and its machine; zeros where there is no /proc. */
-import { readdir, readFile } from 'node:fs/promises';
+/** Measures this process and its machine. Quantities that need /proc are undefined without it. */
+import { readdir } from 'node:fs/promises';
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
+import { internodeTraffic } from '../net/index.js';
 import type { ProcessReport } from './node-report.js';
+import { procField, readProc } from './proc.js';
 
 export async function processReport(): Promise<ProcessReport> {
   const [io, limits, status, memory, networks, openFiles] = await Promise.all([
@@ -12,7 +14,7 @@ export async function processReport(): Promise<ProcessReport> {
     readProc('net/dev'),
     readdir('/proc/self/fd').then(
       (names) => names.length,
-      () => 0,
+      () => undefined,
     ),
   ]);
   const { user, system } = process.cpuUsage();
@@ -24,19 +26,22 @@ export async function processReport(): Promise<ProcessReport> {
     heapUsedBytes: heapUsed,
     heapTotalBytes: heapTotal,
     openFiles,
-    openFilesMax: Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0),
-    readBytes: field(io, 'rchar'),
-    writtenBytes: field(io, 'wchar'),
-    deviceReadBytes: field(io, 'read_bytes'),
-    deviceWrittenBytes: field(io, 'write_bytes'),
-    readCalls: field(io, 'syscr'),
-    writeCalls: field(io, 'syscw'),
-    threads: field(status, 'Threads'),
+    openFilesMax: limit(limits, 'open files'),
+    virtualBytes: procField(status, 'VmSize'),
+    virtualBytesMax: limit(limits, 'address space'),
+    readBytes: procField(io, 'rchar'),
+    writtenBytes: procField(io, 'wchar'),
+    deviceReadBytes: procField(io, 'read_bytes'),
+    deviceWrittenBytes: procField(io, 'write_bytes'),
+    readCalls: procField(io, 'syscr'),
+    writeCalls: procField(io, 'syscw'),
+    threads: procField(status, 'Threads'),
     cpuCount: cpus().length,
     load: [load1, load5, load15],
     memoryTotalBytes: totalmem(),
     memoryFreeBytes: freemem(),
-    memoryAvailableBytes: field(memory, 'MemAvailable') * 1024 || freemem(),
+    memoryAvailableBytes: procField(memory, 'MemAvailable') ?? freemem(),
+    internode: internodeTraffic(),
     networks: parseNetworks(networks),
   };
 }
@@ -44,13 +49,18 @@ export async function processReport(): Promise<ProcessReport> {
 /** A node's processes as one; what they say of their machine is the first one's. */
 export function sumProcesses([first, ...others]: readonly [ProcessReport, ...ProcessReport[]]): ProcessReport {
   const sum = { ...first };
-  for (const other of others) for (const field of OF_PROCESS) sum[field] += other[field];
-  return sum;
+  const internode = { ...first.internode };
+  for (const other of others) {
+    for (const name of OF_PROCESS) if (sum[name] !== undefined) sum[name] += other[name] ?? 0;
+    for (const name of Object.keys(internode) as (keyof typeof internode)[]) internode[name] += other.internode[name];
+  }
+  return { ...sum, internode };
 }
 
 const OF_PROCESS = [
   'cpuSeconds',
   'residentBytes',
+  'virtualBytes',
   'heapUsedBytes',
   'heapTotalBytes',
   'openFiles',
@@ -63,13 +73,11 @@ const OF_PROCESS = [
   'threads',
 ] as const satisfies readonly (keyof ProcessReport)[];
 
-async function readProc(name: string): Promise<string> {
-  return readFile(`/proc/${name}`, 'utf8').catch(() => '');
-}
-
-/** The number behind `name:`. */
-function field(text: string, name: string): number {
-  return Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0);
+/** The soft limit; Infinity if there is none. */
+function limit(limits: string, name: string): number | undefined {
+  const value = new RegExp(`^Max ${name}\\s+(\\S+)`, 'm').exec(limits)?.[1];
+  if (value === undefined) return undefined;
+  return value === 'unlimited' ? Infinity : Number(value);
 }
 
 function parseNetworks(text: string): ProcessReport['networks'] {

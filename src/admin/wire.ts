@@ -2,6 +2,7 @@
 import type { DriveCalls } from '../drive/index.js';
 import type { DriveHealStatus } from '../store/index.js';
 import type { DriveReport } from './node-report.js';
+import { deviceNumbers } from './resource-meter.js';
 
 /** Go's zero time; clients subtract it from now without harm. */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
@@ -28,9 +29,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     ...(space?.isRootDevice === true && drive.state !== 'ok' && { rootDisk: true }),
     ...(drive.isHealing && { healing: true }),
     ...(space !== undefined && {
-      // As Linux packs a device number.
-      major: Math.floor(space.deviceId / 256) % 4096,
-      minor: (space.deviceId % 256) + Math.floor(space.deviceId / 2 ** 20) * 256,
+      ...deviceNumbers(space.deviceId),
       totalspace: space.totalBytes,
       usedspace: space.usedBytes,
       availspace: space.freeBytes,

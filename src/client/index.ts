@@ -15,6 +15,7 @@ export type * from './s3-types.js';
 export { encodeStrict, postPolicyFields } from './sign.js';
 export { Transport, type ConnectionOptions, type TlsOptions } from './transport.js';
 export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from './xml.js';
+export { metricsPath, type MetricKind, type MetricsEndpoint } from './metrics-path.js';
 /** Server information, healing, traces, logs and metrics. */
 export const loadAdmin = () => import('./admin/index.js');
 export type * from './admin/index.js';

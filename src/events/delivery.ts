@@ -28,6 +28,10 @@ export interface DeliveryState {
   /** Why the target is offline; undefined if it is online. */
   readonly fault: string | undefined;
   readonly waiting: number;
+  /** Attempts in flight. */
+  readonly sending: number;
+  /** The URL of an audit or log webhook, without credentials and query. */
+  readonly endpoint?: string;
   /** Events in the dead-letter store. */
   readonly deadLetters: number;
   /** Delivered. This and the following counters start with the server. */
@@ -95,6 +99,7 @@ export class Delivery<E extends QueueRecord> {
     return {
       fault: this.#fault,
       waiting: this.queue.length,
+      sending: [...this.#connections].reduce((sum, { active }) => sum + active, 0),
       deadLetters: this.deadLetters.length,
       sent: this.#sent,
       refused: this.#refused,

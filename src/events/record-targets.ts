@@ -46,6 +46,7 @@ interface OpenTarget {
   readonly takes: Subject;
   /** What it was set to. */
   readonly stamp: string;
+  readonly endpoint: string;
   readonly delivery: Promise<Delivery<QueueRecord>>;
   /** Set when what waited for it is read. */
   opened?: Delivery<QueueRecord>;
@@ -80,7 +81,12 @@ export class LogTargets {
     for (const [name, { kind, own }] of wanted) {
       if (this.#targets.has(name)) continue;
       const delivery = this.#closed.then(() => this.#open(name, kind.open, own));
-      const target: OpenTarget = { takes: kind.takes, stamp: own.stamp, delivery };
+      const target: OpenTarget = {
+        takes: kind.takes,
+        stamp: own.stamp,
+        endpoint: shownUrl(own.text('endpoint')),
+        delivery,
+      };
       this.#targets.set(name, target);
       void delivery.then((opened) => (target.opened = opened));
     }
@@ -89,7 +95,9 @@ export class LogTargets {
   /** By name: `main:audit_webhook`. */
   states(): ReadonlyMap<string, DeliveryState> {
     return new Map(
-      [...this.#targets].flatMap(([name, { opened }]) => (opened === undefined ? [] : [[name, opened.state] as const])),
+      [...this.#targets].flatMap(([name, { opened, endpoint }]) =>
+        opened === undefined ? [] : [[name, { ...opened.state, endpoint }] as const],
+      ),
     );
   }
 
@@ -131,6 +139,12 @@ export class LogTargets {
     const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log);
     return new Delivery(name, queue, deadLetters, () => open(own, this.options), this.options);
   }
+}
+
+function shownUrl(text: string): string {
+  if (!URL.canParse(text)) return '';
+  const { origin, pathname } = new URL(text);
+  return text === origin ? origin : origin + pathname;
 }
 
 interface OwnSettings {

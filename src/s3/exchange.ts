@@ -10,10 +10,11 @@ import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
 import type { RequestTarget } from './request/query.js';
 import type { Sent } from './response/send.js';
-import { minioName, type Rejection, type Traffic } from './traffic.js';
+import { minioName, type BegunRequest, type Rejection, type Traffic } from './traffic.js';
 
 export class Exchange {
   #operation: OperationName | undefined;
+  #begun: BegunRequest | undefined;
   #status = 0;
   #sent: Sent | undefined;
   #headers: Readonly<Record<string, string>> = {};
@@ -35,9 +36,10 @@ export class Exchange {
   ) {}
 
   /** The request is signed and says what it wants. */
-  begin(operation: OperationName, traffic: Traffic): void {
+  begin(operation: OperationName, bucket: string, traffic: Traffic): void {
     this.#operation = operation;
-    traffic.begin(operation);
+    this.#begun = { operation, bucket };
+    traffic.begin(this.#begun);
   }
 
   answered({ status, deletions = [] }: S3Response, headers: Readonly<Record<string, string>>, sent: Sent): void {
@@ -50,8 +52,8 @@ export class Exchange {
   /** Counts the request, and shows it to who wants to see it. Once, whatever became of it. */
   end(target: RequestTarget, clock: Clock, traffic: Traffic, tracer: Tracer): void {
     const operation = this.#operation;
-    if (operation !== undefined) {
-      traffic.end(operation, target.bucket, {
+    if (this.#begun !== undefined) {
+      traffic.end(this.#begun, {
         status: this.status,
         receivedBytes: this.#receivedBytes,
         sentBytes: this.#sent?.bytes ?? 0,

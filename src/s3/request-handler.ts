@@ -191,7 +191,7 @@ class Door {
     }
     restoreHoistedHeaders(raw);
     const operation = route(raw.method, target, message.headers);
-    exchange.begin(operation, this.#options.traffic);
+    exchange.begin(operation, raw.target.bucket, this.#options.traffic);
     if (target.bucket !== '') checkBucketName(target.bucket);
     const who = this.#requesterOf(raw, verified?.identity);
     exchange.requester = who;
@@ -247,7 +247,7 @@ class Door {
     );
     try {
       const upload = await acceptForm(raw, form, this.#authContext());
-      exchange.begin('PostObject', this.#options.traffic);
+      exchange.begin('PostObject', raw.target.bucket, this.#options.traffic);
       const who = this.#requesterOf(upload.raw, upload.identity);
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);

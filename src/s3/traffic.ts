@@ -34,6 +34,14 @@ export interface TrafficReport {
   readonly operations: Readonly<Record<string, OperationCounts>>;
   readonly buckets: Readonly<Record<string, Readonly<Record<string, OperationCounts>>>>;
   readonly rejected: Readonly<Record<Rejection, number>>;
+  /** Requests that wait while the service is frozen. */
+  readonly waiting: number;
+}
+
+/** A request in flight. */
+export interface BegunRequest {
+  readonly operation: OperationName;
+  readonly bucket: string;
 }
 
 /** Buckets counted on their own; names of further ones are counted in the totals only. */
@@ -75,13 +83,17 @@ export class Traffic {
   readonly #operations = new Map<OperationName, OperationCounts>();
   readonly #buckets = new Map<string, Map<OperationName, OperationCounts>>();
   readonly #rejected: Record<Rejection, number> = { auth: 0, header: 0, timestamp: 0, invalid: 0 };
+  readonly #inflight = new Set<BegunRequest>();
 
-  begin(operation: OperationName): void {
-    countsOf(this.#operations, operation).inflight++;
+  begin(request: BegunRequest): void {
+    countsOf(this.#operations, request.operation).inflight++;
+    this.#inflight.add(request);
   }
 
   /** Once for each `begin`. Buckets are counted once something in them succeeded: names that do not exist are without end. */
-  end(operation: OperationName, bucket: string, served: Served): void {
+  end(request: BegunRequest, served: Served): void {
+    const { operation, bucket } = request;
+    this.#inflight.delete(request);
     const counts = countsOf(this.#operations, operation);
     counts.inflight--;
     add(counts, served);
@@ -99,11 +111,19 @@ export class Traffic {
     this.#rejected[reason]++;
   }
 
-  report(): TrafficReport {
+  report(waiting = 0): TrafficReport {
+    const buckets = new Map([...this.#buckets].map(([bucket, operations]) => [bucket, named(operations)]));
+    for (const { operation, bucket } of this.#inflight) {
+      if (bucket === '') continue;
+      const operations = buckets.get(bucket) ?? {};
+      buckets.set(bucket, operations);
+      (operations[minioName(operation)] ??= noCounts()).inflight++;
+    }
     return {
       operations: named(this.#operations),
-      buckets: Object.fromEntries([...this.#buckets].map(([bucket, operations]) => [bucket, named(operations)])),
+      buckets: Object.fromEntries(buckets),
       rejected: { ...this.#rejected },
+      waiting,
     };
   }
 }
@@ -120,6 +140,7 @@ export function sumTraffic(reports: readonly TrafficReport[]): TrafficReport {
       [...buckets].map((bucket) => [bucket, sumOperations(reports.map((report) => report.buckets[bucket] ?? {}))]),
     ),
     rejected,
+    waiting: reports.reduce((sum, { waiting }) => sum + waiting, 0),
   };
 }
 
@@ -150,12 +171,14 @@ function noCounts(): OperationCounts {
 }
 
 /** The report of a process that has ended: nothing of it is under way any more. */
-export function endedTraffic({ operations, ...report }: TrafficReport): TrafficReport {
+export function endedTraffic({ operations, buckets, rejected }: TrafficReport): TrafficReport {
+  const idle = (all: TrafficReport['operations']): TrafficReport['operations'] =>
+    Object.fromEntries(Object.entries(all).map(([name, counts]) => [name, { ...counts, inflight: 0 }]));
   return {
-    ...report,
-    operations: Object.fromEntries(
-      Object.entries(operations).map(([name, counts]) => [name, { ...counts, inflight: 0 }]),
-    ),
+    operations: idle(operations),
+    buckets: Object.fromEntries(Object.entries(buckets).map(([bucket, all]) => [bucket, idle(all)])),
+    rejected,
+    waiting: 0,
   };
 }
 

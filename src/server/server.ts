@@ -237,7 +237,7 @@ async function openServices(
     endpoint: self,
     targets,
     records,
-    cluster: peers && { peers: peers.all, service: peers.server },
+    cluster: peers && { peers: peers.all, service: peers.server, locks: peers.grantedLocks },
     opened,
     store,
     tiers,

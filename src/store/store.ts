@@ -133,7 +133,7 @@ export function createStore(options: StoreOptions): Store {
   );
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
   const hooks: ScanHook[] = [
-    (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail)),
+    (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals)),
     tiering.scanHook,
   ];
   const healing = new StoreHealing({

@@ -69,7 +69,14 @@ export { rebuildObject, rebuildText, verifyText } from './drives/format-rebuild.
 export { objectReportObject, objectReportText } from './drives/inspect.js';
 export { metadataReportObject, metadataReportText } from './drives/inspect-metadata.js';
 export { logObject, logText } from './admin/server-log.js';
-export { metricArguments, metricsObject, parseMetricKind, scrapeObject, scrapeYaml } from './admin/prometheus.js';
+export {
+  chooseMetrics,
+  metricArguments,
+  metricFlags,
+  metricsObject,
+  scrapeObject,
+  scrapeYaml,
+} from './admin/prometheus.js';
 export { restartObject, restartText } from './admin/service.js';
 export { DeadLetterCommand, deadLetterArguments, deadLetterFlags } from './admin/dead-letter-command.js';
 export { quarantineTable } from './admin/quarantine.js';

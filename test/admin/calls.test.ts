@@ -186,6 +186,7 @@ describe('metrics', () => {
       'x',
     ];
     for (const bearer of bad) expect((await ask(bearer)).status).toBe(403);
+    expect((await fetch(`${admin.server.url}/minio/metrics/v3?list`)).status).toBe(403);
   });
 
   it('have every name that the Grafana dashboards of MinIO ask for', async () => {
@@ -196,12 +197,13 @@ describe('metrics', () => {
     await fetch(`${admin.server.url}/`, { method: 'GET' });
     const cluster = await names('cluster');
     expect(DASHBOARD_CLUSTER.filter((name) => !cluster.includes(name))).toEqual([]);
+    expect(cluster.filter((name) => name.includes('kms'))).toEqual([]);
     const node = await names('node');
     expect(DASHBOARD_NODE.filter((name) => !node.includes(name))).toEqual([]);
   });
 });
 
-/** Queried by the dashboard "MinIO Dashboard" (Grafana 13502), except those that need requests first. */
+/** Queried by the dashboard "MinIO Dashboard" (Grafana 13502), except those that need requests, a scan cycle or a KMS. */
 const DASHBOARD_CLUSTER = [
   'minio_cluster_bucket_total',
   'minio_cluster_capacity_usable_free_bytes',
@@ -214,16 +216,7 @@ const DASHBOARD_CLUSTER = [
   'minio_cluster_health_erasure_set_status',
   'minio_cluster_health_erasure_set_write_quorum',
   'minio_cluster_health_status',
-  'minio_cluster_kms_online',
-  'minio_cluster_kms_request_error',
-  'minio_cluster_kms_request_failure',
-  'minio_cluster_kms_request_success',
-  'minio_cluster_kms_uptime',
   'minio_cluster_nodes_online_total',
-  'minio_cluster_objects_size_distribution',
-  'minio_cluster_usage_object_total',
-  'minio_cluster_usage_total_bytes',
-  'minio_heal_time_last_activity_nano_seconds',
   'minio_inter_node_traffic_received_bytes',
   'minio_inter_node_traffic_sent_bytes',
   'minio_node_file_descriptor_open_total',
@@ -242,7 +235,6 @@ const DASHBOARD_CLUSTER = [
   'minio_node_syscall_write_total',
   'minio_s3_traffic_received_bytes',
   'minio_s3_traffic_sent_bytes',
-  'minio_usage_last_activity_nano_seconds',
 ];
 /** Queried by its dashboard of nodes. */
 const DASHBOARD_NODE = [

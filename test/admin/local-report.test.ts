@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { driveReport, localReport, type LocalNodeInfo } from '../../src/admin/local-report.js';
+import { ResourceMeter } from '../../src/admin/resource-meter.js';
 import { SystemClock } from '../../src/base/index.js';
 import type { DriveStatus } from '../../src/cluster/index.js';
 import { Traffic } from '../../src/s3/index.js';
@@ -31,6 +32,9 @@ describe('the report of a node', () => {
       environment: {},
       statuses: () => [],
       traffic: new Traffic(),
+      resources: new ResourceMeter(),
+      waiting: () => 0,
+      more: () => ({}),
       eventTargets: { states: () => new Map() },
       recordTargets: { states: () => new Map() },
       workers: () => Promise.resolve([]),

@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module';
 
 import { ADMIN_ERRORS } from '../../src/admin/errors.js';
+import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../src/base/index.js';
 import { S3_ERRORS, toS3Error } from '../../src/s3/errors.js';
@@ -30,6 +31,8 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'admin calls': () => ADMIN_CALLS.map(({ method, path }) => [code(`${method} ${path}`)]),
   'kms calls': () => KMS_CALLS.map(({ method, path }) => [code(`${method} ${path}`)]),
   'storage errors': storageErrorRows,
+  'metrics v2': () => metricRows('v2'),
+  'metrics v3': () => metricRows('v3'),
   'exit codes of all': () => Object.values(EXIT).map((status) => [String(status)]),
   'exit codes': exitRows,
   'drive states': () => Object.entries(DRIVE_MARKS).map(([state, { letter }]) => [code(state), letter]),
@@ -54,6 +57,22 @@ function storageErrorRows(): Rows {
   return STORAGE_ERROR_CODES.map((name) => [code(name), code(toS3Error(new StorageError(name, '')).code)]).filter(
     ([, s3Code]) => s3Code !== code('InternalError'),
   );
+}
+
+/** Omits the `server` label of v2, which the page describes, and the variants `_avg` and `_max`. */
+function metricRows(version: 'v2' | 'v3'): Rows {
+  const rows = METRIC_GROUPS.flatMap((group) =>
+    group
+      .describe(version)
+      .filter(({ help }) => !/: (mean|maximum)$/.test(help))
+      .map(({ name, labels, help }) => [
+        code(name),
+        version === 'v2' ? group.endpoints.join(', ') : code(group.path ?? ''),
+        labels.flatMap((label) => (version === 'v2' && label === 'server' ? [] : [code(label)])).join(', ') || 'None',
+        help,
+      ]),
+  );
+  return rows.sort(([a = ''], [b = '']) => Number(a > b) - Number(a < b));
 }
 
 /** `GET /BUCKET/KEY?attributes` */

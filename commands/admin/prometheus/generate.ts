@@ -5,7 +5,8 @@ import {
   scrapeObject,
   scrapeYaml,
   metricArguments,
-  parseMetricKind,
+  metricFlags,
+  chooseMetrics,
 } from '../../../src/view/index.js';
 
 export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPrometheusGenerate> {
@@ -16,7 +17,7 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
   static override args = metricArguments;
   static override flags = {
     public: Flags.boolean({ description: 'omit the token, for servers with MINIO_PROMETHEUS_AUTH_TYPE=public' }),
-    'api-version': Flags.string({ options: ['v2'], default: 'v2', description: 'metrics API version' }),
+    ...metricFlags,
   };
   static override examples = [
     {
@@ -30,11 +31,11 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
   ];
 
   async run(): Promise<void> {
-    const [text = '', name = 'cluster'] = await this.given(1, 2);
-    const kind = parseMetricKind(name);
+    const [text = '', type] = await this.given(1, 2);
+    const choice = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
     const facts = {
-      kind,
+      ...choice,
       url: new URL(admin.s3.alias.url),
       token: this.flags.public ? undefined : admin.metricsToken(),
     };

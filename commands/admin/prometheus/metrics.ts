@@ -5,13 +5,15 @@ import {
   Failure,
   metricsObject,
   metricArguments,
-  parseMetricKind,
+  metricFlags,
+  chooseMetrics,
 } from '../../../src/view/index.js';
 
 export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPrometheusMetrics> {
   static override summary = "Print the server's Prometheus metrics.";
   static override description = `The output uses the Prometheus text format, or a single JSON array with --json. ${EXIT_HELP}`;
   static override args = metricArguments;
+  static override flags = metricFlags;
   static override examples = [
     {
       description: 'Show the total number of S3 requests.',
@@ -20,10 +22,10 @@ export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPro
   ];
 
   async run(): Promise<void> {
-    const [text = '', name = 'cluster'] = await this.given(1, 2);
-    const kind = parseMetricKind(name);
+    const [text = '', type] = await this.given(1, 2);
+    const { endpoint } = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
-    const metrics = await admin.metrics(kind, this.signal).catch((error: unknown) => {
+    const metrics = await admin.metrics(endpoint, this.signal).catch((error: unknown) => {
       throw new Failure('Unable to list metrics.', error);
     });
     const { parseMetrics } = await loadCluster();

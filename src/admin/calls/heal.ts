@@ -203,8 +203,6 @@ function wireSet(poolIndex: number, setIndex: number, reports: readonly NodeRepo
     pool_index: poolIndex,
     set_index: setIndex,
     heal_status: drives.some(({ isHealing }) => isHealing) ? 'Healing' : '',
-    heal_priority: '',
-    total_objects: 0,
     disks: drives
       .toSorted((a, b) => a.slot - b.slot)
       .map((drive) =>

@@ -47,7 +47,7 @@ export async function serverInfo(room: AdminContext, request: AdminRequest): Pro
         totalSets: room.deployment.pools.map((pool) => pool.sets.length),
         totalDrivesPerSet: room.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
       },
-      servers: reports.map((report) => server(room, request, report, reports)),
+      servers: reports.map((report) => server(room, request, report)),
       pools: pools(room, drives, usage),
       ...(warnings.length > 0 && { mts: { warnings } }),
     },
@@ -102,7 +102,7 @@ function records(reports: readonly NodeReport[]): object {
   return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
 }
 
-function server(room: AdminContext, request: AdminRequest, report: NodeReport, reports: readonly NodeReport[]): object {
+function server(room: AdminContext, request: AdminRequest, report: NodeReport): object {
   const withMetrics = request.query.get('metrics') === 'true';
   const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
   const { process, drives, heals } = report;
@@ -111,28 +111,24 @@ function server(room: AdminContext, request: AdminRequest, report: NodeReport, r
     endpoint: nameOf(room, request, report.endpoint),
     uptime: report.state === 'online' ? Math.floor((report.nowMs - report.startedMs) / 1000) : 0,
     version: report.version,
-    commitID: '',
-    network: Object.fromEntries(reports.map(({ endpoint, state }) => [nameOf(room, request, endpoint), state])),
+    commitID: report.version && `mts-${report.version}`,
+    network: networkOf(room, request, report),
     drives: drives.map((drive) =>
       wireDrive(drive, { withMetrics, heal: heals.find(({ driveId }) => driveId === drive.id) }),
     ),
     // As MinIO: no single number where a node serves several pools.
     ...(poolNumbers.length === 1 && { poolNumber: poolNumbers[0] }),
     poolNumbers,
-    mem_stats: {
-      Alloc: process?.heapUsedBytes ?? 0,
-      TotalAlloc: process?.heapTotalBytes ?? 0,
-      Mallocs: 0,
-      Frees: 0,
-      HeapAlloc: process?.heapUsedBytes ?? 0,
-    },
-    go_max_procs: process?.cpuCount ?? 0,
-    num_cpu: process?.cpuCount ?? 0,
+    ...(process !== undefined && {
+      mem_stats: { Alloc: process.heapUsedBytes, HeapAlloc: process.heapUsedBytes },
+      go_max_procs: process.cpuCount,
+      num_cpu: process.cpuCount,
+    }),
     runtime_version: 'node',
     minio_env_vars: report.environment,
     edition: 'mts',
     is_leader: report.scanner?.isLeader ?? false,
-    ilm_expiry_in_progress: false,
+    ilm_expiry_in_progress: (report.scanner?.totals?.expiring ?? 0) > 0,
     mts: {
       time: wireTime(report.nowMs),
       ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
@@ -146,6 +142,12 @@ function server(room: AdminContext, request: AdminRequest, report: NodeReport, r
   };
 }
 
+/** The nodes as this node sees them. A node that is offline or runs an older release reports only itself. */
+function networkOf(room: AdminContext, request: AdminRequest, report: NodeReport): object {
+  const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
+  return Object.fromEntries([[nameOf(room, request, report.endpoint), report.state], ...others]) as object;
+}
+
 /** A server that is alone calls itself what the client calls it: clients build URLs from the name. */
 function nameOf(room: AdminContext, request: AdminRequest, endpoint: string): string {
   return room.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
@@ -157,17 +159,20 @@ function parities({ deployment }: AdminContext): { standardSCParity: number; rrS
 }
 
 function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usage: Totals): object {
-  const share = evenly(allSets(deployment).length);
+  // The usage count covers the whole deployment, so it is a set's only if there is just one.
+  const isOneSet = allSets(deployment).length === 1;
   const ofSet = (set: ErasureSet): object => {
     const own = drives.filter(({ poolIndex, setIndex }) => poolIndex === set.poolIndex && setIndex === set.setIndex);
     return {
       id: set.setIndex,
       rawUsage: sum(own.map(({ space }) => space?.usedBytes ?? 0)),
       rawCapacity: sum(own.map(({ space }) => space?.totalBytes ?? 0)),
-      usage: share(usage.size),
-      objectsCount: share(usage.objects),
-      versionsCount: share(usage.versions),
-      deleteMarkersCount: share(usage.deleteMarkers),
+      ...(isOneSet && {
+        usage: usage.size,
+        objectsCount: usage.objects,
+        versionsCount: usage.versions,
+        deleteMarkersCount: usage.deleteMarkers,
+      }),
       healDisks: own.filter(({ isHealing }) => isHealing).length,
     };
   };
@@ -178,12 +183,6 @@ function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usa
     ]),
   );
 }
-
-/** Objects are counted for the deployment; keys spread evenly over the sets. */
-const evenly =
-  (setCount: number) =>
-  (total: number): number =>
-    Math.round(total / Math.max(1, setCount));
 
 export async function storageInfo(room: AdminContext): Promise<AdminResponse> {
   const reports = await room.nodes.reports();
@@ -260,18 +259,11 @@ async function capacityOf(room: AdminContext): Promise<object> {
 function wireUsage(usage: BucketUsage): object {
   return {
     size: usage.size,
-    objectsPendingReplicationTotalSize: 0,
-    objectsFailedReplicationTotalSize: 0,
-    objectsReplicatedTotalSize: 0,
-    objectsPendingReplicationCount: 0,
-    objectsFailedReplicationCount: 0,
     objectsCount: usage.objects,
     objectsSizesHistogram: Object.fromEntries(usage.sizeHistogram),
     objectsVersionsHistogram: Object.fromEntries(usage.versionHistogram),
     versionsCount: usage.versions,
     deleteMarkersCount: usage.deleteMarkers,
-    objectReplicaTotalSize: 0,
-    objectReplicaCount: 0,
     objectsReplicationInfo: null,
   };
 }
@@ -283,7 +275,7 @@ interface Totals {
   readonly deleteMarkers: number;
 }
 
-export function totalUsage(usage: DataUsage): Totals {
+function totalUsage(usage: DataUsage): Totals {
   const buckets = [...usage.buckets.values()];
   return {
     size: sum(buckets.map(({ size }) => size)),

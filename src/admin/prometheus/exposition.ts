@@ -1,41 +1,27 @@
-/** Metrics as values, and as Prometheus' text format. */
+/** The Prometheus text format. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Family } from './group.js';
 
-export type Labels = Readonly<Record<string, string>>;
+/** Other requests are served between batches of this many samples. */
+const SAMPLES_PER_TURN = 2000;
 
-export interface Family {
-  readonly name: string;
-  readonly help: string;
-  readonly type: 'gauge' | 'counter';
-  readonly samples: readonly (readonly [labels: Labels, value: number])[];
-}
-
-/** A family of one sample without labels of its own. */
-export function single(type: Family['type'], name: string, help: string, labels: Labels, value: number): Family {
-  return { name, help, type, samples: [[labels, value]] };
-}
-
-/** Families with no sample are left out; those of one name become one. */
-export function renderMetrics(families: readonly Family[]): string {
-  const byName = new Map<string, Family>();
-  for (const family of families) {
-    const known = byName.get(family.name);
-    byName.set(
-      family.name,
-      known === undefined ? family : { ...known, samples: [...known.samples, ...family.samples] },
-    );
+/** Omits families without samples. */
+export async function renderMetrics(families: readonly Family[]): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let lines: string[] = [];
+  for (const { name, help, type, labels, samples } of families) {
+    let header = `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;
+    for (const [values, value] of samples) {
+      const pairs = values.map((text, index) => `${labels[index] ?? ''}="${escape(text)}"`).join(',');
+      lines.push(`${header}${name}${pairs === '' ? '' : `{${pairs}}`} ${renderNumber(value)}\n`);
+      header = '';
+      if (lines.length < SAMPLES_PER_TURN) continue;
+      chunks.push(Buffer.from(lines.join('')));
+      lines = [];
+      await nextTurn();
+    }
   }
-  return [...byName.values()]
-    .filter(({ samples }) => samples.length > 0)
-    .map(
-      ({ name, help, type, samples }) =>
-        `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${samples.map(([labels, value]) => `${name}${renderLabels(labels)} ${renderNumber(value)}\n`).join('')}`,
-    )
-    .join('');
-}
-
-function renderLabels(labels: Labels): string {
-  const pairs = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
-  return pairs.length === 0 ? '' : `{${pairs.map(([name, value]) => `${name}="${escape(value)}"`).join(',')}}`;
+  return Buffer.concat([...chunks, Buffer.from(lines.join(''))]);
 }
 
 function escape(text: string): string {
@@ -44,5 +30,5 @@ function escape(text: string): string {
 
 function renderNumber(value: number): string {
   if (Number.isFinite(value)) return String(value);
-  return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
+  return value > 0 ? '+Inf' : '-Inf';
 }

@@ -1,31 +1,77 @@
-/** The four metric endpoints of MinIO's version 2, from the reports of the nodes. */
-import type { AdminContext } from '../context.js';
-import type { NodeReport } from '../node-report.js';
-import { bucketFamilies } from './bucket.js';
-import { clusterFamilies } from './cluster.js';
+/** The endpoints below `/minio/v2/metrics/` and `/minio/metrics/v3`. */
+import type { AdminContext, AdminResponse } from '../context.js';
+import { AdminError } from '../errors.js';
+import { METRIC_GROUPS } from './catalog.js';
 import { renderMetrics } from './exposition.js';
-import { nodeFamilies } from './node.js';
-import { resourceFamilies } from './resource.js';
-import { trafficFamilies } from './traffic.js';
+import { V2_ENDPOINTS, type ApiVersion, type Descriptor, type MetricGroup, type Scrape } from './group.js';
 
-export const METRIC_KINDS = ['cluster', 'node', 'bucket', 'resource'] as const;
-export type MetricKind = (typeof METRIC_KINDS)[number];
+/** Existing scrape jobs for these paths succeed even if mts has no metrics there. */
+const OTHER_V3_PATHS = ['/debug/go', '/replication', '/bucket/replication'];
 
-export async function metricsText(room: AdminContext, kind: MetricKind): Promise<string> {
-  const reports = await room.nodes.reports();
-  const own = reports.filter(({ endpoint }) => endpoint === room.nodes.self);
-  const online = reports.filter(({ state }) => state === 'online');
-  switch (kind) {
-    case 'cluster':
-      return renderMetrics([
-        ...(await clusterFamilies(room, reports)),
-        ...online.flatMap((report) => [...trafficFamilies(report), ...nodeFamilies(room, report)]),
-      ]);
-    case 'node':
-      return renderMetrics(own.flatMap((report) => nodeFamilies(room, report)));
-    case 'bucket':
-      return renderMetrics(bucketFamilies(room, online));
-    case 'resource':
-      return renderMetrics(own.flatMap((report: NodeReport) => resourceFamilies(report)));
-  }
+/** @param name `cluster`, `node`, `bucket` or `resource`. Returns undefined for any other. */
+export function metricsV2(context: AdminContext, name: string): Promise<AdminResponse> | undefined {
+  const endpoint = V2_ENDPOINTS.find((candidate) => candidate === name);
+  if (endpoint === undefined) return undefined;
+  const groups = METRIC_GROUPS.filter(({ endpoints }) => endpoints.includes(endpoint));
+  return collect('v2', groups, scrapeOf(context, endpoint === 'node'));
+}
+
+/**
+ * Serves the groups at and below a path. Those below `/bucket` are served only for a bucket named at the end of the path.
+ *
+ * @param list describes the metrics instead of measuring them
+ */
+export async function metricsV3(
+  context: AdminContext,
+  given: string,
+  list: 'json' | 'table' | undefined,
+): Promise<AdminResponse> {
+  const [, parent, bucket] = /^(\/bucket(?:\/api|\/replication)?)\/([^/]+)\/?$/.exec(given) ?? [];
+  const path = parent ?? given.replace(/\/$/, '');
+  const isCovered = (candidate: string | undefined): boolean =>
+    candidate !== undefined &&
+    `${candidate}/`.startsWith(`${path}/`) &&
+    (bucket !== undefined || list !== undefined || !candidate.startsWith('/bucket/'));
+  const groups = METRIC_GROUPS.filter((group) => isCovered(group.path));
+  if (groups.length === 0 && !OTHER_V3_PATHS.some(isCovered)) throw new AdminError('XMinioNoSuchMetrics');
+  if (list === undefined) return collect('v3', groups, scrapeOf(context, true, bucket));
+  const descriptors = groups.flatMap((group) => group.describe('v3'));
+  return list === 'json'
+    ? { json: descriptors }
+    : { bytes: Buffer.from(table(descriptors)), contentType: 'text/plain' };
+}
+
+async function collect(version: ApiVersion, groups: readonly MetricGroup[], scrape: Scrape): Promise<AdminResponse> {
+  const families = await Promise.all(groups.map((group) => group.collect(version, scrape)));
+  return { bytes: await renderMetrics(families.flat()), contentType: 'text/plain; version=0.0.4; charset=utf-8' };
+}
+
+function scrapeOf(context: AdminContext, isLocal: boolean, bucket?: string): Scrape {
+  const cluster = once(() => context.nodes.reports());
+  return {
+    context,
+    cluster,
+    nodes: once(async () =>
+      isLocal ? [await context.nodes.ownReport()] : (await cluster()).filter(({ state }) => state === 'online'),
+    ),
+    // Without a quorum, the state of the drives must still be reported.
+    buckets: once(async () =>
+      (await context.store.listBuckets().catch(() => undefined))
+        ?.map(({ name }) => name)
+        .filter((name) => bucket === undefined || name === bucket),
+    ),
+  };
+}
+
+function once<T>(fetch: () => Promise<T>): () => Promise<T> {
+  let value: Promise<T> | undefined;
+  return () => (value ??= fetch());
+}
+
+function table(descriptors: readonly Descriptor[]): string {
+  const rows = descriptors.map(
+    ({ name, type, help, labels }) =>
+      `| \`${name}\` | \`${type}\` | ${help} | ${labels.length === 0 ? '' : `\`${labels.join(',')}\``} |\n`,
+  );
+  return `| Name | Type | Help | Labels |\n| ---- | ---- | ---- | ------ |\n${rows.join('')}`;
 }

@@ -4,6 +4,7 @@
 import { createHmac } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { S3 } from '../s3.js';
+import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-connection.js';
 import { encodeStrict } from '../sign.js';
 import { responseBytes } from './answer.js';
@@ -75,8 +76,6 @@ export interface TraceOptions {
   readonly thresholdMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
-
-export type MetricKind = 'cluster' | 'node' | 'bucket' | 'resource';
 
 type Method = 'GET' | 'POST' | 'PUT';
 
@@ -199,11 +198,11 @@ export class Admin {
   }
 
   /** Metrics in Prometheus' text format. */
-  async metrics(kind: MetricKind, signal?: AbortSignal): Promise<string> {
+  async metrics(endpoint: MetricsEndpoint, signal?: AbortSignal): Promise<string> {
     return this.#text(
       await this.#send(
         'GET',
-        `/minio/v2/metrics/${kind}`,
+        metricsPath(endpoint),
         { signal, attempts: ONE_ATTEMPT },
         { authorization: `Bearer ${this.metricsToken()}` },
       ),

@@ -1,5 +1,5 @@
 /** The admin API: server information, healing, traces, logs and metrics. */
-export { Admin, TRACE_TYPES, type MetricKind, type TraceType } from './admin.js';
+export { Admin, TRACE_TYPES, type TraceType } from './admin.js';
 export type * from './job-types.js';
 export { JobsClient } from './jobs.js';
 export type * from './types.js';

@@ -92,6 +92,15 @@ export class LockTable implements LockVoter {
     return this.#names.size;
   }
 
+  /** The grants whose leases have not expired, by mode. */
+  grantCounts(): Record<LockMode, number> {
+    const counts = { read: 0, write: 0 };
+    const nowMs = this.#clock.monotonicMs();
+    for (const { grants } of this.#names.values())
+      for (const { claim, expiresMs } of grants.values()) if (expiresMs > nowMs) counts[claim.mode]++;
+    return counts;
+  }
+
   async vote(owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote> {
     if (!this.#isOpen) return 'starting';
     const state = this.#stateOf(claim.name);

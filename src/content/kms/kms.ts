@@ -35,7 +35,7 @@ export interface Kms {
   readonly name: string;
   /** The key of whoever names none. */
   readonly defaultKey: string;
-  /** Since it was opened; none where it asks nobody. */
+  /** Since it was opened. */
   readonly counts: KmsCounts;
   /**
    * A new data key, and what `openDataKey` opens to it. Throws kms-key-unknown.

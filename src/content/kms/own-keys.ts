@@ -88,7 +88,7 @@ class MasterKey extends OwnKey {
 /** Drives that lived through 2021 have objects of both kinds of keys, mostly under one name. */
 class OwnKeys implements Kms {
   readonly name = 'MinIO builtin';
-  readonly counts = NO_COUNTS;
+  readonly counts = { ...NO_COUNTS };
   readonly defaultKey: string;
 
   /** @param newest seals what is new */
@@ -100,6 +100,25 @@ class OwnKeys implements Kms {
   }
 
   newDataKey(context: KmsContext, keyName = this.defaultKey): DataKey {
+    return this.#counted(() => this.#make(context, keyName));
+  }
+
+  openDataKey(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array {
+    return this.#counted(() => this.#open(keyName, sealed, context));
+  }
+
+  #counted<T>(operation: () => T): T {
+    try {
+      const result = operation();
+      this.counts.answered++;
+      return result;
+    } catch (error) {
+      this.counts[isStorageError(error) ? 'refused' : 'failed']++;
+      throw error;
+    }
+  }
+
+  #make(context: KmsContext, keyName: string): DataKey {
     if (keyName !== this.defaultKey)
       throw new StorageError(
         'kms-key-unknown',
@@ -108,7 +127,7 @@ class OwnKeys implements Kms {
     return this.newest.make(context);
   }
 
-  openDataKey(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array {
+  #open(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array {
     const keys = [this.newest, ...this.older];
     if (keyName !== '' && keys.every(({ name }) => name !== keyName))
       throw keyMissing(keyName, `contains the key ${keys.map(({ name }) => `"${name}"`).join(', ')}`);

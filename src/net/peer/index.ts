@@ -13,6 +13,7 @@ export {
   type PeerStream,
   type StreamHandler,
 } from './peer.js';
+export { internodeTraffic, NO_INTERNODE_TRAFFIC, type InternodeTraffic } from './internode-traffic.js';
 export { PeerError, type PeerFault } from './errors.js';
 export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export { connectPeer, type PeerOptions } from './remote-peer.js';

@@ -3,6 +3,7 @@ import { pause, type Random } from '../../base/index.js';
 import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
+import { countDial } from './internode-traffic.js';
 import type { CallOptions, Lane, Peer, PeerState, PeerStream } from './peer.js';
 import { describeSkew, NO_CLUSTER_INFO, type NodeOptions } from './server.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
@@ -197,7 +198,8 @@ class LaneLink {
     let isServed = false;
     try {
       const options = { ...this.options, key: this.#key };
-      const { socket, hello, keys } = await dial(this.options.address, this.lane, options, this.timeouts, signal);
+      const dialing = dial(options.address, this.lane, options, this.timeouts, signal);
+      const { socket, hello, keys } = await (options.address.socketPath === undefined ? countDial(dialing) : dialing);
       const why = await new Promise<Error>((resolve) => {
         const { clock, facts = NO_CLUSTER_INFO, address } = this.options;
         let refusal: Error | undefined;

@@ -12,6 +12,7 @@ import {
   Handshake,
   HELLO_HEADER,
   isSameProof,
+  LOCAL_CHANNEL,
   parseHello,
   PEER_PATH,
   PEER_PROTOCOL,
@@ -22,6 +23,7 @@ import {
   WORKER_HEADER,
   type Hello,
 } from './handshake.js';
+import { countSocket } from './internode-traffic.js';
 import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './peer.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
@@ -165,6 +167,7 @@ export class PeerServer implements PeerService {
       );
     }
     socket.write(Buffer.concat([Buffer.of(verdict), handshake.answeringProof(verdict)]));
+    if (channel !== LOCAL_CHANNEL) countSocket(socket);
     this.#accept(hello, socket, handshake);
   }
 

@@ -6,10 +6,12 @@ import {
   HealSequences,
   localReport,
   peerNodes,
+  ResourceMeter,
   serveAdmin,
   soleNode,
   type AdminHandler,
   type AdminContext,
+  type IdentitySync,
   type RecentLog,
   type NodeReport,
   type Nodes,
@@ -41,6 +43,7 @@ interface AdminOptions {
   readonly replication: AdminContext['replication'];
   readonly authority: Authority;
   readonly changes: Changes;
+  readonly identitySync: () => IdentitySync;
   readonly adoptRoot: AdminContext['adoptRoot'];
   readonly documents: SystemDocuments;
   readonly settings: SettingsDocument;
@@ -56,7 +59,13 @@ interface AdminOptions {
   readonly workers: () => Promise<readonly WorkerReport[]>;
   readonly gate: FreezeGate;
   /** undefined where this server is alone. */
-  readonly cluster?: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
+  readonly cluster?:
+    | {
+        readonly peers: readonly Peer[];
+        readonly service: PeerService;
+        readonly locks: () => NonNullable<NodeReport['locks']>;
+      }
+    | undefined;
   readonly onRestart: () => void;
   readonly onStop: () => void;
 }
@@ -70,6 +79,12 @@ export interface OpenAdmin {
   endStreams(): void;
   /** Stops heals that clients started. */
   close(): Promise<void>;
+}
+
+function clusterState(cluster: AdminOptions['cluster']): Pick<NodeReport, 'locks' | 'connections'> {
+  if (cluster === undefined) return {};
+  const connections = cluster.peers.map(({ node, state }) => [node, state.kind === 'connected'] as const);
+  return { locks: cluster.locks(), connections: Object.fromEntries(connections) };
 }
 
 export function openAdmin(options: AdminOptions): OpenAdmin {
@@ -88,6 +103,9 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     recordTargets: options.records,
     workers: options.workers,
     healing: store.healing,
+    resources: new ResourceMeter(),
+    waiting: () => gate.waiting,
+    more: () => ({ identitySync: options.identitySync(), ...clusterState(options.cluster) }),
   };
   const report = (): Promise<NodeReport> => localReport(facts);
   const { healing } = store;
@@ -141,7 +159,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       version,
       region,
     },
-    arePublicMetrics: environment['MINIO_PROMETHEUS_AUTH_TYPE'] === 'public',
+    arePublicMetrics: environment['MINIO_PROMETHEUS_AUTH_TYPE']?.toLowerCase() === 'public',
     serverName: `mts/${version}`,
     closing: closing.signal,
   });

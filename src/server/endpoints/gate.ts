@@ -7,6 +7,11 @@ export class FreezeGate {
     return this.#waiting === undefined;
   }
 
+  /** Requests that wait for the gate to open. */
+  get waiting(): number {
+    return this.#waiting?.length ?? 0;
+  }
+
   /** Tells somebody whenever it is shut or opened. */
   onChange(tell: (isShut: boolean) => void): void {
     this.#tell = tell;

@@ -1,4 +1,5 @@
 /** All that a node's own process does about identities: it knows them, changes them, and keeps them tidy. */
+import type { IdentitySync } from '../../admin/index.js';
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { Kms } from '../../content/index.js';
@@ -30,6 +31,7 @@ interface Tools {
 export interface NodeIdentities {
   readonly authority: Authority;
   readonly changes: Changes;
+  readonly identitySync: () => IdentitySync;
   readonly onPolicy: PolicyListener | undefined;
   readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;
   readonly close: () => Promise<void>;
@@ -41,7 +43,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   const onPolicy = settings.trustedProxies === undefined ? sourceIpWarning(log) : undefined;
   const open = openIdentities(settings, { ...tools, onPolicy });
   services.defer(open.close);
-  const { changes, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
+  const { changes, identitySync, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
   services.defer(close);
   if (!isReadOnly) {
     services.defer(startIdentityCleanup(open.authority, changes, log));
@@ -50,6 +52,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   return {
     authority: open.authority,
     changes,
+    identitySync,
     onPolicy,
     adoptRoot: (former) => adoptRootOnce(former, settings, changes, tools),
     close: () => services.close(),

@@ -84,6 +84,8 @@ export class Peers {
     return [...this.#peers.values()];
   }
 
+  readonly grantedLocks = (): ReturnType<LockTable['grantCounts']> => this.#table.grantCounts();
+
   /** The connection to a node. */
   peer(node: NodeAddress): Peer {
     const peer = this.#peers.get(node.name);

@@ -1,4 +1,5 @@
 /** Identities that several processes know: a change on one counts on all before it is answered. */
+import type { IdentitySync } from '../../admin/index.js';
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -26,6 +27,7 @@ interface Options {
 
 export interface SharedIdentities {
   readonly changes: Changes;
+  readonly identitySync: () => IdentitySync;
   readonly close: () => Promise<void>;
 }
 
@@ -34,11 +36,21 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
   const learnHere = async (paths: readonly string[]): Promise<void> => {
     await Promise.all([identities.learn(paths), workers?.learnIdentities(paths)]);
   };
+  let sync: IdentitySync = { successes: 0, failures: 0, last: undefined };
+  const timed = async <T>(loading: Promise<T>): Promise<T> => {
+    const startedMs = clock.monotonicMs();
+    const result = await loading;
+    const last = { endedMs: clock.now(), durationMs: clock.monotonicMs() - startedMs };
+    sync = { ...sync, successes: sync.successes + 1, last };
+    return result;
+  };
+  void timed(identities.load());
   const refresh = async (): Promise<void> => {
     try {
-      const changed = await identities.refresh();
+      const changed = await timed(identities.refresh());
       if (changed.length > 0) await workers?.learnIdentities(changed);
     } catch (error) {
+      sync = { ...sync, failures: sync.failures + 1 };
       log.warn('checking other nodes for user and policy changes failed; retrying', {
         reason: error instanceof Error ? error.message : String(error),
       });
@@ -67,5 +79,6 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
       },
     }),
     close: () => loop.close(),
+    identitySync: () => sync,
   };
 }

@@ -203,7 +203,7 @@ export class RequestWorker implements WorkerCalls {
 
   async report(): Promise<WorkerReport> {
     return {
-      traffic: this.#traffic.report(),
+      traffic: this.#traffic.report(this.#gate.waiting),
       process: await processReport(),
       kms: this.#kms?.counts ?? NO_COUNTS,
     };

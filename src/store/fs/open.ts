@@ -1,5 +1,5 @@
 /** A drive without erasure coding as a server's store: what is there can be read, every change is refused. */
-import { readFile } from 'node:fs/promises';
+import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StorageError, pause } from '../../base/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
@@ -42,6 +42,11 @@ export function openFsStore(root: string, why: string): Store {
     ...refusedChanges(why),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
+    // Nothing can be written, and nothing counts the objects.
+    async capacity() {
+      const { blocks, bfree, bsize } = await statfs(root);
+      return { totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize, availableBytes: 0 };
+    },
     bucketSettings: (bucket) => fs.bucketSettings(bucket),
     stat: (bucket, key, options) => fs.stat(bucket, key, options),
     open: (bucket, key, options) => fs.open(bucket, key, options),

@@ -6,6 +6,7 @@
 import type { StorageErrorCode } from '../../base/index.js';
 import type { BucketUsage } from '../../format/index.js';
 import type { JobStatus } from '../../jobs/index.js';
+import type { ScanTotals } from '../scan/totals.js';
 
 /**
  * `normal` looks at metadata, and at the existence and size of part files; `deep` checks every bitrot hash; `parity` compares every stripe

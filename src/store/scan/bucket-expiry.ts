@@ -19,6 +19,7 @@ import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
+import { noScanTotals, type ScanTotals } from './totals.js';
 
 /** Keys whose versions are deleted concurrently. */
 const AT_ONCE = 8;
@@ -31,6 +32,7 @@ interface BucketExpiryOptions {
   readonly settings: Pick<BucketSettingsFile, 'read'>;
   readonly context: StoreContext;
   readonly fail: BucketScan['fail'] | undefined;
+  readonly totals: ScanTotals;
 }
 
 /** The visitor that expires a bucket's objects; undefined where the bucket has no lifecycle rules. */
@@ -38,12 +40,17 @@ export function expiryIn(
   context: StoreContext,
   settings: BucketExpiryOptions['settings'],
   remove: ObjectStore['delete'],
-): (bucket: string, nowMs: number, fail?: BucketScan['fail']) => Promise<BucketExpiry | undefined> {
-  return async (bucket, nowMs, fail) => {
+): (
+  bucket: string,
+  nowMs: number,
+  fail?: BucketScan['fail'],
+  totals?: ScanTotals,
+) => Promise<BucketExpiry | undefined> {
+  return async (bucket, nowMs, fail, totals = noScanTotals()) => {
     try {
       const current = await settings.read(bucket);
       if (expiryRules(current).length === 0) return undefined;
-      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings, fail });
+      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings, fail, totals });
     } catch (error) {
       if (!isStorageError(error)) throw error;
       const { message: reason } = error;
@@ -70,6 +77,7 @@ class BucketExpiry implements ScanVisitor {
   }
 
   visit({ key, versions, isSame }: SetKey): Promise<void> | undefined {
+    this.options.totals.lifecycleVersions += versions.length;
     const due = this.#due(key, this.#listed(versions));
     if (due.length === 0) return undefined;
     // Another pool may have more versions of the key.
@@ -119,6 +127,7 @@ class BucketExpiry implements ScanVisitor {
 
   /** @param nominated what is due, where the scan saw all versions of the key */
   async #expireKey(key: string, nominated: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
+    this.options.totals.expiring++;
     try {
       for (const expiry of nominated ?? this.#due(key, await this.#currentVersions(key)))
         await this.#expireVersion(key, expiry);
@@ -128,6 +137,8 @@ class BucketExpiry implements ScanVisitor {
       this.#failed++;
       this.#reason = error instanceof Error ? error.message : String(error);
       this.options.fail?.({ bucket: this.options.bucket, key, reason: this.#reason });
+    } finally {
+      this.options.totals.expiring--;
     }
   }
 
@@ -141,6 +152,7 @@ class BucketExpiry implements ScanVisitor {
     try {
       await remove(bucket, key, expiry.takes === 'object' ? { precondition } : { versionId, precondition });
       this.#removed++;
+      this.options.totals[expiry.takes === 'object' ? 'expiredObjects' : 'expiredVersions']++;
     } catch (error) {
       // The version stays due until its object lock ends.
       if (!isStorageError(error, 'object-locked')) throw error;

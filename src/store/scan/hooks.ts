@@ -3,6 +3,7 @@ import type { BucketSettings } from '../../bucket/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { FailedItem } from '../../jobs/index.js';
 import type { SetKey } from '../list/set-keys.js';
+import type { ScanTotals } from './totals.js';
 
 /** The scan of one bucket in one erasure set. */
 export interface BucketScan {
@@ -17,6 +18,8 @@ export interface BucketScan {
   readonly signal: AbortSignal;
   /** Shows the item in the scanner's status, and causes another scan cycle even if nothing changes. */
   readonly fail: (item: FailedItem) => void;
+  /** The counters behind the node's metrics. */
+  readonly totals?: ScanTotals;
 }
 
 export interface ScanVisitor {

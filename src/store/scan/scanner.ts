@@ -26,6 +26,7 @@ import { STATE_PATH, USAGE_PATH } from './last-count.js';
 import { DAY_MS, NOTHING_SCANNED, canResume, clockDoubt, type RunningCycle, type ScanState } from './scan-state.js';
 import { ScanStatistics } from './scan-statistics.js';
 import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
+import { noScanTotals } from './totals.js';
 
 export interface ScanTiming {
   /** A fixed pause between cycles, whether or not anything changed. */
@@ -70,6 +71,7 @@ export class Scanner {
   /** The cycle that this node takes part in. */
   #current: { readonly cycle: RunningCycle; readonly group: ScanGroup } | undefined;
   #activity: ScanActivity = { bucket: '', scanned: 0, checked: 0 };
+  readonly #totals = noScanTotals();
   #startedMs: number | undefined;
   #seenChanges = '';
   #tookMs = 0;
@@ -111,6 +113,7 @@ export class Scanner {
       history,
       ...this.#activity,
       operations: this.#statistics.report(),
+      totals: { ...this.#totals },
     };
   }
 
@@ -255,7 +258,7 @@ export class Scanner {
       isAlone,
       beforeSave: isAlone ? isWorthStoring : undefined,
       isCurrent: async () => isAlone || this.#isStored(cycle),
-      work: (task) => new SetScan(options, task, cycle, this.#activity, this.#statistics).run(),
+      work: (task) => new SetScan(options, task, cycle, this.#activity, this.#statistics, this.#totals).run(),
       onEnded: () => {
         this.#woken.abort();
         if (!isAlone) void options.announce();

@@ -11,6 +11,7 @@ import { DriveCheck, type DriveCheckOptions } from './drive-check.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { isClockSuspect, type RunningCycle } from './scan-state.js';
 import type { ScanStatistics } from './scan-statistics.js';
+import type { ScanTotals } from './totals.js';
 
 export interface SetScanOptions extends DriveCheckOptions {
   readonly clock: Clock;
@@ -40,6 +41,7 @@ export class SetScan {
     private readonly cycle: RunningCycle,
     private readonly activity: ScanActivity,
     private readonly statistics: ScanStatistics,
+    private readonly totals: ScanTotals,
   ) {
     this.#check = new DriveCheck(options, task.set, cycle.plan);
   }
@@ -72,9 +74,13 @@ export class SetScan {
       isClockSuspect: isClockSuspect(this.cycle, nowMs),
       signal: task.signal,
       fail: this.#retryLater,
+      totals: this.totals,
     });
+    this.totals.bucketsStarted++;
+    this.totals.directories++;
     try {
       await this.#walk(range, visitors ?? [], count);
+      this.totals.bucketsFinished++;
     } finally {
       for (const visitor of visitors ?? [])
         await visitor.end?.().catch((error: unknown) => this.#hookFailed(bucket, '', error));
@@ -82,7 +88,8 @@ export class SetScan {
   }
 
   #walk(range: RemainingRange, visitors: readonly ScanVisitor[], count: BucketCount | undefined): Promise<void> {
-    const { task } = this;
+    const { task, totals } = this;
+    let lastKey = '';
     return walkRange(task, range, {
       concurrency: KEYS_AT_ONCE,
       work: async (key) => {
@@ -104,7 +111,14 @@ export class SetScan {
       },
       commit: (key, items) => {
         this.activity.scanned++;
-        if (count !== undefined) task.done(countKey(count, key, items));
+        if (count === undefined) return;
+        const share = countKey(count, key, items);
+        task.done(share);
+        totals.objects++;
+        totals.versions += share.objects;
+        // Keys are sorted, so a prefix is new unless the previous key had it too.
+        if (!lastKey.startsWith(key.key.slice(0, key.key.lastIndexOf('/') + 1))) totals.directories++;
+        lastKey = key.key;
       },
     });
   }
@@ -115,6 +129,7 @@ export class SetScan {
     const scan = this.#check.turnOf(key);
     if (scan === undefined) return undefined;
     this.activity.checked++;
+    this.totals.checked++;
     try {
       const items = await this.#check.look(bucket, key, scan, task.signal);
       task.count('checked');

@@ -1,52 +1,78 @@
 /** What `admin prometheus` prints: a scrape configuration, and metrics as JSON. */
-import { Args } from '@oclif/core';
+import { Args, Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
-import type { MetricKind } from '../../client/index.js';
+import { metricsPath, type MetricKind, type MetricsEndpoint } from '../../client/index.js';
 import type { MetricFamily } from '../../operations/index.js';
 
-const KINDS: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'];
+const V2_TYPES: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'];
+const V3_TYPES = 'api audit cluster debug ilm logger notification replication scanner system'.split(' ');
+const V3_BUCKET_TYPES = ['api', 'replication'];
 
 /** Whose metrics, and which. */
 export const metricArguments = {
   target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-  kind: Args.string({ description: 'cluster (default), node, bucket or resource', ignoreStdin: true }),
+  kind: Args.string({
+    description: `v2: cluster (default), node, bucket or resource; v3: ${V3_TYPES.join(', ')} (default: all)`,
+    ignoreStdin: true,
+  }),
 };
 
-/** Throws a UsageError. */
-export function parseMetricKind(name: string): MetricKind {
-  const kind = KINDS.find((candidate) => candidate === name);
-  if (kind !== undefined) return kind;
-  throw new UsageError(`\`${name}\` is not a valid metrics type.`, `Valid values: ${KINDS.join(', ')}.`);
+export const metricFlags = {
+  'api-version': Flags.string({ options: ['v2', 'v3'], default: 'v2', description: 'metrics API version' }),
+  bucket: Flags.string({ description: 'limit the v3 types api and replication to this bucket' }),
+};
+
+interface MetricsChoice {
+  readonly endpoint: MetricsEndpoint;
+  readonly job: string;
 }
 
-interface ScrapeFacts {
-  readonly kind: MetricKind;
+/** Throws a UsageError. */
+export function chooseMetrics(
+  type: string | undefined,
+  { 'api-version': version, bucket }: { readonly 'api-version': string; readonly bucket?: string | undefined },
+): MetricsChoice {
+  const invalid = (valid: readonly string[]): UsageError =>
+    new UsageError(`\`${type ?? ''}\` is not a valid metrics type.`, `Valid values: ${valid.join(', ')}.`);
+  if (bucket !== undefined && (version !== 'v3' || !V3_BUCKET_TYPES.includes(type ?? '') || !/^[\w.-]+$/.test(bucket)))
+    throw new UsageError('--bucket requires a bucket name, --api-version v3, and the type api or replication.');
+  if (version === 'v2') {
+    const endpoint = V2_TYPES.find((candidate) => candidate === (type ?? 'cluster'));
+    if (endpoint === undefined) throw invalid(V2_TYPES);
+    return { endpoint, job: endpoint === 'cluster' ? 'minio-job' : `minio-job-${endpoint}` };
+  }
+  if (type === undefined) return { endpoint: { v3: '' }, job: 'minio-job' };
+  if (!V3_TYPES.includes(type)) throw invalid(V3_TYPES);
+  return {
+    endpoint: { v3: bucket === undefined ? `/${type}` : `/bucket/${type}/${bucket}` },
+    job: `minio-job-${type}`,
+  };
+}
+
+interface ScrapeFacts extends MetricsChoice {
   readonly url: URL;
   /** undefined for metrics that need none. */
   readonly token: string | undefined;
 }
 
-const pathOf = (kind: MetricKind): string => `/minio/v2/metrics/${kind}`;
-const jobOf = (kind: MetricKind): string => (kind === 'cluster' ? 'minio-job' : `minio-job-${kind}`);
-
 /** A piece of prometheus.yml. */
-export function scrapeYaml({ kind, url, token }: ScrapeFacts): string {
+export function scrapeYaml({ endpoint, job, url, token }: ScrapeFacts): string {
   return [
     'scrape_configs:',
-    `- job_name: ${jobOf(kind)}`,
+    `- job_name: ${job}`,
     ...(token === undefined ? [] : [`  bearer_token: ${token}`]),
-    `  metrics_path: ${pathOf(kind)}`,
+    `  metrics_path: ${metricsPath(endpoint)}`,
     `  scheme: ${url.protocol.slice(0, -1)}`,
     '  static_configs:',
     `  - targets: ['${url.host}']`,
   ].join('\n');
 }
 
-export function scrapeObject({ kind, url, token }: ScrapeFacts): object {
+export function scrapeObject({ endpoint, job, url, token }: ScrapeFacts): object {
   return {
-    jobName: jobOf(kind),
+    jobName: job,
     ...(token !== undefined && { bearerToken: token }),
-    metricsPath: pathOf(kind),
+    metricsPath: metricsPath(endpoint),
     scheme: url.protocol.slice(0, -1),
     staticConfigs: [{ targets: [url.host] }],
   };

@@ -1,0 +1,21 @@
+/** Every metric that the server exports. `npm run docs` lists them in docs/metrics.md. */
+import type { MetricGroup } from './group.js';
+import { CLUSTER_METRICS } from './groups/cluster.js';
+import { DRIVE_METRICS } from './groups/drives.js';
+import { PROCESS_METRICS } from './groups/process.js';
+import { REQUEST_METRICS } from './groups/requests.js';
+import { RESOURCE_METRICS } from './groups/resources.js';
+import { SCANNER_METRICS } from './groups/scanner.js';
+import { TARGET_METRICS } from './groups/targets.js';
+import { USAGE_METRICS } from './groups/usage.js';
+
+export const METRIC_GROUPS: readonly MetricGroup[] = [
+  ...CLUSTER_METRICS,
+  ...DRIVE_METRICS,
+  ...PROCESS_METRICS,
+  ...REQUEST_METRICS,
+  ...RESOURCE_METRICS,
+  ...SCANNER_METRICS,
+  ...TARGET_METRICS,
+  ...USAGE_METRICS,
+];
