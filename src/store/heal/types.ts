@@ -183,6 +183,8 @@ export interface ScannerStatus {
   readonly scanned: number;
   readonly checked: number;
   readonly operations?: Readonly<Record<ScanOperation, ScanOperationCounts>> | undefined;
+  /** Absent where no scanner runs. */
+  readonly totals?: Readonly<ScanTotals>;
 }
 
 export type { BucketUsage };
