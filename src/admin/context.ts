@@ -9,6 +9,7 @@ import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
 import type { Jobs } from '../jobs/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
+import type { Sites } from '../sites/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { ClusterTiers } from '../tiers/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
@@ -58,8 +59,7 @@ export interface AdminContext {
   readonly changes: Changes;
   /** Takes over what lies on the drives under keys that the root user had before. */
   readonly adoptRoot: (former: RootUser) => Promise<{ readonly documents: number; readonly accessKeys: number }>;
-  /** What the drives are configured for and this server does not do, where that puts data or access at risk. */
-  readonly warnings: () => Promise<readonly string[]>;
+  readonly sites: Sites;
   readonly settings: StoredDocument;
   /** What counts more than those. */
   readonly environment: Readonly<Record<string, string | undefined>>;

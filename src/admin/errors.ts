@@ -2,6 +2,7 @@
 import { isStorageError } from '../base/index.js';
 import { JobError } from '../jobs/index.js';
 import { toS3Error } from '../s3/index.js';
+import { SiteError } from '../sites/index.js';
 
 export const ADMIN_ERRORS = {
   XMinioAdminVersionMismatch: { status: 426, message: 'This admin call is not supported by the server.' },
@@ -72,7 +73,8 @@ export function describeError(error: unknown): {
   readonly status: number;
   readonly text: string;
 } {
-  if (error instanceof AdminError) return { code: error.code, status: error.status, text: error.message };
+  if (error instanceof AdminError || error instanceof SiteError)
+    return { code: error.code, status: error.status, text: error.message };
   if (error instanceof JobError) return describeError(new AdminError(JOB_ERRORS[error.code], error.message));
   const s3 = toS3Error(error);
   // A storage error's own sentence says more to an operator than S3's.

@@ -56,6 +56,7 @@ import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
 import { service } from './calls/service.js';
+import { SITE_CALLS, withSiteResync } from './calls/sites.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import { addTier, editTier, listTiers, recallTier, removeTier, tierStats, verifyTier } from './calls/tiers.js';
 import { traffic } from './calls/traffic.js';
@@ -90,7 +91,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['Heal'],
     call: backgroundHealStatus,
   },
-  { method: 'GET', path: 'metrics', name: 'Metrics', needs: ['ServerInfo'], call: realtimeMetrics },
+  { method: 'GET', path: 'metrics', name: 'Metrics', needs: ['ServerInfo'], call: withSiteResync(realtimeMetrics) },
   { method: 'GET', path: 'trace', name: 'Trace', needs: ['ServerTrace'], call: trace },
   { method: 'GET', path: 'log', name: 'ConsoleLog', needs: ['ConsoleLog'], call: consoleLog },
   { method: 'GET', path: 'inspect-data', name: 'InspectData', needs: ['InspectData'], call: inspectData },
@@ -312,6 +313,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'kms/status', name: 'KMSStatus', needs: ['KMSKeyStatus'], call: kmsStatus },
   { method: 'POST', path: 'kms/key/create', name: 'KMSCreateKey', needs: ['KMSCreateKey'], call: createKey },
   { method: 'GET', path: 'kms/key/status', name: 'KMSKeyStatus', needs: ['KMSKeyStatus'], call: keyStatus },
+  ...SITE_CALLS,
   // What MinIO has no call for.
   {
     method: 'GET',

@@ -25,6 +25,9 @@ export type * from './identities/index.js';
 /** The comparison of a bucket with its replica. */
 export const loadVerify = () => import('./verify/index.js');
 export type * from './verify/index.js';
+/** Bucket and site replication. */
+export const loadReplicationAdmin = () => import('./replication/index.js');
+export type * from './replication/index.js';
 /** Server configuration. */
 export const loadConfiguration = () => import('./configuration/index.js');
 export type * from './configuration/index.js';

@@ -63,7 +63,7 @@ export {
 } from './usage-json.js';
 export { isUuid, uuidBytes, uuidText, versionIdBytes, versionIdText } from './uuid.js';
 export { decodeResyncBin, encodeResyncBin, resyncPath, type ResyncRecord } from './resync-bin.js';
-export { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from './site-replication.js';
+export { listsSites, SITE_REPLICATION_PATH } from './site-replication.js';
 export { msToNs, NS_PER_SECOND, nsToMs, nsToRfc3339, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
 export * from './model.js';
 export { encodeTierConfig, parseTierConfig, type Tier, type TierPlace } from './tier-config.js';

@@ -1,6 +1,6 @@
 /** Who somebody is, and whether they may do what they want. */
 import { StorageError, type Clock } from '../base/index.js';
-import { namesIn, pathOf, type Account } from './accounts/documents.js';
+import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
 import {
   newTemporary,
   temporaryDocument,
@@ -186,9 +186,16 @@ export class Authority {
     return this.sources().providerOf('')?.policyClaim ?? 'policy';
   }
 
+  get #siteKey(): Account | undefined {
+    return this.identities.directory().accessKeys.get(SITE_ACCESS_KEY);
+  }
+
   async #issue(bearer: CredentialOwner, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const nowMs = this.clock.now();
-    const credentials = newTemporary(bearer, wish, this.root.secretKey, nowMs);
+    await this.identities.ready();
+    // Every peer site must be able to verify the token.
+    const siteKey = this.#siteKey;
+    const credentials = newTemporary(bearer, wish, siteKey?.isEnabled ? siteKey.secretKey : this.root.secretKey, nowMs);
     await this.identities.keep(pathOf.temporary(credentials.accessKey), temporaryDocument(credentials, bearer, nowMs));
     return credentials;
   }
@@ -213,11 +220,11 @@ export class Authority {
     const known = this.#sessions.get(account);
     if (known !== undefined) return known;
     const { sessionToken, secretKey } = account;
-    // Access keys sign their own token, the root user those of temporary ones.
+    // An access key signs its own token. The root user or the shared key of the sites signs those of temporary ones.
     const signers = [
       secretKey,
       this.root.secretKey,
-      ...(this.root.former === undefined ? [] : [this.root.former.secretKey]),
+      ...[this.root.former, this.#siteKey].flatMap((signer) => signer?.secretKey ?? []),
     ];
     const claims = signers.map((secret) => openToken(sessionToken, secret)).find((found) => found !== undefined);
     if (claims === undefined) throw refusedToken('it was signed with a different key');

@@ -17,6 +17,8 @@ export interface IamDocuments {
   write(path: string, bytes: Uint8Array): Promise<void>;
   /** Harmless where there is none. */
   remove(path: string): Promise<void>;
+  /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
+  settled?(): Promise<void>;
 }
 
 /** Without these nobody's rights are known. */
@@ -103,10 +105,16 @@ export class Identities {
     }
   }
 
+  /** True only once all accounts are read. */
+  lacks(accessKey: string): boolean {
+    return this.#isComplete && this.#directory.account(accessKey) === undefined;
+  }
+
   /** Resolves when a document is durable, and known here. */
   async keep(path: string, document: Document): Promise<void> {
     await this.documents.write(path, Buffer.from(JSON.stringify(document)));
     await this.#learn(path);
+    await this.documents.settled?.();
   }
 
   /** Reads documents again that changed. Never rejects: an account that cannot be read is forgotten, and looked up when it is used. */

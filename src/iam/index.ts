@@ -6,8 +6,25 @@
 export { Authority, type Requester, type RootSettings, type RootUser } from './authority.js';
 export { Identities, type IamDocuments } from './identities.js';
 export { Directory } from './accounts/directory.js';
-export { namesIn, type Account } from './accounts/documents.js';
-export { sessionPolicyOf, tokenClaims, type Claims } from './accounts/session-token.js';
+export {
+  accountOf,
+  attachmentOf,
+  groupOf,
+  identityAt,
+  namesIn,
+  parseDocument,
+  pathOf,
+  policyDocumentOf,
+  SITE_ACCESS_KEY,
+  type Account,
+  type Attachment,
+  type Document,
+  type IdentityKind,
+} from './accounts/documents.js';
+export { newSecretKey } from './accounts/key-text.js';
+export { temporaryDocument } from './accounts/temporary.js';
+export { checkName, isExternalGroup } from './changes/names.js';
+export { openToken, sessionPolicyOf, signToken, tokenClaims, type Claims } from './accounts/session-token.js';
 export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';

@@ -72,6 +72,9 @@ export type * from './object-lock/index.js';
 /** What expires in a bucket, and when. */
 export const loadLifecycle = () => import('./lifecycle/index.js');
 export type * from './lifecycle/index.js';
+/** Bucket replication rules. */
+export const loadReplicationRules = () => import('./replication/index.js');
+export type { ReplicationRule } from './replication/index.js';
 /** Tags of buckets and objects. */
 export const loadTags = () => import('./objects/tags.js');
 export type { Taggable } from './objects/tags.js';

@@ -7,7 +7,7 @@ export type { BucketReplication, NewTarget, ReplicationConfiguration } from './c
 export { ReplicationError } from './errors.js';
 export { ReadProxy, type ProxiedRead } from './proxy.js';
 export { Replication, type PendingVersion, type ReplicationOptions } from './replication.js';
-export type { ResyncRequest } from './resync.js';
+export type { ResyncRequest, ResyncStatus } from './resync.js';
 export { TRANSFER_WAIT_MS } from './senders.js';
 export { TargetClients } from './target-clients.js';
 export type * from './status.js';

@@ -1,6 +1,6 @@
 /** What a handler gets and what it answers. Headers and query are not among it: `parameters/` has read them. */
 import type { Clock } from '../base/index.js';
-import type { EventName } from '../bucket/index.js';
+import type { EventName, ReplicationRule } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
@@ -24,6 +24,8 @@ export interface S3Context {
   readonly onPolicy?: PolicyListener | undefined;
   /** Undefined in a request worker, which passes these requests to its node. */
   readonly replication?: Replication | undefined;
+  /** Tells whether new rules leave those of site replication as they are. */
+  readonly sites?: { keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> } | undefined;
   readonly proxy?: ReadProxy | undefined;
   readonly deploymentId?: string | undefined;
   readonly clock: Clock;

@@ -52,6 +52,7 @@ interface S3HandlerOptions {
   readonly authority: Authority;
   readonly onPolicy?: PolicyListener | undefined;
   readonly replication?: S3Context['replication'];
+  readonly sites?: S3Context['sites'];
   readonly proxy?: S3Context['proxy'];
   readonly deploymentId?: string | undefined;
   /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
@@ -119,9 +120,10 @@ class Door {
   constructor(options: S3HandlerOptions) {
     this.#options = options;
     const { store, kms, encryptsAll = false, compression = () => undefined, events, clock, region } = options;
-    const { replication, proxy, deploymentId } = options;
+    const { replication, sites, proxy, deploymentId } = options;
     this.#context = {
       replication,
+      sites,
       deploymentId,
       proxy,
       store,

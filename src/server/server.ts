@@ -17,6 +17,7 @@ import {
 } from '../net/index.js';
 import type { Replication } from '../replication/index.js';
 import { Traffic } from '../s3/index.js';
+import type { Sites } from '../sites/index.js';
 import { findFsDrive, type Store } from '../store/index.js';
 import type { RemoteTiers } from '../tiers/index.js';
 import { Closing } from './closing.js';
@@ -190,7 +191,7 @@ async function openServices(
   followClasses(served, opened, log);
   const locker = peers?.lockGroup(deployment) ?? new LocalLocker();
   /** Open before anything expires. */
-  const later: { events?: EventDispatcher; replication?: Replication } = {};
+  const later: { events?: EventDispatcher; replication?: Replication; sites?: Sites } = {};
   const dayMs = lifecycleDayMs(environment, log);
   const { store, tiers, announceBucket } = await openSharedStore({
     ...tools,
@@ -209,7 +210,7 @@ async function openServices(
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
   const documents = new SystemDocuments(store, keysOf(s3, kms));
-  const own = { ...tools, documents, served, peers, workers, locker, isReadOnly };
+  const own = { ...tools, documents, served, peers, workers, locker, isReadOnly, deploymentId: deployment.id };
   const settings = await openNodeSettings({ ...own, oldConfig: config.oldConfig });
   const eventTargets = new NodeEventTargets();
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
@@ -217,10 +218,11 @@ async function openServices(
   const replication = (later.replication = openReplication({ ...own, store, deployment, later, node: self }));
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint },
-    { opened, drives, locker, store, announceBucket, eventTargets, replication },
+    { opened, drives, locker, store, announceBucket, eventTargets, replication, later },
   );
 
-  const { close, onPolicy, ...identities } = openNodeIdentities(s3, { ...own, store });
+  const { close, onPolicy, clientStore, ...identities } = openNodeIdentities(s3, { ...own, store, replication });
+  const sites = (later.sites = identities.sites);
   services.defer(close);
   await served.loadedSoon();
   const folder = queueFolder(isReadOnly ? undefined : ownFolders(layout)[0]);
@@ -239,11 +241,10 @@ async function openServices(
     records,
     cluster: peers && { peers: peers.all, service: peers.server, locks: peers.grantedLocks },
     opened,
-    store,
+    store: clientStore,
     tiers,
     locker,
     ...identities,
-    documents,
     settings,
     region,
     version: VERSION,
@@ -256,7 +257,7 @@ async function openServices(
   const place = { endpoint, region, deploymentId: deployment.id };
   const events = (later.events = openEventDispatcher({ ...tools, ...place, targets, store, admin }));
   const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
-  const web = await letIn(front, { ...endpoints, replication, isReadOnly }, services);
+  const web = await letIn(front, { ...endpoints, store: clientStore, replication, isReadOnly }, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
@@ -273,7 +274,7 @@ async function openServices(
     notice: fsDrive && fsNotice(fsDrive),
     ...web,
     logUnsupportedRules: async (options) => {
-      if (!fsDrive) await logUnsupportedRules(store, documents, log, { ...options, targets, onPolicy, deployment });
+      if (!fsDrive) await logUnsupportedRules(store, documents, log, { ...options, targets, onPolicy, sites });
     },
   };
 }
@@ -341,6 +342,7 @@ interface Doors extends Omit<
   readonly store: Store;
   readonly events: EventDispatcher;
   readonly replication: Replication;
+  readonly sites: Sites;
   readonly kms: Kms | undefined;
   readonly deployment: Deployment;
   readonly traffic: Traffic;

@@ -245,7 +245,8 @@ export interface BucketCapacity {
 export interface ObjectStore {
   makeBucket(
     bucket: string,
-    options: { readonly versioning?: Versioning; readonly objectLock?: boolean },
+    /** `createdMs` is the time of a bucket that was created on another site. */
+    options: { readonly versioning?: Versioning; readonly objectLock?: boolean; readonly createdMs?: number },
   ): Promise<void>;
   listBuckets(): Promise<BucketInfo[]>;
   capacity(bucket: string): Promise<BucketCapacity>;

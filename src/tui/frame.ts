@@ -1,5 +1,5 @@
 /** The whole screen as lines, from the state: what the components put onto the terminal. */
-import { drivesSentence, formatRoughDuration, usageSentence, verdict } from '../view/index.js';
+import { drivesSentence, formatRoughDuration, replicationSentence, usageSentence, verdict } from '../view/index.js';
 import { HEALTH_TONES, HEALTH_LABELS } from './drive-letters.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type Place } from './layout.js';
@@ -102,6 +102,7 @@ function headerLines(state: State): Line[] {
         span(drivesSentence(cluster), tone),
         span(`${cluster.parity > 0 ? `, EC:${cluster.parity}` : ''}, `),
         span(HEALTH_LABELS[cluster.health], tone),
+        ...(cluster.replication === undefined ? [] : [span(`, ${replicationSentence(cluster)}`)]),
       ],
       failure === '' ? time : [lost, ...time],
       columns,

@@ -11,7 +11,7 @@ export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadTraceView = () => import('./admin/trace.js');
-export { drivesSentence, formatPercent, usageSentence, verdict } from './admin/cluster-words.js';
+export { drivesSentence, formatPercent, replicationSentence, usageSentence, verdict } from './admin/cluster-words.js';
 export { aliasBlock, aliasObject } from './objects/alias.js';
 export { ACCESS_KEY_PROMPT, ask, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './cli/secrets.js';
 export * from './identities/access-key-flags.js';
@@ -79,6 +79,13 @@ export {
 } from './admin/prometheus.js';
 export { restartObject, restartText } from './admin/service.js';
 export { DeadLetterCommand, deadLetterArguments, deadLetterFlags } from './admin/dead-letter-command.js';
+export {
+  parseBandwidth,
+  ReplicationCommand,
+  replicationRuleFlags,
+  siteResyncArguments,
+} from './replication/command.js';
+export const loadReplicationView = () => import('./replication/index.js');
 export { quarantineTable } from './admin/quarantine.js';
 export type { CommandTable } from './cli/arguments.js';
 export { expected, type Expected } from './cli/completion.js';

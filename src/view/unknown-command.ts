@@ -10,10 +10,8 @@ const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 /** What mc does and mts does not yet, where mts's own servers answer it, and where only MinIO's do. */
 const MC_ON_ALL = ['od'];
 const MC_ON_MINIO = [
-  ...['batch', 'replicate'],
-  ...['cluster bucket', 'config', 'decom', 'decommission', 'rebalance', 'replicate', 'top'].map(
-    (word) => `admin ${word}`,
-  ),
+  ...['batch'],
+  ...['cluster bucket', 'config', 'decom', 'decommission', 'rebalance', 'top'].map((word) => `admin ${word}`),
 ];
 
 /** Names that mc gave up. */

@@ -13,7 +13,11 @@ export interface Ended {
   readonly objects: readonly Record<string, unknown>[];
 }
 
-export function spawnMts(words: readonly string[], environment: Readonly<Record<string, string>>): ChildProcess {
+export function spawnMts(
+  words: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  stdin: 'ignore' | 'pipe' = 'ignore',
+): ChildProcess {
   return spawn(process.execPath, [MTS, ...words], {
     env: {
       PATH: process.env['PATH'],
@@ -21,7 +25,7 @@ export function spawnMts(words: readonly string[], environment: Readonly<Record<
       MTS_CONFIG_DIR: join(tmpdir(), 'mts-test-no-config'),
       ...environment,
     },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: [stdin, 'pipe', 'pipe'],
   });
 }
 

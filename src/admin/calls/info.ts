@@ -4,16 +4,18 @@ import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../store/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { DriveReport, NodeReport } from '../node-report.js';
+import { replicationLags } from '../replication-lag.js';
 import { wireDrive, wireTime } from '../wire.js';
 import { kmsServers } from './kms.js';
 
 export async function serverInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const [reports, buckets, kmsStatus, warnings] = await Promise.all([
+  const [reports, buckets, kmsStatus, warnings, replication] = await Promise.all([
     room.nodes.reports(),
     room.store.listBuckets().catch(() => undefined),
     kmsServers(room),
     // Without a quorum the state of the drives must still be reported.
-    room.warnings().catch(() => []),
+    room.sites.warnings().catch(() => []),
+    room.replication.status().then(({ targets }) => replicationLags(targets)),
   ]);
   const counted = room.healing.usage();
   const usage = totalUsage(counted);
@@ -49,7 +51,9 @@ export async function serverInfo(room: AdminContext, request: AdminRequest): Pro
       },
       servers: reports.map((report) => server(room, request, report)),
       pools: pools(room, drives, usage),
-      ...(warnings.length > 0 && { mts: { warnings } }),
+      ...(warnings.length + replication.length > 0 && {
+        mts: { ...(warnings.length > 0 && { warnings }), ...(replication.length > 0 && { replication }) },
+      }),
     },
   };
 }

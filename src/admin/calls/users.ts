@@ -54,6 +54,8 @@ export async function setStatusOfUser({ changes }: AdminContext, request: AdminR
 export async function deleteUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   refuseOneself(request, name);
+  // The user's temporary credentials are removed too, and other processes do not announce those that they issue.
+  await changes.latest();
   await changes.make((draft) => removeUser(draft, name));
   return { empty: 200 };
 }

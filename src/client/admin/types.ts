@@ -165,13 +165,37 @@ export interface DeadLetterResult {
   readonly failures: readonly NodeFailure[];
 }
 
+/** The replication of one bucket to one target, as mts reports it. */
+export interface ReplicationTargetStatus {
+  readonly arn: string;
+  readonly endpoint: string;
+  readonly targetBucket: string;
+  readonly online: boolean;
+  readonly backlog: { readonly count: number; readonly bytes: number; readonly oldestAgeSeconds: number };
+  readonly failing: { readonly count: number; readonly bytes: number };
+  /** The backlog may be larger than reported. */
+  readonly scanning: boolean;
+  readonly lastError?: { readonly message: string; readonly time: string; readonly key?: string };
+}
+
+/** The changes that one remote server has not received, over all buckets. */
+export interface ReplicationLag {
+  readonly endpoint: string;
+  readonly buckets: number;
+  readonly online: boolean;
+  readonly count: number;
+  readonly bytes: number;
+  readonly oldestAgeSeconds: number;
+  readonly lastError?: string;
+}
+
 export interface ServerInfo {
   readonly mode: string;
   readonly sqsARN?: readonly string[];
   readonly deploymentID?: string;
   readonly region?: string;
   /** Only from an mts server. */
-  readonly mts?: { readonly warnings?: readonly string[] };
+  readonly mts?: { readonly warnings?: readonly string[]; readonly replication?: readonly ReplicationLag[] };
   readonly buckets?: { readonly count?: number };
   /** With an error where they were not counted. */
   readonly objects?: { readonly count?: number; readonly error?: string };

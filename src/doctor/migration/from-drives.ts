@@ -2,7 +2,7 @@
 import type { Log } from '../../base/index.js';
 import { openStored, type Environment } from '../../config/index.js';
 import { kmsSettings, openDocument, openKms } from '../../content/index.js';
-import { parseTierConfig, SITE_REPLICATION_PATH, decodePeerSites } from '../../format/index.js';
+import { listsSites, parseTierConfig, SITE_REPLICATION_PATH } from '../../format/index.js';
 import { openSource, rootCredential, type OpenedSource } from '../../offline/index.js';
 import { mapLimited } from '../requests.js';
 import { Gaps, type Inventory } from './inventory.js';
@@ -83,8 +83,7 @@ async function inventoryOf(source: OpenedSource, environment: Environment, signa
     groups: await gaps.read('groups', async () => (await list('config/iam/groups/')).length),
     hasSiteReplication: await gaps.read(
       'site replication',
-      async () =>
-        (await has(SITE_REPLICATION_PATH)) && decodePeerSites(await open(SITE_REPLICATION_PATH), '') !== undefined,
+      async () => (await has(SITE_REPLICATION_PATH)) && listsSites(await open(SITE_REPLICATION_PATH)),
     ),
     gaps: gaps.all,
   };

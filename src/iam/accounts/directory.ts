@@ -130,6 +130,11 @@ export class Directory {
     return this.#groups.values;
   }
 
+  /** Without the built-in policies, unless a stored one replaces them. */
+  get storedPolicies(): ReadonlyMap<string, StoredPolicy> {
+    return this.#policies.values;
+  }
+
   get userAttachments(): ReadonlyMap<string, Attachment> {
     return this.#ofUsers.values;
   }

@@ -47,6 +47,20 @@ export const pathOf = {
   attachedToGroup: (name: string): string => `policydb/groups/${name}.json`,
 };
 
+export type IdentityKind = keyof typeof pathOf;
+
+/** The inverse of `pathOf`. */
+export function identityAt(path: string): { readonly kind: IdentityKind; readonly name: string } | undefined {
+  for (const kind of Object.keys(pathOf) as IdentityKind[]) {
+    const [start = '', end = ''] = pathOf[kind]('*').split('*');
+    if (path.startsWith(start) && path.endsWith(end)) return { kind, name: path.slice(start.length, -end.length) };
+  }
+  return undefined;
+}
+
+/** The service account that all sites of a site replication share. Its secret key signs their session tokens. */
+export const SITE_ACCESS_KEY = 'site-replicator-0';
+
 /** What a document without a time says: the zero time of the servers that write them. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 

@@ -6,7 +6,7 @@ import { signToken, tokenClaims, type Claims } from '../accounts/session-token.j
 import { isNoPolicy } from '../policy/policy.js';
 import { validatePolicy } from '../policy/schema.js';
 import type { Draft } from './draft.js';
-import { accessKeyOf } from './known.js';
+import { accessKeyOf, refuseSiteKey } from './known.js';
 import { checkAccessKey, checkSecretKey } from './names.js';
 import { removeDerived, statusOf } from './users.js';
 
@@ -39,7 +39,8 @@ export interface NewAccessKey extends AccessKeyInfo {
   readonly claims: Claims;
 }
 
-export function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
+export async function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
+  refuseSiteKey(wish.accessKey);
   return putAccessKey(draft, wish, false);
 }
 

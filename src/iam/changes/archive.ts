@@ -1,13 +1,13 @@
 /** Export and import of all users, groups, policies and access keys. */
 import { StorageError } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
-import { namesIn, type Account, type Attachment, type Document } from '../accounts/documents.js';
+import { namesIn, SITE_ACCESS_KEY, type Account, type Attachment, type Document } from '../accounts/documents.js';
 import { sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
 import { importAccessKey, type NewAccessKey } from './access-keys.js';
 import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema.js';
 import type { Draft } from './draft.js';
 import { joinGroup } from './groups.js';
-import { knownGroup } from './known.js';
+import { knownGroup, refuseSiteKey } from './known.js';
 import { isExternalGroup } from './names.js';
 import { putPolicy, removePolicy, setPolicies, type PolicyHolder } from './policies.js';
 import { putUser } from './users.js';
@@ -32,7 +32,7 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
       members,
       updatedAt,
     })),
-    svcaccts: mapped(directory.accessKeys, plainKey),
+    svcaccts: mapped(new Map([...directory.accessKeys].filter(([name]) => name !== SITE_ACCESS_KEY)), plainKey),
     user_mappings: attachments(directory.userAttachments),
     group_mappings: attachments(directory.groupAttachments),
     stsuser_mappings: attachments(directory.outsiderAttachments),
@@ -108,6 +108,7 @@ function plainKey(account: Account): object {
 
 function keyIn(accessKey: string, key: ArchivedKey): NewAccessKey {
   const { secretKey, parent, groups, name, description, status, sessionPolicy, expiration } = key;
+  refuseSiteKey(accessKey);
   if (key.accessKey !== '' && key.accessKey !== accessKey)
     throw new StorageError('access-key-invalid', 'The field accessKey differs from the name of its entry');
   // MinIO also exports the policy as plain text; that copy would outlive a change of the policy.

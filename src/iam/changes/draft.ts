@@ -40,6 +40,11 @@ export class Changes {
     return this.options.root;
   }
 
+  /** The same identities, changed through other documents. */
+  through(documents: IamDocuments): Changes {
+    return new Changes({ ...this.options, documents });
+  }
+
   /** All that is known, once it has been read. */
   directory(): Promise<Directory> {
     return this.options.identities.whole();
@@ -61,7 +66,7 @@ export class Changes {
   async make<T>(work: (draft: Draft) => Promise<T>): Promise<T> {
     const { identities, documents, root, clock, exclusively, announce } = this.options;
     const directory = await this.directory();
-    return exclusively(async () => {
+    const result = await exclusively(async () => {
       const nowMs = clock.now();
       const changed = new Set<string>();
       const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
@@ -86,5 +91,7 @@ export class Changes {
         if (changed.size > 0) await announce([...changed]);
       }
     });
+    await documents.settled?.();
+    return result;
   }
 }

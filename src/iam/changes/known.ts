@@ -1,7 +1,7 @@
 /** Look-ups that refuse what is not there. */
 import { StorageError } from '../../base/index.js';
 import type { StoredPolicy } from '../accounts/directory.js';
-import type { Account, Group } from '../accounts/documents.js';
+import { SITE_ACCESS_KEY, type Account, type Group } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
 
 type Known = Pick<Draft, 'directory'>;
@@ -22,6 +22,10 @@ export const userNotFound = (name: string): StorageError =>
 
 export function refuseRoot({ root }: Pick<Draft, 'root'>, name: string, why: string): void {
   if (name === root) throw new StorageError('identity-refused', why);
+}
+
+export function refuseSiteKey(name: string | undefined): void {
+  if (name === SITE_ACCESS_KEY) throw new StorageError('identity-refused', `${name} is reserved for site replication`);
 }
 
 /** Throws group-not-found. */

@@ -1,9 +1,9 @@
 /** Users: made, disabled, removed with all that is theirs. */
 import { StorageError } from '../../base/index.js';
-import { objectOf, pathOf } from '../accounts/documents.js';
+import { objectOf, pathOf, SITE_ACCESS_KEY } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
 import { leaveGroup } from './groups.js';
-import { refuseRoot, userOf } from './known.js';
+import { refuseRoot, refuseSiteKey, userOf } from './known.js';
 import { checkSecretKey, checkUserName } from './names.js';
 
 const SECRET_LENGTH_MAX = 1024;
@@ -17,6 +17,7 @@ export async function putUser(
   refuseRoot(draft, name, 'To change the root user, restart the server with new root credentials');
   if (!draft.directory.users.has(name)) {
     checkUserName(name);
+    refuseSiteKey(name);
     if (draft.directory.account(name) !== undefined)
       throw new StorageError('identity-refused', `${name} is already an access key and cannot also be a user name`);
   }
@@ -39,6 +40,9 @@ export async function setUserStatus(draft: Draft, name: string, isEnabled: boole
 export async function removeUser(draft: Draft, name: string): Promise<void> {
   userOf(draft, name);
   const { directory } = draft;
+  const siteKey = directory.accessKeys.get(SITE_ACCESS_KEY);
+  if (siteKey?.parent === name && siteKey.isEnabled)
+    throw new StorageError('identity-refused', `The user ${name} owns ${SITE_ACCESS_KEY}, which site replication uses`);
   for (const group of directory.groupsOf(name)) await leaveGroup(draft, group, [name]);
   await removeDerived(draft, directory.derivedFrom(name));
   await draft.remove(pathOf.attachedToUser(name));

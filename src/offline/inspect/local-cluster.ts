@@ -1,9 +1,7 @@
 /** The state of a cluster from the folders of its drives, without a server: what `cluster status --local` shows. */
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
 import { defaultParity } from '../../cluster/index.js';
-import { SITE_REPLICATION_PATH, siteReplicationWarning, SYSTEM_VOLUME } from '../../format/index.js';
 import { loadCluster, type ClusterState, type DriveState, type DriveView } from '../../operations/index.js';
 import { withMissingObjects } from './missing-objects.js';
 import type { DriveCondition, FormatReport } from '../format/findings.js';
@@ -43,16 +41,7 @@ export async function localCluster(paths: readonly string[]): Promise<ClusterSta
     buckets: undefined,
     objects: undefined,
     usedByObjectsBytes: undefined,
-    ...((await hasSiteReplication(drives)) && { warnings: [siteReplicationWarning([])] }),
   });
-}
-
-function hasSiteReplication(drives: readonly DriveView[]): Promise<boolean> {
-  const lookups = drives.map(({ path }) => access(join(path, SYSTEM_VOLUME, SITE_REPLICATION_PATH, 'xl.meta')));
-  return Promise.any(lookups).then(
-    () => true,
-    () => false,
-  );
 }
 
 const STATES: Readonly<Record<DriveCondition, DriveState>> = {

@@ -123,6 +123,8 @@ export interface ClusterState {
   readonly rawUsedBytes: number;
   /** About the configuration; they do not affect `health`. Absent where there are none. */
   readonly warnings?: readonly string[];
+  /** It does not affect `health` either. Absent where no bucket is replicated. */
+  readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
   /** Those that the server has come across, at most 100 per node. Absent where there are none. */
   readonly unreadable?: readonly UnreadableObject[];
 }
@@ -173,6 +175,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
     objects: isCounted ? info.objects?.count : undefined,
     usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
     ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
+    ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
     ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
   });
 }

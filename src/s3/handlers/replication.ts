@@ -1,5 +1,5 @@
 /** The replication configuration of a bucket. */
-import { parseReplication } from '../../bucket/index.js';
+import { parseReplication, type ReplicationRule } from '../../bucket/index.js';
 import { nsToMs } from '../../format/index.js';
 import type { Replication, ResyncRequest } from '../../replication/index.js';
 import { S3Error } from '../errors.js';
@@ -17,9 +17,22 @@ function replicationOf({ replication }: S3Context): Replication {
   throw new S3Error('NotImplemented', 'Bucket replication is not available on this server.');
 }
 
+async function protectSiteRules(
+  { sites }: S3Context,
+  bucket: string,
+  rules: readonly ReplicationRule[],
+): Promise<void> {
+  if ((await sites?.keepsSiteRules(bucket, rules)) !== false) return;
+  throw new S3Error(
+    'InvalidRequest',
+    'The rules named site-repl-* belong to site replication. Change them with "mts admin replicate".',
+  );
+}
+
 export const putBucketReplication: Handler<DocumentParameters> = async (context, { bucket, body }, { claims }) => {
   await context.store.bucketSettings(bucket);
   const rules = parseReplication(await readDocument(body, claims));
+  await protectSiteRules(context, bucket, rules);
   await replicationOf(context).configuration.setRules(bucket, rules);
   return { status: 200 };
 };
@@ -27,6 +40,7 @@ export const putBucketReplication: Handler<DocumentParameters> = async (context,
 /** 200 as in MinIO: its clients take any other status for a failure. */
 export const deleteBucketReplication: Handler = async (context, { bucket }) => {
   await context.store.bucketSettings(bucket);
+  await protectSiteRules(context, bucket, []);
   await replicationOf(context).configuration.removeAll(bucket);
   return { status: 200 };
 };

@@ -26,8 +26,6 @@ import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
 import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
-import type { SystemDocuments } from '../node/system-documents.js';
-import { standingWarnings } from '../upkeep/unsupported.js';
 import type { FreezeGate } from './gate.js';
 
 interface AdminOptions {
@@ -45,7 +43,7 @@ interface AdminOptions {
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
   readonly adoptRoot: AdminContext['adoptRoot'];
-  readonly documents: SystemDocuments;
+  readonly sites: AdminContext['sites'];
   readonly settings: SettingsDocument;
   readonly authorities: readonly string[];
   readonly region: string;
@@ -145,7 +143,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       authority: options.authority,
       changes: options.changes,
       adoptRoot: options.adoptRoot,
-      warnings: () => standingWarnings(options.documents, opened.deployment.id),
+      sites: options.sites,
       settings: options.settings,
       environment,
       authorities: options.authorities,

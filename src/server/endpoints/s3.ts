@@ -6,6 +6,7 @@ import { sourceIpWarning, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
 import type { ReadProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
+import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
 import type { IdentitySettings } from '../node/identities.js';
 import type { ServedSettings } from '../node/served-settings.js';
@@ -29,6 +30,7 @@ interface Tools {
   readonly authority: Authority;
   readonly events: EventDispatcher;
   readonly replication?: Replication;
+  readonly sites?: Sites;
   readonly proxy: ReadProxy;
   readonly deploymentId: string;
   readonly clock: Clock;

@@ -1,5 +1,6 @@
 /** Who may do what on this server: the identities on the drives, and the root user, whom only the server's settings know. */
 import type { Clock, Log } from '../../base/index.js';
+import type { Locker } from '../../cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../content/index.js';
 import type { Environment } from '../../config/index.js';
 import { StorageError } from '../../base/index.js';
@@ -13,6 +14,7 @@ import {
   type RootUser,
   type Sources,
 } from '../../iam/index.js';
+import { SiteRecorder } from '../../sites/index.js';
 import { isRootDisabled, regionIn } from '../settings/index.js';
 import { guardLocalPolicies } from './authorization-guard.js';
 import type { ServedSettings } from './served-settings.js';
@@ -39,10 +41,17 @@ interface Tools {
   readonly clock: Clock;
   readonly log: Log;
   readonly onPolicy?: PolicyListener | undefined;
+  readonly locker: Locker;
+  readonly deploymentId: string;
+  /** Has the node's main process send recorded changes to the peer sites. Never rejects. */
+  readonly deliverToSites: (newBucket?: string) => Promise<void>;
 }
 
 export interface OpenIdentities {
+  /** Changes through these are recorded for the peer sites; those through `unrecorded` are not. */
   readonly documents: IamDocuments;
+  readonly unrecorded: IamDocuments;
+  readonly recorder: SiteRecorder;
   readonly identities: Identities;
   readonly authority: Authority;
   readonly close: () => Promise<void>;
@@ -50,10 +59,20 @@ export interface OpenIdentities {
 
 export function openIdentities(
   settings: IdentitySettings,
-  { documents: all, served, clock, log, onPolicy }: Tools,
+  { documents: all, served, clock, log, onPolicy, locker, deploymentId, deliverToSites }: Tools,
 ): OpenIdentities {
-  const documents = below(IDENTITIES, all);
-  const identities = new Identities(documents, log, onPolicy);
+  const unrecorded = below(IDENTITIES, all);
+  const recorder = new SiteRecorder({
+    documents: all,
+    locker,
+    clock,
+    deploymentId,
+    root: settings.accessKey,
+    identities: () => identities,
+    deliver: deliverToSites,
+  });
+  const documents = recorder.identityDocuments(unrecorded);
+  const identities: Identities = new Identities(documents, log, onPolicy);
   let sources: Sources | undefined;
   const openAll = async (): Promise<void> => {
     await served.load(all);
@@ -68,6 +87,8 @@ export function openIdentities(
   const loaded = Promise.all([identities.load(), openAll()]);
   return {
     documents,
+    unrecorded,
+    recorder,
     identities,
     authority: new Authority({ ...settings, isShutOut: () => isShutOut, checkNonRoot }, identities, clock, () => {
       if (sources !== undefined) return sources;

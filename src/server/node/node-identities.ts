@@ -1,11 +1,21 @@
-/** All that a node's own process does about identities: it knows them, changes them, and keeps them tidy. */
+/** Identities in a node's main process: loading, changes, cleanup, and their replication to peer sites. */
 import type { IdentitySync } from '../../admin/index.js';
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { Kms } from '../../content/index.js';
-import { sourceIpWarning, type Authority, type Changes, type PolicyListener, type RootUser } from '../../iam/index.js';
+import {
+  sourceIpWarning,
+  sourceSettings,
+  type Authority,
+  type Changes,
+  type PolicyListener,
+  type RootUser,
+} from '../../iam/index.js';
+import type { Replication } from '../../replication/index.js';
+import { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
 import { Closing } from '../closing.js';
+import { regionIn } from '../settings/index.js';
 import { startIdentityCleanup } from '../upkeep/identities.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
@@ -26,12 +36,17 @@ interface Tools {
   readonly isReadOnly: boolean;
   readonly clock: Clock;
   readonly log: Log;
+  readonly deploymentId: string;
+  readonly replication: Replication;
 }
 
 export interface NodeIdentities {
   readonly authority: Authority;
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
+  readonly sites: Sites;
+  /** The store for clients' requests: it records changes of buckets for the peer sites. */
+  readonly clientStore: Store;
   readonly onPolicy: PolicyListener | undefined;
   readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;
   readonly close: () => Promise<void>;
@@ -41,11 +56,24 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   const { isReadOnly, log } = tools;
   const services = new Closing();
   const onPolicy = settings.trustedProxies === undefined ? sourceIpWarning(log) : undefined;
-  const open = openIdentities(settings, { ...tools, onPolicy });
+  const deliverToSites = (newBucket?: string): Promise<void> => sites.deliver(newBucket);
+  const open = openIdentities(settings, { ...tools, onPolicy, deliverToSites });
   services.defer(open.close);
   const { changes, identitySync, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
   services.defer(close);
+  const sites: Sites = new Sites({
+    ...tools,
+    recorder: open.recorder,
+    changes: changes.through(open.unrecorded),
+    identityDocuments: open.unrecorded,
+    sources: open.authority.sources,
+    sourceSettings: () => sourceSettings(tools.served.atStart),
+    region: () => regionIn(tools.served.atStart),
+    authorities: settings.authorities,
+  });
+  services.defer(() => sites.close());
   if (!isReadOnly) {
+    sites.start();
     services.defer(startIdentityCleanup(open.authority, changes, log));
     if (settings.former !== undefined) services.defer(adoptFormerRoot(settings.former, settings, changes, tools));
   }
@@ -53,6 +81,8 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
     authority: open.authority,
     changes,
     identitySync,
+    sites,
+    clientStore: isReadOnly ? tools.store : open.recorder.store(tools.store),
     onPolicy,
     adoptRoot: (former) => adoptRootOnce(former, settings, changes, tools),
     close: () => services.close(),

@@ -51,7 +51,7 @@ export class SystemDocuments {
       if ((await openDocument(stored, path, { rootCredential })) !== undefined) continue;
       const opened = await openDocument(stored, path, this.keys);
       if (opened === undefined) continue;
-      await this.#store(path, await sealPayload(rootCredential, opened));
+      await this.writePlain(path, await sealPayload(rootCredential, opened));
       resealed.push(path);
     }
     return resealed;
@@ -59,7 +59,7 @@ export class SystemDocuments {
 
   /** Resolves when it is durable. */
   async write(path: string, bytes: Uint8Array): Promise<void> {
-    await this.#store(path, await sealDocument(bytes, path, this.keys.kms));
+    await this.writePlain(path, await sealDocument(bytes, path, this.keys.kms));
   }
 
   /** Without decrypting it; undefined where there is none. */
@@ -75,15 +75,16 @@ export class SystemDocuments {
     }
   }
 
-  async #store(path: string, sealed: Uint8Array): Promise<void> {
+  /** Stores the bytes as they are, also where there is a KMS. */
+  async writePlain(path: string, bytes: Uint8Array): Promise<void> {
     const stream = (async function* () {
       await Promise.resolve();
-      yield sealed;
+      yield bytes;
     })();
     await this.store.put(
       SYSTEM_VOLUME,
       path,
-      { size: sealed.length, stream, digests: ['md5'] },
+      { size: bytes.length, stream, digests: ['md5'] },
       {
         metaUser: new Map([['content-type', 'application/octet-stream']]),
         judge: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),

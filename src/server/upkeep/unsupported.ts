@@ -2,7 +2,7 @@
 import type { Log } from '../../base/index.js';
 import { notificationRules } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
-import { decodePeerSites, SITE_REPLICATION_PATH, siteReplicationWarning } from '../../format/index.js';
+import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
 import type { SystemDocuments } from '../node/system-documents.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
@@ -21,7 +21,7 @@ interface UnservedOptions {
   readonly isWhole: boolean;
   readonly targets: { readonly names: readonly string[] };
   readonly onPolicy?: PolicyListener | undefined;
-  readonly deployment: { readonly id: string };
+  readonly sites: Pick<Sites, 'warnings'>;
 }
 
 /** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
@@ -29,10 +29,10 @@ export async function logUnsupportedRules(
   store: Asked,
   documents: SystemDocuments,
   log: Log,
-  { isWhole, targets, onPolicy, deployment }: UnservedOptions,
+  { isWhole, targets, onPolicy, sites }: UnservedOptions,
 ): Promise<void> {
   try {
-    for (const warning of await standingWarnings(documents, deployment.id)) log.warn(warning);
+    for (const warning of await sites.warnings()) log.warn(warning);
     const buckets = await bucketsWithUnknownTargets(store, targets.names, onPolicy);
     if (buckets.length > 0) {
       const named = isWhole ? buckets : buckets.slice(0, NAMED_MAX);
@@ -52,13 +52,6 @@ export async function logUnsupportedRules(
       reason: error instanceof Error ? error.message : String(error),
     });
   }
-}
-
-/** Warnings that stay true for as long as the server runs, for its log and for `mts cluster status`. Throws read-quorum. */
-export async function standingWarnings(documents: SystemDocuments, deploymentId: string): Promise<string[]> {
-  const document = await documents.read(SITE_REPLICATION_PATH);
-  const peerSites = document && decodePeerSites(document, deploymentId);
-  return peerSites === undefined ? [] : [siteReplicationWarning(peerSites)];
 }
 
 async function settingsOf(documents: SystemDocuments): Promise<readonly string[]> {

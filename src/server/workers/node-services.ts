@@ -3,6 +3,7 @@ import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../cluste
 import { serveDrives } from '../../drive/index.js';
 import type { PeerService } from '../../net/index.js';
 import type { Replication } from '../../replication/index.js';
+import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
 import type { NodeEventTargets } from '../node/event-targets.js';
@@ -16,11 +17,13 @@ export interface NodeContext {
   readonly announceBucket: (bucket: string) => Promise<unknown>;
   readonly eventTargets: NodeEventTargets;
   readonly replication: Replication;
+  /** Until site replication is open, changes wait in its outbox. */
+  readonly later: { readonly sites?: Sites };
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, eventTargets, replication }: NodeContext,
+  { opened, drives, locker, store, announceBucket, eventTargets, replication, later }: NodeContext,
 ): void {
   // Drives of all nodes. Workers call them what people typed.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
@@ -37,6 +40,7 @@ export function serveWorkers(
   service.handle('replication.proxied', ({ payload }) =>
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
+  service.handle('sites.deliver', ({ payload }) => later.sites?.deliver((payload as string) || undefined));
   service.handle('object.damaged', ({ payload }) => {
     const [poolIndex, setIndex, volume, path, scan] = payload as readonly [
       number,

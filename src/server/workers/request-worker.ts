@@ -106,12 +106,13 @@ export class RequestWorker implements WorkerCalls {
     });
     const kms = await openKms(settings.kms);
     this.#kms = kms;
+    const locker = new NodeLocker(node);
     const store: Store = createStore({
       ...common,
       tiers: openTiers(() => store, { ...common, ...settings, kms, services: this.#services }),
       log: this.#log,
       deployment: this.#opened.deployment,
-      locker: new NodeLocker(node),
+      locker,
       onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
         void (await node
@@ -130,7 +131,16 @@ export class RequestWorker implements WorkerCalls {
     const served = new ServedSettings(settings.environment, this.#log);
     followClasses(served, this.#opened, silentLog);
     this.#served = served;
-    this.#identities = openIdentities(settings, { ...common, documents, served, log: this.#log });
+    this.#identities = openIdentities(settings, {
+      ...common,
+      documents,
+      served,
+      locker,
+      log: this.#log,
+      deploymentId: this.#opened.deployment.id,
+      deliverToSites: async (newBucket = '') =>
+        void (await node.call('sites.deliver', newBucket).catch(() => undefined)),
+    });
     await served.loadedSoon();
     const events = openEventDispatcher({
       ...common,
@@ -155,7 +165,7 @@ export class RequestWorker implements WorkerCalls {
     const answer = openS3(settings, {
       ...common,
       served,
-      store,
+      store: this.#identities.recorder.store(store),
       kms,
       authority: this.#identities.authority,
       proxy: workerProxy(node, settings.authorities, { ...common, kms }),

@@ -23,6 +23,7 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
     ),
     ...(state.unreadable === undefined ? [] : [unreadableLines(state.unreadable, paint).join('\n')]),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
+    ...(state.replication === undefined ? [] : [replicationLines(state.replication, width, paint).join('\n')]),
     ...state.sets.map((set) => setLines(set, width, paint).join('\n')),
     ...(state.strays.length === 0 ? [] : [['Unassigned drives', ...driveLines(state.strays, width, paint)].join('\n')]),
   ].join('\n\n');
@@ -41,6 +42,25 @@ function unreadableLines(objects: NonNullable<ClusterState['unreadable']>, paint
   return [
     paint.bad(`${plural(objects.length, 'object')} cannot be read; \`mts doctor\` shows what to do:`),
     ...objects.map(({ bucket, key }) => `  ${sanitize(`${bucket}/${key}`)}`),
+  ];
+}
+
+function replicationLines(lags: NonNullable<ClusterState['replication']>, width: number, paint: Palette): string[] {
+  const rows = lags.map(({ endpoint, online, buckets, count, bytes, oldestAgeSeconds }) => [
+    dot(online ? 'online' : 'offline', paint),
+    sanitize(endpoint),
+    online ? 'online' : 'offline',
+    plural(buckets, 'bucket'),
+    count === 0 ? 'up to date' : `lag ${formatRoughDuration(oldestAgeSeconds * 1000)}`,
+    count === 0 ? '' : `${plural(count, 'change')}, ${formatSize(bytes)}`,
+  ]);
+  return [
+    'Replication',
+    ...withNotes(
+      columns(rows, width),
+      lags.map(({ lastError = '' }) => sanitize(lastError)),
+      width,
+    ),
   ];
 }
 

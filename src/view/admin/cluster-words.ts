@@ -1,6 +1,6 @@
 /** The sentences about a cluster that stand above every view of it. */
 import type { ClusterState } from '../../operations/index.js';
-import { plural } from '../output/short-time.js';
+import { formatRoughDuration, plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 
 /** `5 drives online, 1 drive offline`: the sentence that operators know. */
@@ -37,6 +37,15 @@ export function usageSentence(state: ClusterState): string {
   const space =
     state.rawTotalBytes === 0 ? [] : [`drives ${formatPercent(state.rawUsedBytes, state.rawTotalBytes)} full`];
   return [...usage, ...space].join('; ');
+}
+
+/** The worst target in a few words; empty where nothing is replicated. */
+export function replicationSentence({ replication = [] }: ClusterState): string {
+  if (replication.length === 0) return '';
+  const lag = Math.max(...replication.map(({ oldestAgeSeconds }) => oldestAgeSeconds));
+  const isBehind = replication.some(({ count }) => count > 0);
+  if (isBehind) return `replication lag ${formatRoughDuration(lag * 1000)}`;
+  return replication.every(({ online }) => online) ? 'replication up to date' : 'replication target offline';
 }
 
 /** `25%`. */

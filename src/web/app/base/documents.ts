@@ -13,6 +13,7 @@ const NOT_SET = new Set([
   'NoSuchLifecycleConfiguration',
   'NoSuchTagSet',
   'ObjectLockConfigurationNotFoundError',
+  'ReplicationConfigurationNotFoundError',
   'ServerSideEncryptionConfigurationNotFoundError',
 ]);
 

@@ -17,6 +17,7 @@ import { Encryption, Quota, Retention, Versioning } from './parts.js';
 import { Access } from './access.js';
 import { Events } from './events.js';
 import { Lifecycle } from './lifecycle.js';
+import { Replication } from './replication.js';
 
 export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Element {
   const { value, error, reload } = useLoad(async (signal) => {
@@ -64,6 +65,9 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
             about={t('Send object events to a webhook, message queue or database.')}
           >
             <Events bucket={bucket} onChange={changed} />
+          </Part>
+          <Part title={t('Bucket replication')} about={t('Copy new versions to a bucket on another server.')}>
+            <Replication bucket={bucket} />
           </Part>
           <Part
             title={t('Encryption')}

@@ -8,6 +8,7 @@ import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
+import { ReplicationLags } from './replication.js';
 import { healthWords, verdictOf, wordsOf, type ClusterSnapshot } from './state.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
@@ -30,6 +31,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
         </section>
       )}
       <Nodes nodes={state.nodes} />
+      {state.replication !== undefined && <ReplicationLags lags={state.replication} />}
     </>
   );
 }

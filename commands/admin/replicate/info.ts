@@ -1,0 +1,18 @@
+import { argument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../../src/view/index.js';
+
+export default class AdminReplicateInfo extends ReplicationCommand<typeof AdminReplicateInfo> {
+  static override summary = 'List the sites of a site replication.';
+  static override description = EXIT_HELP;
+  static override args = { alias: argument('ALIAS') };
+  static override examples = [
+    { description: 'List the sites.', command: '<%= config.bin %> admin replicate info berlin' },
+  ];
+
+  async run(): Promise<void> {
+    const [alias = ''] = await this.given(1, 1);
+    const admin = await this.site(alias);
+    const { NOT_ENABLED, sitesTable } = await loadReplicationView();
+    const info = await admin.sites().catch(failWith('Unable to get site replication info.'));
+    this.say(info, info.enabled ? `SiteReplication enabled for:\n${await sitesTable(info.sites ?? [])}` : NOT_ENABLED);
+  }
+}

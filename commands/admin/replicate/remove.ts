@@ -1,0 +1,30 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../../src/base/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/view/index.js';
+
+export default class AdminReplicateRemove extends ReplicationCommand<typeof AdminReplicateRemove> {
+  static override summary = 'Remove sites from a site replication.';
+  static override description =
+    'A removed site keeps its buckets, objects and users. It does not have to be online. Changes that it has ' +
+    `not received are no longer sent. ${EXIT_HELP}`;
+  static override hiddenAliases = ['admin:replicate:rm'];
+  static override args = { alias: argument('ALIAS'), sites: argument('names of the sites to remove') };
+  static override flags = {
+    all: Flags.boolean({ description: 'end site replication on all sites' }),
+    force: Flags.boolean({ description: 'confirm the removal' }),
+  };
+  static override examples = [
+    { description: 'Remove a site.', command: '<%= config.bin %> admin replicate remove berlin paris --force' },
+    { description: 'End site replication.', command: '<%= config.bin %> admin replicate remove berlin --all --force' },
+  ];
+
+  async run(): Promise<void> {
+    const [alias = '', ...names] = await this.given(1);
+    const { all, force } = this.flags;
+    if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
+    if (!force) throw new UsageError('Removing sites requires --force.');
+    const admin = await this.site(alias);
+    const result = await admin.removeSites(names, all).catch(failWith('Unable to remove sites from replication.'));
+    this.sayResult(result, result.status.endsWith('successfully.'));
+  }
+}

@@ -1,0 +1,30 @@
+import {
+  EXIT,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+  siteResyncArguments,
+} from '../../../../src/view/index.js';
+
+export default class AdminReplicateResyncCancel extends ReplicationCommand<typeof AdminReplicateResyncCancel> {
+  static override summary = 'Cancel a site replication resync.';
+  static override description = EXIT_HELP;
+  static override args = siteResyncArguments;
+  static override examples = [
+    {
+      description: 'Cancel a resync from berlin to paris.',
+      command: '<%= config.bin %> admin replicate resync cancel berlin paris',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [source = '', target = ''] = await this.given(2, 2);
+    const admin = await this.site(source);
+    const peer = await this.peer(admin, target);
+    const { siteResyncText } = await loadReplicationView();
+    const result = await admin.resyncSite('cancel', peer).catch(failWith('Unable to cancel the site resync.'));
+    this.say(result, siteResyncText('canceled', result));
+    if (result.errorDetail) process.exitCode = EXIT.failed;
+  }
+}

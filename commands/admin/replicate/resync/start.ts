@@ -1,0 +1,30 @@
+import {
+  EXIT,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+  siteResyncArguments,
+} from '../../../../src/view/index.js';
+
+export default class AdminReplicateResyncStart extends ReplicationCommand<typeof AdminReplicateResyncStart> {
+  static override summary = 'Replicate all objects of a site to another site again.';
+  static override description = `Use it after the other site has lost data. ${EXIT_HELP}`;
+  static override args = siteResyncArguments;
+  static override examples = [
+    {
+      description: 'Start a resync from berlin to paris.',
+      command: '<%= config.bin %> admin replicate resync start berlin paris',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [source = '', target = ''] = await this.given(2, 2);
+    const admin = await this.site(source);
+    const peer = await this.peer(admin, target);
+    const { siteResyncText } = await loadReplicationView();
+    const result = await admin.resyncSite('start', peer).catch(failWith('Unable to start the site resync.'));
+    this.say(result, siteResyncText('started', result));
+    if (result.errorDetail) process.exitCode = EXIT.failed;
+  }
+}

@@ -1,0 +1,28 @@
+import {
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+  siteResyncArguments,
+} from '../../../../src/view/index.js';
+
+export default class AdminReplicateResyncStatus extends ReplicationCommand<typeof AdminReplicateResyncStatus> {
+  static override summary = 'Show the progress of a site replication resync.';
+  static override description = EXIT_HELP;
+  static override args = siteResyncArguments;
+  static override examples = [
+    {
+      description: 'Show the resync from berlin to paris.',
+      command: '<%= config.bin %> admin replicate resync status berlin paris',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [source = '', target = ''] = await this.given(2, 2);
+    const admin = await this.site(source);
+    const peer = await this.peer(admin, target);
+    const { siteResyncProgressText } = await loadReplicationView();
+    const siteResync = await admin.siteResync(peer).catch(failWith('Unable to get the site resync status.'));
+    this.say({ status: 'success', aggregated: { siteResync } }, siteResyncProgressText(siteResync));
+  }
+}

@@ -1,0 +1,76 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../src/base/index.js';
+import { loadReplicationRules } from '../../src/operations/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  parseBandwidth,
+  ReplicationCommand,
+  replicationRuleFlags,
+} from '../../src/view/index.js';
+
+export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd> {
+  static override summary = 'Add a bucket replication rule.';
+  static override description =
+    'Both buckets need versioning. The source server connects to the target, so the address must be reachable ' +
+    `from there. Without --priority, the rule gets the next free one. ${EXIT_HELP}`;
+  static override args = { target: argument('ALIAS/BUCKET[/PREFIX]') };
+  static override flags = {
+    ...replicationRuleFlags,
+    id: Flags.string({ description: 'rule ID [default: a random one]' }),
+    replicate: Flags.string({
+      default: 'delete-marker,delete,existing-objects,metadata-sync',
+      description: 'also replicate these, separated by commas: delete, delete-marker, existing-objects, metadata-sync',
+    }),
+    region: Flags.string({ description: 'region of the target bucket' }),
+    sync: Flags.boolean({ description: 'replicate before a write is acknowledged' }),
+    disable: Flags.boolean({ description: 'add the rule in the disabled state' }),
+    'disable-proxy': Flags.boolean({ description: 'do not pass reads of missing objects to the target' }),
+  };
+  static override examples = [
+    {
+      description: 'Replicate a bucket to another server.',
+      command: '<%= config.bin %> replicate add local/photos --remote-bucket backup/photos',
+    },
+    {
+      description: 'Replicate a prefix without deletions.',
+      command:
+        '<%= config.bin %> replicate add local/logs/2026/ --remote-bucket backup/logs --replicate existing-objects',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket, prefix } = await this.replicatedBucket(url, true);
+    const { flags } = this;
+    const remote = flags['remote-bucket'];
+    if (remote === undefined)
+      throw new UsageError('The target is missing.', 'Specify it with --remote-bucket ALIAS/BUCKET.');
+    const { addRule, parseKinds, parseRemoteBucket, readTags } = await loadReplicationRules();
+    const rule = {
+      id: flags.id,
+      isEnabled: !flags.disable,
+      priority: flags.priority,
+      prefix,
+      tags: flags.tags ? readTags(flags.tags) : [],
+      storageClass: flags['storage-class'] ?? '',
+      ...parseKinds(flags.replicate),
+    };
+    const target = {
+      ...parseRemoteBucket(remote, (name) => this.session.aliases.find(name)),
+      api: 's3v4',
+      path: flags.path ?? 'auto',
+      region: flags.region ?? '',
+      bandwidthlimit: parseBandwidth(flags.bandwidth ?? '0', '--bandwidth'),
+      replicationSync: flags.sync,
+      disableProxy: flags['disable-proxy'],
+      healthCheckDuration: (flags['healthcheck-seconds'] ?? 60) * 1e9,
+    };
+    const id = await addRule(admin, bucket, rule, target).catch(failWith('Unable to add the replication rule.'));
+    const lines = [`Replication configuration rule applied to ${url} successfully.`];
+    if (!(rule.deletes && rule.deleteMarkers) && !target.disableProxy)
+      lines.push('Deleted objects stay on the target and can still be read through this bucket; see --disable-proxy.');
+    this.say({ op: 'add', status: 'success', url, id }, lines.join('\n'));
+  }
+}

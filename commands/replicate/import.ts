@@ -1,0 +1,27 @@
+import { loadReplicationRules } from '../../src/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/view/index.js';
+
+export default class ReplicateImport extends ReplicationCommand<typeof ReplicateImport> {
+  static override summary = "Import replication rules from standard input, replacing the bucket's existing rules.";
+  static override description =
+    'The input is JSON, as written by `replicate export`. The remote targets that it names must exist. ' + EXIT_HELP;
+  static override args = { target: bucketArgument };
+  static override examples = [
+    {
+      description: 'Load the rules from a file.',
+      command: '<%= config.bin %> replicate import local/photos < rules.json',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket } = await this.replicatedBucket(url);
+    const { putRules, readRulesFile, rulesJson } = await loadReplicationRules();
+    const rules = await readRulesFile('-');
+    await putRules(admin.s3, bucket, rules).catch(failWith('Unable to set the replication configuration.'));
+    this.say(
+      { op: 'import', status: 'success', url, config: rulesJson(rules) },
+      `Replication configuration successfully set on \`${url}\`.`,
+    );
+  }
+}

@@ -1,0 +1,31 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../src/base/index.js';
+import { loadReplicationRules } from '../../src/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../src/view/index.js';
+
+export default class ReplicateList extends ReplicationCommand<typeof ReplicateList> {
+  static override summary = 'List the replication rules of a bucket.';
+  static override description = EXIT_HELP;
+  static override hiddenAliases = ['replicate:ls'];
+  static override args = { target: bucketArgument };
+  static override flags = {
+    status: Flags.string({ options: ['enabled', 'disabled'], description: 'list only rules in this state' }),
+  };
+  static override examples = [
+    { description: 'List the rules.', command: '<%= config.bin %> replicate list local/photos' },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket } = await this.replicatedBucket(url);
+    const [{ getRules, ruleJson }, { ruleText }] = await Promise.all([loadReplicationRules(), loadReplicationView()]);
+    const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));
+    if (rules.length === 0) throw new UsageError(`${url} has no replication rules.`);
+    // The rules can be read without the permission to list targets.
+    const targets = this.flags.json ? [] : await admin.targets(bucket).catch(() => []);
+    const { status } = this.flags;
+    if (!this.flags.json) this.print('Rules:');
+    for (const rule of rules.filter(({ isEnabled }) => status === undefined || isEnabled === (status === 'enabled')))
+      this.say({ op: '', status: 'success', url: '', rule: ruleJson(rule) }, ruleText(rule, targets));
+  }
+}

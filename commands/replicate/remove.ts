@@ -1,0 +1,38 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../src/base/index.js';
+import { loadReplicationRules } from '../../src/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/view/index.js';
+
+export default class ReplicateRemove extends ReplicationCommand<typeof ReplicateRemove> {
+  static override summary = 'Remove bucket replication rules.';
+  static override description = `Replicas stay on the target. Changes that the target has not received are no longer sent. ${EXIT_HELP}`;
+  static override hiddenAliases = ['replicate:rm'];
+  static override args = { target: bucketArgument };
+  static override flags = {
+    id: Flags.string({ description: 'rule ID, as shown by `replicate list`' }),
+    all: Flags.boolean({ description: 'remove all rules; requires --force' }),
+    force: Flags.boolean({ description: 'confirm --all' }),
+  };
+  static override examples = [
+    { description: 'Remove one rule.', command: '<%= config.bin %> replicate remove local/photos --id nightly' },
+    { description: 'Remove all rules.', command: '<%= config.bin %> replicate remove local/photos --all --force' },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket } = await this.replicatedBucket(url);
+    const { id = '', all, force } = this.flags;
+    if (all !== force) throw new UsageError('--all and --force must be used together.');
+    if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
+    const { putRules, removeRule } = await loadReplicationRules();
+    await (all ? putRules(admin.s3, bucket, []) : removeRule(admin, bucket, id)).catch(
+      failWith('Unable to remove the replication rule.'),
+    );
+    this.say(
+      { op: 'remove', status: 'success', url, id },
+      all
+        ? `Replication configuration removed from ${url} successfully.`
+        : `Replication configuration rule with ID \`${id}\` removed from ${url}.`,
+    );
+  }
+}

@@ -1,0 +1,33 @@
+import { Flags } from '@oclif/core';
+import {
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../../src/view/index.js';
+
+export default class ReplicateResyncStatus extends ReplicationCommand<typeof ReplicateResyncStatus> {
+  static override summary = 'Show the progress of a bucket replication resync.';
+  static override description = EXIT_HELP;
+  static override hiddenAliases = ['replicate:reset:status'];
+  static override args = { target: bucketArgument };
+  static override flags = {
+    'remote-bucket': Flags.string({ description: 'ARN of the target, as shown by `replicate list`' }),
+  };
+  static override examples = [
+    {
+      description: 'Show the progress for all targets.',
+      command: '<%= config.bin %> replicate resync status local/photos',
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket } = await this.replicatedBucket(url);
+    const arn = this.flags['remote-bucket'];
+    const { resyncText } = await loadReplicationView();
+    const resyncInfo = await admin.resyncStatus(bucket, arn).catch(failWith('Unable to get the resync status.'));
+    this.say({ op: 'status', url, resyncInfo, status: 'success', targetArn: arn ?? '' }, resyncText(resyncInfo));
+  }
+}

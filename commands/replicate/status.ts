@@ -1,0 +1,35 @@
+import { Flags } from '@oclif/core';
+import { UsageError } from '../../src/base/index.js';
+import { loadReplicationRules } from '../../src/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../src/view/index.js';
+
+export default class ReplicateStatus extends ReplicationCommand<typeof ReplicateStatus> {
+  static override summary = 'Show the replication status and lag of a bucket.';
+  static override description = `For each target, mts reports the count, size and age of the backlog, and the last error. ${EXIT_HELP}`;
+  static override args = { target: bucketArgument };
+  static override flags = {
+    nodes: Flags.boolean({ char: 'n', description: 'show the queue of each node' }),
+  };
+  static override examples = [
+    { description: 'Show the status.', command: '<%= config.bin %> replicate status local/photos' },
+  ];
+
+  async run(): Promise<void> {
+    const [url = ''] = await this.given(1, 1);
+    const { admin, bucket } = await this.replicatedBucket(url);
+    const [{ getRules }, { nodesText, statusText }] = await Promise.all([
+      loadReplicationRules(),
+      loadReplicationView(),
+    ]);
+    const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));
+    if (rules.length === 0) throw new UsageError(`${url} has no replication rules.`);
+    const [metrics, all] = await Promise.all([admin.metrics(bucket), admin.targets(bucket)]).catch(
+      failWith('Unable to get the replication status.'),
+    );
+    const targets = all.filter(({ arn }) => rules.some((rule) => rule.arn === arn));
+    this.say(
+      { op: 'status', url, status: 'success', replicationstats: metrics, remoteTargets: targets },
+      this.flags.nodes ? nodesText(metrics) : statusText(metrics, targets),
+    );
+  }
+}

@@ -1,0 +1,105 @@
+/** Site replication: the calls of `admin replicate`, and those that peer sites make. */
+import { pause } from '../../base/index.js';
+import { SITE_ACCESS_KEY } from '../../iam/index.js';
+import type { SiteService } from '../../sites/index.js';
+import type { AdminCall, AdminRequest } from '../context.js';
+import { AdminError } from '../errors.js';
+import { readSealedText } from '../sealed.js';
+
+/** A group with some ten thousand members, or the largest bucket setting in base64. */
+const BODY_BYTES_MAX = 4 * 1024 * 1024;
+
+type SiteCall = (sites: SiteService, request: AdminRequest) => Promise<object | void> | object;
+
+const queryOf = ({ query }: AdminRequest): Record<string, string> => Object.fromEntries(query.pairs);
+const bodyOf = (request: AdminRequest): Promise<Buffer> => request.body(BODY_BYTES_MAX);
+const isSet = ({ query }: AdminRequest, name: string): boolean => query.get(name) === 'true';
+
+/** Whoever chooses a peer reads all secret keys through it and can create any user, so that must be allowed anyway. */
+function demandAllIdentities(request: AdminRequest): void {
+  if (request.who.accessKey === SITE_ACCESS_KEY) return;
+  for (const action of ['ExportIAM', 'ImportIAM']) request.demand([action]);
+}
+
+const add: SiteCall = async (sites, request) => {
+  demandAllIdentities(request);
+  const options = { replicatesExpiry: isSet(request, 'replicateILMExpiry'), isForced: isSet(request, 'force') };
+  return sites.add(request.who, await readSealedText(request), options);
+};
+
+const join: SiteCall = async (sites, request) => {
+  demandAllIdentities(request);
+  await sites.join(request.who, await readSealedText(request));
+};
+
+const edit: SiteCall = async (sites, request) => {
+  demandAllIdentities(request);
+  const [enables, disables] = [
+    isSet(request, 'enableILMExpiryReplication'),
+    isSet(request, 'disableILMExpiryReplication'),
+  ];
+  if (enables && disables)
+    throw new AdminError('XMinioAdminInvalidArgument', 'Expiration rules cannot be both enabled and disabled.');
+  return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
+};
+
+const receiving =
+  (method: 'receiveIdentity' | 'receiveSetting' | 'receiveEdit' | 'receiveState' | 'receiveRemoval'): SiteCall =>
+  async (sites, request) =>
+    sites[method](request.who, await bodyOf(request));
+
+/** The type of real-time metrics that shows a site's resync. Clients ask for it alone. */
+const SITE_RESYNC = '16';
+const PROGRESS_MS = 1000;
+
+/** Adds the progress of a site's resync to the real-time metrics. */
+export function withSiteResync(otherMetrics: AdminCall): AdminCall {
+  return async (context, request) => {
+    const { query } = request;
+    if (query.get('types') !== SITE_RESYNC) return otherMetrics(context, request);
+    const sites = await context.sites.service();
+    const rounds = Number(query.get('n') ?? 0) || Infinity;
+    return {
+      contentType: 'application/json',
+      stream: async (write, signal) => {
+        for (let round = 1; round <= rounds && !signal.aborted; round++) {
+          const siteResync = await sites.resyncProgress(query.get('by-depID') ?? '');
+          write(`${JSON.stringify({ hosts: [], aggregated: { siteResync }, final: round === rounds })}\n`);
+          if (round < rounds) await pause(PROGRESS_MS, signal);
+        }
+      },
+    };
+  };
+}
+
+function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
+  const call: AdminCall = async (context, request) => {
+    const json = await siteCall(await context.sites.service(), request);
+    return json === undefined ? { empty: 200 } : { json };
+  };
+  return { method, path: `site-replication/${path}`, name, needs: [`SiteReplication${action}`], call };
+}
+
+export const SITE_CALLS = [
+  row('PUT', 'add', 'SiteReplicationAdd', 'Add', add),
+  row('PUT', 'edit', 'SiteReplicationEdit', 'Add', edit),
+  row('PUT', 'remove', 'SiteReplicationRemove', 'Remove', async (sites, request) =>
+    sites.remove(await bodyOf(request)),
+  ),
+  row('GET', 'info', 'SiteReplicationInfo', 'Info', (sites) => sites.info()),
+  row('GET', 'status', 'SiteReplicationStatus', 'Info', (sites, request) => sites.status(queryOf(request))),
+  row('GET', 'metainfo', 'SiteReplicationMetaInfo', 'Info', (sites, request) => sites.metainfo(queryOf(request))),
+  row('PUT', 'resync/op', 'SiteReplicationResyncOp', 'Resync', async (sites, request) =>
+    sites.resync(request.query.get('operation') ?? '', await bodyOf(request)),
+  ),
+  row('PUT', 'state/edit', 'SRStateEdit', 'Operation', receiving('receiveState')),
+  row('GET', 'peer/idp-settings', 'SRPeerGetIDPSettings', 'Add', (sites) => sites.idpSettings()),
+  row('PUT', 'peer/join', 'SRPeerJoin', 'Add', join),
+  row('PUT', 'peer/edit', 'SRPeerEdit', 'Add', receiving('receiveEdit')),
+  row('PUT', 'peer/remove', 'SRPeerRemove', 'Remove', receiving('receiveRemoval')),
+  row('PUT', 'peer/iam-item', 'SRPeerReplicateIAMItem', 'Operation', receiving('receiveIdentity')),
+  row('PUT', 'peer/bucket-meta', 'SRPeerReplicateBucketItem', 'Operation', receiving('receiveSetting')),
+  row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', (sites, request) =>
+    sites.receiveBucketOperation(request.who, queryOf(request)),
+  ),
+];

@@ -1,0 +1,125 @@
+/** The calls of bucket replication and site replication. */
+import { responseBytes } from '../admin/answer.js';
+import { jsonObjects } from '../admin/json-stream.js';
+import { IdentityCalls } from '../identities/calls.js';
+import type { S3 } from '../s3.js';
+import type { Query } from '../sign.js';
+import type {
+  BacklogEntry,
+  RemoteTarget,
+  ReplicationMetrics,
+  ResyncInfo,
+  Site,
+  SiteResyncProgress,
+  SiteResyncResult,
+  SitesInfo,
+  SitesResult,
+  SitesStatus,
+  TargetPart,
+} from './types.js';
+
+export type * from './types.js';
+
+/** The bit of the real-time metrics that selects a site's resync. */
+const SITE_RESYNC_METRICS = 16;
+
+export class ReplicationAdmin {
+  readonly #calls: IdentityCalls;
+
+  constructor(readonly s3: S3) {
+    this.#calls = new IdentityCalls(s3);
+  }
+
+  async targets(bucket: string): Promise<readonly RemoteTarget[]> {
+    const query = { bucket, type: '' };
+    return (await this.#calls.json<RemoteTarget[] | null>('GET', 'list-remote-targets', { query })) ?? [];
+  }
+
+  /** Gives the ARN. With `parts`, it changes those of the existing target with this ARN. */
+  async setTarget(bucket: string, target: RemoteTarget, parts?: readonly TargetPart[]): Promise<string> {
+    const update = parts && Object.fromEntries(['update', ...parts].map((part) => [part, 'true']));
+    const body = await this.#calls.seal({ ...target, sourcebucket: bucket, type: 'replication' });
+    return this.#calls.json('PUT', 'set-remote-target', { query: { bucket, ...update }, body, attempts: 1 });
+  }
+
+  async removeTarget(bucket: string, arn: string): Promise<void> {
+    await this.#calls.bytes('DELETE', 'remove-remote-target', { query: { bucket, arn } });
+  }
+
+  metrics(bucket: string): Promise<ReplicationMetrics> {
+    return this.#bucketJson('GET', bucket, { 'replication-metrics': '2' });
+  }
+
+  startResync(bucket: string, arn: string, olderThanMs: number | undefined): Promise<ResyncInfo> {
+    const olderThan = olderThanMs === undefined ? undefined : `${Math.round(olderThanMs / 1000)}s`;
+    return this.#bucketJson('PUT', bucket, { 'replication-reset': '', arn, 'older-than': olderThan });
+  }
+
+  resyncStatus(bucket: string, arn: string | undefined): Promise<ResyncInfo> {
+    return this.#bucketJson('GET', bucket, { 'replication-reset-status': '', arn });
+  }
+
+  /** `mrf` lists recent failures; `diff` scans the bucket for everything that is not replicated. */
+  async *backlog(kind: 'mrf' | 'diff', query: Query): AsyncGenerator<BacklogEntry, void> {
+    const { body } = await this.#calls.send(kind === 'mrf' ? 'GET' : 'POST', `replication/${kind}`, { query });
+    try {
+      yield* jsonObjects(body) as AsyncGenerator<BacklogEntry, void>;
+    } finally {
+      body.destroy();
+    }
+  }
+
+  sites(): Promise<SitesInfo> {
+    return this.#site('GET', 'info', {});
+  }
+
+  sitesStatus(query: Query): Promise<SitesStatus> {
+    return this.#site('GET', 'status', query);
+  }
+
+  async addSites(
+    sites: readonly { name: string; endpoints: string; accessKey: string; secretKey: string }[],
+    options: { readonly replicateILMExpiry: boolean; readonly force: boolean },
+  ): Promise<SitesResult> {
+    const query = { replicateILMExpiry: String(options.replicateILMExpiry), force: String(options.force) };
+    return this.#site('PUT', 'add', query, await this.#calls.seal(sites));
+  }
+
+  /** @param expiry whether expiration rules replicate; undefined leaves that as it is */
+  async editSite(site: Partial<Site>, expiry: boolean | undefined): Promise<SitesResult> {
+    const query = {
+      enableILMExpiryReplication: String(expiry === true),
+      disableILMExpiryReplication: String(expiry === false),
+    };
+    return this.#site('PUT', 'edit', query, await this.#calls.seal(site));
+  }
+
+  removeSites(sites: readonly string[], all: boolean): Promise<SitesResult> {
+    return this.#site('PUT', 'remove', {}, Buffer.from(JSON.stringify({ sites, all })));
+  }
+
+  resyncSite(operation: 'start' | 'cancel', site: Site): Promise<SiteResyncResult> {
+    return this.#site('PUT', 'resync/op', { operation }, Buffer.from(JSON.stringify(site)));
+  }
+
+  /** Undefined if there was no resync to this site. */
+  async siteResync({ deploymentID }: Site): Promise<SiteResyncProgress | undefined> {
+    const query = { types: String(SITE_RESYNC_METRICS), n: '1', interval: '1s', 'by-depID': deploymentID };
+    const { aggregated } = await this.#calls.json<{ aggregated?: { siteResync?: SiteResyncProgress } }>(
+      'GET',
+      'metrics',
+      { query },
+    );
+    return aggregated?.siteResync?.resyncID ? aggregated.siteResync : undefined;
+  }
+
+  #site<T>(method: 'GET' | 'PUT', path: string, query: Query, body?: Uint8Array): Promise<T> {
+    const options = { query: { ...query, 'api-version': '1' }, ...(body && { body, attempts: 1 }) };
+    return this.#calls.json(method, `site-replication/${path}`, options);
+  }
+
+  async #bucketJson<T>(method: 'GET' | 'PUT', bucket: string, query: Query): Promise<T> {
+    const response = await this.s3.request({ method, bucket, query, attempts: method === 'PUT' ? 1 : undefined });
+    return JSON.parse((await responseBytes(response)).toString('utf8')) as T;
+  }
+}

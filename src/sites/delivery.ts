@@ -1,0 +1,210 @@
+/** Delivers the outbox. For each peer and lane, one node of the deployment sends at a time. */
+import { isStorageError } from '../base/index.js';
+import { isS3Error } from '../client/index.js';
+import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
+import { sendBucketChange } from './buckets/send.js';
+import type { SiteContext } from './context.js';
+import { reasonOf } from './errors.js';
+import { sendIdentity } from './identities/send.js';
+import { LANES, type Entry, type Lane } from './outbox.js';
+import type { Peer } from './peer.js';
+import type { Site, SiteState } from './state.js';
+
+/** While a peer is offline, requests do not wait for it, and it is probed this often. */
+export const RETRY_MS = 2000;
+const RETRY_MAX_MS = 60_000;
+
+interface Refusal {
+  readonly tag: string;
+  readonly attempts: number;
+  readonly retryMs: number;
+  readonly reason: string;
+}
+
+/** One lane to one peer. */
+class Channel {
+  /** Why the peer could not be reached at the last attempt. */
+  outage: string | undefined;
+  /** By the path of the entry. One refused entry delays no other. */
+  readonly refusals = new Map<string, Refusal>();
+  #running: Promise<void> | undefined;
+  #next: Promise<void> | undefined;
+
+  /** Resolves after a pass that began after this call. */
+  run(pass: () => Promise<void>): Promise<void> {
+    if (this.#running === undefined) return (this.#running = pass().finally(() => (this.#running = undefined)));
+    return (this.#next ??= this.#running.then(() => {
+      this.#next = undefined;
+      return this.run(pass);
+    }));
+  }
+
+  async idle(): Promise<void> {
+    while (this.#running !== undefined) await (this.#next ?? this.#running);
+  }
+}
+
+export class Delivery {
+  readonly #channels = new Map<string, Channel>();
+
+  constructor(private readonly context: SiteContext) {}
+
+  /** Sends what is pending. Resolves when the peers that were online have it; never rejects. */
+  async run({ peers }: SiteState, { waitsForAll = false } = {}): Promise<void> {
+    this.reset(peers);
+    const passes = peers.flatMap((site) =>
+      LANES.flatMap((lane) => {
+        const channel = this.#channel(site, lane);
+        const done = channel.run(() => this.#pass(site.deploymentID, lane, channel));
+        return waitsForAll || channel.outage === undefined ? [done] : [];
+      }),
+    );
+    await Promise.all(passes);
+  }
+
+  /** Why this node's last attempts failed. */
+  errorsOf(site: Site): string[] {
+    const reasons = LANES.map((lane) => this.#channel(site, lane)).flatMap(({ outage, refusals }) =>
+      outage === undefined ? [...refusals.values()].map(({ reason }) => reason) : [outage],
+    );
+    return [...new Set(reasons)];
+  }
+
+  /** Whether a pass of this node left entries behind. */
+  get hasFailures(): boolean {
+    return [...this.#channels.values()].some(({ outage, refusals }) => outage !== undefined || refusals.size > 0);
+  }
+
+  /** Forgets the failures of sites that are no longer peers. */
+  reset(peers: readonly Site[] = []): void {
+    for (const [key, channel] of this.#channels) {
+      if (peers.some(({ deploymentID }) => key.startsWith(`${deploymentID}/`))) continue;
+      channel.outage = undefined;
+      channel.refusals.clear();
+    }
+  }
+
+  async idle(): Promise<void> {
+    await Promise.all([...this.#channels.values()].map((channel) => channel.idle()));
+  }
+
+  #channel({ deploymentID }: Site, lane: Lane): Channel {
+    const channel = this.#channels.get(`${deploymentID}/${lane}`) ?? new Channel();
+    this.#channels.set(`${deploymentID}/${lane}`, channel);
+    return channel;
+  }
+
+  async #pass(id: string, lane: Lane, channel: Channel): Promise<void> {
+    const { recorder, outbox, signal, log } = this.context;
+    let site: Site | undefined;
+    try {
+      await outbox.exclusively(`delivery/${id}/${lane}`, async () => {
+        for (let isDue = true, isRetry = false; isDue; isRetry = true) {
+          signal.throwIfAborted();
+          const state = await recorder.state();
+          site = state?.peers.find(({ deploymentID }) => deploymentID === id);
+          if (state === undefined || site === undefined) return;
+          isDue = await this.#sweep(state, site, { lane, channel, isRetry });
+        }
+      });
+      if (channel.outage !== undefined && site !== undefined) log.info(`site ${site.name} receives changes again`);
+      channel.outage = undefined;
+    } catch (error) {
+      // A timeout of the lock: another node is sending.
+      if (signal.aborted || isStorageError(error, 'timed-out')) return;
+      if (channel.outage === undefined)
+        log.warn(`sending changes of ${lane} to site ${site?.name ?? id} failed; they stay queued`, {
+          reason: reasonOf(error),
+        });
+      channel.outage = reasonOf(error);
+    }
+  }
+
+  /** True if another sweep may deliver more: an entry can depend on a later one, or be replaced while it is sent. */
+  async #sweep(
+    state: SiteState,
+    site: Site,
+    { lane, channel, isRetry }: { readonly lane: Lane; readonly channel: Channel; readonly isRetry: boolean },
+  ): Promise<boolean> {
+    const { outbox, clients, clock, log } = this.context;
+    const gone = new Set(channel.refusals.keys());
+    let peer: Peer | undefined;
+    let hasSent = false;
+    for await (const { path, tag } of outbox.list(site, lane)) {
+      gone.delete(path);
+      const before = channel.refusals.get(path);
+      const refusal = before?.tag === tag ? before : undefined;
+      if (refusal !== undefined && clock.monotonicMs() < refusal.retryMs && !(isRetry && refusal.attempts === 1))
+        continue;
+      peer ??= await clients.connect(site);
+      const entry = await outbox.read(path);
+      if (entry === undefined) continue;
+      try {
+        await this.#send(state, peer, entry);
+        channel.refusals.delete(path);
+        hasSent = true;
+      } catch (error) {
+        // Throws if the peer has gone offline, as opposed to refusing this entry.
+        if (!isS3Error(error)) await clients.connect(site);
+        const reason = `${describe(entry)}: ${reasonOf(error)}`;
+        const attempts = (refusal?.attempts ?? 0) + 1;
+        const retryMs = clock.monotonicMs() + Math.min(RETRY_MS * 2 ** (attempts - 2), RETRY_MAX_MS);
+        if (attempts === 2) log.warn(`site ${site.name} refused a change; retrying`, { reason });
+        channel.refusals.set(path, { tag, attempts, retryMs, reason });
+      }
+    }
+    for (const path of gone) channel.refusals.delete(path);
+    return hasSent;
+  }
+
+  async #send(state: SiteState, peer: Peer, listed: Entry): Promise<void> {
+    const { context } = this;
+    const { outbox, identityDocuments, known } = context;
+    const { kind, name } = listed;
+    const isIdentity = Object.hasOwn(pathOf, kind);
+    // An entry is written before its change; the lock is free once both are done.
+    const [entry, bytes] = await outbox.locked(listed, () =>
+      Promise.all([
+        outbox.pending(peer.site, listed),
+        isIdentity ? identityDocuments.read(pathOf[kind as IdentityKind](name)) : undefined,
+      ]),
+    );
+    if (entry === undefined) return;
+    const document = bytes && parseDocument(bytes);
+    if (bytes !== undefined && document === undefined) throw new Error('its document on this site cannot be read');
+    if (isIdentity) await sendIdentity(context, peer, entry, document);
+    else if (kind === 'site') await this.#sendSite(state, peer, entry);
+    else await sendBucketChange(context, state, peer, entry);
+    if (isIdentity && !peer.isMts) known.note(peer.site, entry, document !== undefined);
+    const isRevoked = document === undefined || accountOf(document, name)?.isEnabled === false;
+    await outbox.settle(peer.site, entry, isIdentity ? isRevoked : kind === 'bucket-removal');
+  }
+
+  async #sendSite({ sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
+    const hasId = ({ deploymentID }: Site): boolean => deploymentID === id;
+    const [site, stale] = [sites.find(hasId), peer.state.peers.find(hasId)];
+    if (site !== undefined) await peer.client.put('peer/edit', site);
+    else if (stale !== undefined)
+      await peer.client.put('peer/remove', {
+        requestingDepID: this.context.deploymentId,
+        sites: [stale.name],
+        all: false,
+      });
+  }
+}
+
+const NOUNS: Readonly<Partial<Record<Entry['kind'], string>>> = {
+  attachedToUser: 'policies of user',
+  attachedToOutsider: 'policies of user',
+  attachedToGroup: 'policies of group',
+  accessKey: 'access key',
+  temporary: 'temporary credentials',
+  'bucket-removal': 'deletion of bucket',
+  policy: 'policy',
+  user: 'user',
+  group: 'group',
+  site: 'site',
+  bucket: 'bucket',
+};
+
+const describe = ({ kind, name }: Entry): string => `${NOUNS[kind] ?? `${kind} of bucket`} ${JSON.stringify(name)}`;

@@ -1,0 +1,139 @@
+/**
+ * Compares the identities of this site with those of a peer, and repairs what no outbox entry covers: changes that a MinIO
+ * peer could not deliver, and differences that MinIO left on these drives.
+ */
+import { isS3Error } from '../../client/index.js';
+import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
+import { namesIn } from '../../iam/index.js';
+import { canonicalJson } from '../canonical.js';
+import type { SiteContext } from '../context.js';
+import { reasonOf } from '../errors.js';
+import type { SiteInfo } from '../messages.js';
+import type { Peer } from '../peer.js';
+import { timeMs, type SiteState } from '../state.js';
+import { keyOf } from './known.js';
+import { applyIdentity, groupChange, mappingChange, policyChange, removal } from './receive.js';
+import type { IdentityChange, IdentitySubject } from './receive.js';
+
+interface OwnIdentity extends IdentitySubject {
+  readonly atMs: number;
+  /** Equal for equal identities, as far as `metainfo` shows them. */
+  readonly content: string;
+}
+
+interface PeerIdentity {
+  /** Undefined for users and access keys, whose times `metainfo` omits. */
+  readonly atMs: number | undefined;
+  readonly content: string;
+  /** Makes this site's identity equal to the peer's; undefined where that would grant access without proof. */
+  readonly adoption: () => IdentityChange | undefined;
+}
+
+const groupContent = (isEnabled: boolean, members: readonly string[]): string => canonicalJson({ isEnabled, members });
+
+/** All identities that sites share, in the order in which they depend on each other. */
+export function* ownIdentities(directory: Directory, root: string, nowMs: number): Generator<OwnIdentity, void> {
+  const one = (kind: IdentityKind, name: string, updatedAt: string, content: string): OwnIdentity => ({
+    kind,
+    name,
+    atMs: timeMs(updatedAt),
+    content,
+  });
+  for (const [name, { document, updatedAt = '' }] of directory.storedPolicies)
+    yield one('policy', name, updatedAt, canonicalJson(document));
+  for (const [name, user] of directory.users) yield one('user', name, user.updatedAt, String(user.isEnabled));
+  for (const [name, group] of directory.groups)
+    yield one('group', name, group.updatedAt, groupContent(group.isEnabled, group.members));
+  const mappings = [
+    ['attachedToUser', directory.userAttachments],
+    ['attachedToOutsider', directory.outsiderAttachments],
+    ['attachedToGroup', directory.groupAttachments],
+  ] as const;
+  for (const [kind, all] of mappings)
+    for (const [name, { policies, updatedAt }] of all)
+      if (policies.length > 0 && (kind !== 'attachedToUser' || directory.users.has(name)))
+        yield one(kind, name, updatedAt, canonicalJson(policies));
+  for (const [name, { parent, updatedAt, isEnabled, expiresMs = Infinity }] of directory.accessKeys)
+    if (name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs)
+      yield one('accessKey', name, updatedAt, String(isEnabled));
+}
+
+function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIdentity | undefined {
+  if (kind === 'policy') {
+    const found = info.Policies.get(name);
+    const adoption = (): IdentityChange => policyChange(name, found?.policy);
+    return found && { atMs: timeMs(found.updatedAt), content: canonicalJson(found.policy), adoption };
+  }
+  if (kind === 'group') {
+    const found = info.GroupDescMap.get(name);
+    if (found === undefined) return undefined;
+    const { status: groupStatus = true, members } = found;
+    const adoption = (): IdentityChange => groupChange({ group: name, members, groupStatus, isRemove: false }, true);
+    return { atMs: timeMs(found.updatedAt), content: groupContent(groupStatus, members), adoption };
+  }
+  if (kind === 'user' || kind === 'accessKey' || kind === 'temporary') {
+    const found = info.UserInfoMap.get(name);
+    const disable: IdentityChange['apply'] = (draft) =>
+      kind === 'user' ? setUserStatus(draft, name, false) : updateAccessKey(draft, name, { isEnabled: false });
+    const adoption = (): IdentityChange | undefined =>
+      found?.status === false ? { kind, name, apply: disable } : undefined;
+    return found && { atMs: undefined, content: String(found.status !== false), adoption };
+  }
+  const isGroup = kind === 'attachedToGroup';
+  const found = info[isGroup ? 'GroupPolicies' : 'UserPolicies'].get(name);
+  if (found === undefined || found.policy === '') return undefined;
+  const mapping = { userOrGroup: name, isGroup, userType: kind === 'attachedToOutsider' ? 1 : 0, policy: found.policy };
+  return {
+    atMs: timeMs(found.updatedAt),
+    content: canonicalJson(namesIn(found.policy)),
+    adoption: () => mappingChange(mapping),
+  };
+}
+
+export async function healIdentities(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
+  const { changes, outbox, known, clock, log, signal } = context;
+  const { site, client, isMts } = peer;
+  // Both are read before the peer's listing, which therefore covers everything in them.
+  const knownBefore = await known.of(site);
+  const startedMs = clock.now();
+  const own = [...ownIdentities(await changes.directory(), changes.root, startedMs)];
+  const pending = await outbox.pendingTest(site, 'identities');
+  const info = await client.info(site, IDENTITY_QUERY);
+  for (const identity of own) {
+    signal.throwIfAborted();
+    const { kind, name, atMs, content } = identity;
+    const remote = peerIdentity(info, identity);
+    const wasKnown = knownBefore.has(keyOf(identity));
+    if (!isMts && remote !== undefined && !wasKnown) known.note(site, identity, true);
+    if (remote?.content === content || pending(identity)) continue;
+    try {
+      if (remote === undefined && wasKnown && !isMts) {
+        if (kind === 'accessKey' && (await hasAccessKey(peer, name))) continue;
+        log.info(`${name} was removed on site ${site.name}; it is removed here too`, { kind });
+        await applyIdentity(context, state, removal(identity), Math.max(atMs, 1));
+      } else if (remote === undefined || (remote.atMs ?? Infinity) < atMs) {
+        await outbox.queue([site], { kind, name, atMs });
+      } else if (!isMts) {
+        const adoption = remote.adoption();
+        if (adoption !== undefined) await applyIdentity(context, state, adoption, remote.atMs ?? startedMs);
+      }
+    } catch (error) {
+      if (signal.aborted) throw error;
+      log.warn(`comparing ${name} with site ${site.name} failed; retrying`, { kind, reason: reasonOf(error) });
+    }
+  }
+}
+
+/** Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds. */
+const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true' };
+
+/** MinIO does not list the keys of a user who has the name of its root user. */
+async function hasAccessKey({ client }: Peer, accessKey: string): Promise<boolean> {
+  try {
+    await client.call('GET', 'info-service-account', { query: { accessKey } });
+    return true;
+  } catch (error) {
+    if (isS3Error(error) && error.status === 404) return false;
+    throw error;
+  }
+}

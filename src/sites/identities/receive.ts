@@ -1,0 +1,252 @@
+/** Applies the identity changes that a peer sends. */
+import {
+  checkName,
+  groupOf,
+  importAccessKey,
+  isExternalGroup,
+  leaveGroup,
+  namesIn,
+  openToken,
+  pathOf,
+  putPolicy,
+  putUser,
+  removeUser,
+  replaceGroup,
+  setUserStatus,
+  SITE_ACCESS_KEY,
+  temporaryDocument,
+  tokenClaims,
+  userOf,
+  validatePolicy,
+  type Draft,
+  type IdentityKind,
+} from '../../iam/index.js';
+import type { SiteContext } from '../context.js';
+import { SiteError } from '../errors.js';
+import type { IdentityItem } from '../messages.js';
+import { documentTimeMs } from '../recorder.js';
+import { timeMs, type SiteState } from '../state.js';
+import { REVOKED_CLAIM } from './send.js';
+
+export interface IdentitySubject {
+  readonly kind: IdentityKind;
+  readonly name: string;
+}
+
+export interface IdentityChange extends IdentitySubject {
+  readonly apply: (draft: Draft) => Promise<unknown>;
+}
+
+/** The clock skew that request signatures allow. A later time would override every change until then. */
+const SKEW_MS = 15 * 60_000;
+
+export async function receiveIdentity(context: SiteContext, state: SiteState, item: IdentityItem): Promise<void> {
+  const sentMs = timeMs(item.updatedAt);
+  if (sentMs > context.clock.now() + SKEW_MS)
+    throw new SiteError(`The change is dated ${item.updatedAt}, which is in the future; check the clocks of the sites`);
+  // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
+  if (item.iamUser?.isDeleteReq === true) await context.changes.latest();
+  await applyIdentity(context, state, await changeIn(context, item), sentMs);
+}
+
+/**
+ * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
+ * change or a recent removal of the identity.
+ */
+export async function applyIdentity(
+  { changes, outbox, known }: SiteContext,
+  { peers }: SiteState,
+  { kind, name, apply }: IdentityChange,
+  sentMs: number,
+): Promise<void> {
+  checkName('identity', name);
+  const subject = { kind, name };
+  const path = pathOf[kind](name);
+  await changes.make(async (draft) => {
+    const before = await draft.read(path);
+    if (sentMs > 0 && documentTimeMs(before) > sentMs) return;
+    if (await outbox.overrides(peers, subject, sentMs)) return;
+    const atMs = sentMs || draft.nowMs;
+    await apply({ ...draft, updatedAt: new Date(atMs).toISOString() });
+    const isPresent = (await draft.read(path)) !== undefined;
+    // A message does not name its sender. With one peer there is no doubt.
+    if (peers.length === 1 || !isPresent) for (const peer of peers) known.note(peer, subject, isPresent);
+    if (isPresent || before === undefined) return;
+    await outbox.noteRemoval({ ...subject, atMs });
+    // A MinIO sender forgets the removal if a third site is offline now.
+    if (peers.length > 1 && kind !== 'temporary') await outbox.queue(peers, { ...subject, atMs });
+  });
+}
+
+function present<Value>(value: Value | null | undefined, member: string): Value {
+  if (value === undefined || value === null)
+    throw new SiteError(`Invalid site replication message: ${member} is missing`);
+  return value;
+}
+
+function changeIn(context: SiteContext, item: IdentityItem): IdentityChange | Promise<IdentityChange> {
+  switch (item.type) {
+    case 'policy':
+      return policyChange(item.name, item.policy);
+    case 'iam-user':
+      return userChange(present(item.iamUser, 'iamUser'));
+    case 'group-info':
+      return groupChange(present(item.groupInfo, 'groupInfo').updateReq, item.mts.isComplete);
+    case 'policy-mapping':
+      return mappingChange(present(item.policyMapping, 'policyMapping'));
+    case 'service-account':
+      return accessKeyChange(present(item.serviceAccountChange, 'serviceAccountChange'));
+    case 'sts-account':
+      return temporaryChange(context, present(item.stsCredential, 'stsCredential'), item.mts.groups ?? undefined);
+  }
+}
+
+/** Removes an identity if it exists, with everything that depends on it. */
+export function removal({ kind, name }: IdentitySubject): IdentityChange {
+  const apply = async (draft: Draft): Promise<void> => {
+    const { directory } = draft;
+    if (kind === 'user') return directory.users.has(name) ? removeUser(draft, name) : undefined;
+    if (kind === 'accessKey') refuseLocalKey(draft, name, directory.accessKeys.get(name)?.parent);
+    if (kind === 'group') await draft.remove(pathOf.attachedToGroup(name));
+    await draft.remove(pathOf[kind](name));
+  };
+  return { kind, name, apply };
+}
+
+/** Sites can have different root users, so a peer's ordinary user may have the name of this site's root user. */
+function refuseLocalKey({ root }: Draft, accessKey: string, parent: string | undefined): void {
+  if (accessKey === SITE_ACCESS_KEY || accessKey === root || parent === root)
+    throw new SiteError(`The access key ${accessKey} belongs to this site's root user or to site replication`);
+}
+
+export function policyChange(name: string, policy: unknown): IdentityChange {
+  // Validated first: a document whose only field is misspelt must not pass for an empty one.
+  if (validatePolicy(policy ?? {}).Statement.length === 0) return removal({ kind: 'policy', name });
+  return { kind: 'policy', name, apply: (draft) => putPolicy(draft, name, policy) };
+}
+
+function userChange({ accessKey: name, isDeleteReq, userReq }: NonNullable<IdentityItem['iamUser']>): IdentityChange {
+  if (isDeleteReq) return removal({ kind: 'user', name });
+  const { secretKey, status } = present(userReq, 'userReq');
+  const apply = (draft: Draft): Promise<void> =>
+    secretKey === ''
+      ? setUserStatus(draft, name, present(status, 'status'))
+      : putUser(draft, name, { secretKey, isEnabled: status === true });
+  return { kind: 'user', name, apply };
+}
+
+export function groupChange(
+  { group: name, members, groupStatus, isRemove }: NonNullable<IdentityItem['groupInfo']>['updateReq'],
+  isComplete: boolean,
+): IdentityChange {
+  if (isRemove && (isComplete || members.length === 0)) return removal({ kind: 'group', name });
+  const apply = async (draft: Draft): Promise<void> => {
+    if (isRemove) return draft.directory.groups.has(name) ? leaveGroup(draft, name, members) : undefined;
+    const before = groupOf((await draft.read(pathOf.group(name))) ?? {});
+    // An unknown user is left out instead of refusing the change, which may also remove members or disable the group.
+    const users = members.filter((member) => draft.directory.users.has(member));
+    const all = isComplete ? users : [...new Set([...before.members, ...users])];
+    await replaceGroup(draft, name, { isEnabled: groupStatus ?? before.isEnabled, members: all });
+    for (const member of members) userOf(draft, member);
+  };
+  return { kind: 'group', name, apply };
+}
+
+export function mappingChange(mapping: NonNullable<IdentityItem['policyMapping']>): IdentityChange {
+  const { userOrGroup: name, userType, isGroup } = mapping;
+  const kind = isGroup ? 'attachedToGroup' : userType === 1 ? 'attachedToOutsider' : 'attachedToUser';
+  const policies = namesIn(mapping.policy);
+  if (policies.length === 0) return removal({ kind, name });
+  const apply = (draft: Draft): Promise<void> => {
+    // A mapping without its user or group would give its policies to the next one with that name.
+    if (kind === 'attachedToUser') userOf(draft, name);
+    if (isGroup && !isExternalGroup(name) && !draft.directory.groups.has(name))
+      throw new SiteError(`The group ${JSON.stringify(name)} does not exist`);
+    // A policy that has not arrived yet grants nothing until it does.
+    return draft.write(pathOf[kind](name), { version: 1, policy: policies.join(','), updatedAt: draft.updatedAt });
+  };
+  return { kind, name, apply };
+}
+
+function accessKeyChange(change: NonNullable<IdentityItem['serviceAccountChange']>): IdentityChange {
+  const { crSvcAccCreate: created, crSvcAccUpdate, crSvcAccDelete } = change;
+  const sent = created ?? crSvcAccUpdate;
+  if (sent === undefined || sent === null)
+    return removal({ kind: 'accessKey', name: present(crSvcAccDelete, 'the change').accessKey });
+  const { accessKey, expiration } = sent;
+  const apply = (draft: Draft): Promise<unknown> => {
+    const stored = draft.directory.accessKeys.get(accessKey);
+    refuseLocalKey(draft, accessKey, stored?.parent);
+    // An update omits what does not change.
+    const before = created ? undefined : stored;
+    const user = created?.parent ?? before?.parent;
+    if (user === undefined) throw new SiteError(`The access key ${JSON.stringify(accessKey)} does not exist`);
+    refuseLocalKey(draft, accessKey, user);
+    const sentClaims = created ? Object.fromEntries(created.claims) : tokenClaims(before?.sessionToken ?? '');
+    const { 'sessionPolicy-extracted': _, sessionPolicy: sealed, ...claims } = sentClaims;
+    const ownPolicy = sealed === undefined ? undefined : sessionPolicyIn(sealed);
+    return importAccessKey(draft, {
+      accessKey,
+      user,
+      groups: created?.groups ?? before?.groups ?? [],
+      claims,
+      secretKey: sent.secretKey || before?.secretKey,
+      isEnabled: sent.status ?? before?.isEnabled,
+      name: sent.name || before?.name,
+      description: sent.description || before?.description,
+      policy: sent.sessionPolicy ?? ownPolicy ?? null,
+      expires: {
+        ms: expiration === undefined || expiration === null ? before?.expiresMs : timeMs(expiration) || undefined,
+      },
+    });
+  };
+  return { kind: 'accessKey', name: accessKey, apply };
+}
+
+/** The policy in a claim. One that cannot be read is refused, because the key would be unrestricted without it. */
+function sessionPolicyIn(sealed: unknown): unknown {
+  try {
+    return JSON.parse(Buffer.from(sealed as string, 'base64').toString());
+  } catch {
+    throw new SiteError('Invalid site replication message: the claim sessionPolicy is not a policy');
+  }
+}
+
+async function temporaryChange(
+  { recorder, sources }: SiteContext,
+  {
+    accessKey,
+    secretKey,
+    sessionToken,
+    parentUser: user,
+    parentPolicyMapping,
+  }: NonNullable<IdentityItem['stsCredential']>,
+  sentGroups: readonly string[] | undefined,
+): Promise<IdentityChange> {
+  const subject = { kind: 'temporary', name: accessKey } as const;
+  const claims = openToken(sessionToken, await recorder.secretKey());
+  const { exp, accessKey: owner, parent = user, ldapUser, ldapActualUser = ldapUser, ldapUsername } = claims ?? {};
+  const expiresMs = Number(exp) * 1000;
+  if (claims === undefined || owner !== accessKey || parent !== user || 'sa-policy' in claims || !(expiresMs > 0))
+    throw new SiteError(`The session token of ${JSON.stringify(accessKey)} was not issued for it by a peer site`);
+  if (claims[REVOKED_CLAIM] === true) return removal(subject);
+  checkName('user', user);
+  const isLdap = sentGroups === undefined && typeof ldapUsername === 'string' && typeof ldapActualUser === 'string';
+  const groups = (isLdap ? await sources().ldap?.groupsOf(ldapUsername, ldapActualUser) : sentGroups) ?? [];
+  const apply = async (draft: Draft): Promise<void> => {
+    const { directory } = draft;
+    refuseLocalKey(draft, accessKey, user);
+    if (directory.users.has(accessKey) || directory.accessKeys.has(accessKey))
+      throw new SiteError(`${JSON.stringify(accessKey)} is a user or an access key on this site`);
+    if (expiresMs <= draft.nowMs) return;
+    // MinIO's healing also sends the policies of its own users here, which would outlive their detachment.
+    if (parentPolicyMapping !== '' && !directory.users.has(user))
+      await mappingChange({ userOrGroup: user, userType: 1, isGroup: false, policy: parentPolicyMapping }).apply(draft);
+    const credentials = { accessKey, secretKey, sessionToken, expiresMs };
+    await draft.write(
+      pathOf.temporary(accessKey),
+      temporaryDocument(credentials, { user, groups }, timeMs(draft.updatedAt)),
+    );
+  };
+  return { ...subject, apply };
+}

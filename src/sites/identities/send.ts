@@ -1,0 +1,163 @@
+/** Sends the current state of one identity to one peer. */
+import { isS3Error } from '../../client/index.js';
+import {
+  accountOf,
+  attachmentOf,
+  groupOf,
+  isExternalGroup,
+  newSecretKey,
+  openToken,
+  policyDocumentOf,
+  sessionPolicyOf,
+  signToken,
+  tokenClaims,
+  type Account,
+  type Document,
+  type IdentityKind,
+} from '../../iam/index.js';
+import type { SiteContext } from '../context.js';
+import type { Entry } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import { timeMs, wireTime } from '../state.js';
+
+/** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
+export const REVOKED_CLAIM = 'mtsRevoked';
+/** Longer than the clock skew that signatures allow, because MinIO refuses expired credentials. */
+const REVOKED_LIFETIME_MS = 20 * 60_000;
+const NEVER = '1970-01-01T00:00:00Z';
+const USER_TYPES = { user: 0, external: 1 };
+
+interface Sending {
+  readonly context: SiteContext;
+  readonly peer: Peer;
+  readonly entry: Entry;
+  /** Undefined if the identity was removed. */
+  readonly document: Document | undefined;
+  /** `isFollowUp` omits the time, which MinIO would compare with that of the item before. */
+  readonly send: (item: object, isFollowUp?: boolean) => Promise<void>;
+}
+
+export function sendIdentity(
+  context: SiteContext,
+  peer: Peer,
+  entry: Entry,
+  document: Document | undefined,
+): Promise<void> {
+  const send: Sending['send'] = (item, isFollowUp = false) =>
+    peer.client.put('peer/iam-item', { ...item, updatedAt: wireTime(isFollowUp ? 0 : entry.atMs) });
+  const sent = SENDERS[entry.kind as IdentityKind]({ context, peer, entry, document, send });
+  return document === undefined ? sent.catch(ignoreMissing) : sent;
+}
+
+function ignoreMissing(error: unknown): void {
+  if (!isS3Error(error) || !/does not exist|not found/i.test(error.message)) throw error;
+}
+
+const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>>> = {
+  policy: ({ entry: { name }, document, send }) =>
+    send({ type: 'policy', name, policy: document === undefined ? null : policyDocumentOf(document) }),
+  user: ({ entry: { name }, document, send }) => {
+    const user = document && accountOf(document, name);
+    const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
+    return send({ type: 'iam-user', iamUser: { accessKey: name, isDeleteReq: user === undefined, userReq } });
+  },
+  group: sendGroup,
+  attachedToUser: (sending) => sendMapping(sending, USER_TYPES.user, false),
+  attachedToOutsider: (sending) => sendMapping(sending, USER_TYPES.external, false),
+  attachedToGroup: (sending) =>
+    sendMapping(sending, USER_TYPES[isExternalGroup(sending.entry.name) ? 'external' : 'user'], true),
+  accessKey: sendAccessKey,
+  temporary: sendTemporary,
+};
+
+function sendMapping({ entry, document, send }: Sending, userType: number, isGroup: boolean): Promise<void> {
+  const policy = attachmentOf(document ?? {}).policies.join(',');
+  return send({ type: 'policy-mapping', policyMapping: { userOrGroup: entry.name, userType, isGroup, policy } });
+}
+
+async function sendGroup({ peer, entry: { name, atMs }, document, send }: Sending): Promise<void> {
+  const group = document && groupOf(document);
+  const members = group?.members ?? [];
+  const groupStatus = group?.isEnabled === false ? 'disabled' : 'enabled';
+  const item = (update: object): object => ({
+    type: 'group-info',
+    groupInfo: { updateReq: { group: name, ...update } },
+  });
+  if (peer.isMts)
+    return send({ ...item({ members, groupStatus, isRemove: group === undefined }), mts: { isComplete: true } });
+  // MinIO only adds or removes members, so the difference is sent.
+  const remote = (await peer.client.info(peer.site, { entity: 'group', entityvalue: name })).GroupDescMap.get(name);
+  const kept = new Set(members);
+  const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
+  if (timeMs(remote?.updatedAt) > atMs) return;
+  if (extra.length > 0) await send(item({ members: extra, isRemove: true }), true);
+  if (group === undefined) return send(item({ isRemove: true }), true);
+  // With a status and no members, MinIO would not create the group.
+  if (remote === undefined) await send(item({}), true);
+  await send(item({ members, groupStatus }), true);
+}
+
+async function sendAccessKey({ context, peer, entry, document, send }: Sending): Promise<void> {
+  const accessKey = entry.name;
+  const account = document && accountOf(document, accessKey);
+  const change = (member: object, isFollowUp = false): Promise<void> =>
+    send({ type: 'service-account', serviceAccountChange: member }, isFollowUp);
+  const remove = (): Promise<void> => change({ crSvcAccDelete: { accessKey } });
+  if (account === undefined) return remove();
+  // MinIO refuses a key that has expired.
+  if (!peer.isMts && (account.expiresMs ?? Infinity) <= context.clock.now()) return remove().catch(ignoreMissing);
+  const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
+  const fields = keyFields(account);
+  const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
+  try {
+    await change(create);
+  } catch (error) {
+    if (peer.isMts || !isS3Error(error)) throw error;
+    if (/taken by another user/.test(error.message)) {
+      await remove();
+      await change(create);
+    } else {
+      // It exists, or MinIO refuses its expiration as too near. A change of the other fields must still arrive.
+      return change({ crSvcAccUpdate: fields }).catch(() =>
+        change({ crSvcAccUpdate: { ...fields, expiration: undefined } }),
+      );
+    }
+  }
+  // MinIO creates every key as enabled.
+  if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: fields }, true);
+}
+
+function keyFields({ accessKey, secretKey, isEnabled, name, description, expiresMs, sessionToken }: Account): object {
+  return {
+    accessKey,
+    secretKey,
+    status: isEnabled ? 'on' : 'off',
+    name,
+    description,
+    sessionPolicy: sessionPolicyOf(sessionToken) ?? null,
+    expiration: expiresMs === undefined ? NEVER : wireTime(expiresMs),
+  };
+}
+
+async function sendTemporary({ context, entry, document, send }: Sending): Promise<void> {
+  const { name: accessKey, detail: parentUser = '' } = entry;
+  const siteSecret = await context.recorder.secretKey();
+  const account = document && accountOf(document, accessKey);
+  const nowMs = context.clock.now();
+  if (account === undefined) {
+    const claims = { accessKey, parent: parentUser, exp: Math.floor((nowMs + REVOKED_LIFETIME_MS) / 1000) };
+    const sessionToken = signToken({ ...claims, [REVOKED_CLAIM]: true }, siteSecret);
+    return send({
+      type: 'sts-account',
+      stsCredential: { accessKey, secretKey: newSecretKey(), sessionToken, parentUser },
+    });
+  }
+  const { secretKey, sessionToken, parent, groups, expiresMs = 0 } = account;
+  // Credentials from before this site joined were signed with its root secret, which no peer can verify.
+  if (expiresMs <= nowMs || openToken(sessionToken, siteSecret) === undefined) return;
+  await send({
+    type: 'sts-account',
+    stsCredential: { accessKey, secretKey, sessionToken, parentUser: parent },
+    mts: { groups },
+  });
+}

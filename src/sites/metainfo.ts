@@ -1,0 +1,131 @@
+/**
+ * `metainfo`: this site's buckets and identities as its peers compare them. MinIO overwrites whatever has an older time
+ * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
+ */
+import { bucketLifecycle, storedLifecycle, type BucketSettings } from '../bucket/index.js';
+import { SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
+import { findBucket } from './buckets/receive.js';
+import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
+import type { SiteContext } from './context.js';
+import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
+
+export type InfoQuery = Readonly<Record<string, string>>;
+
+/** The names that a query asks for, of one kind. */
+export function selection(query: InfoQuery, flag: string, entity: string): ((name: string) => boolean) | undefined {
+  if (query['entity'] === entity) return (name) => name === query['entityvalue'];
+  return query[flag] === 'true' ? () => true : undefined;
+}
+
+export async function metainfo(context: SiteContext, state: SiteState | undefined, query: InfoQuery): Promise<object> {
+  if (state === undefined) return { Enabled: false, DeploymentID: '', mts: true };
+  const { self, sites, updatedMs } = state;
+  return {
+    Enabled: true,
+    Name: self.name,
+    DeploymentID: self.deploymentID,
+    ...(await bucketInfo(context, state, query)),
+    ...(await identityInfo(context, query)),
+    ...(query['peer-state'] === 'true' && {
+      State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
+    }),
+    mts: true,
+  };
+}
+
+async function bucketInfo({ store }: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+  const isOne = query['entity'] === 'bucket';
+  const wantsBucket = selection(query, 'buckets', 'bucket');
+  const wantsRule = replicatesExpiry(state) ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
+  if (wantsBucket === undefined && wantsRule === undefined) return {};
+  const names = isOne ? [query['entityvalue'] ?? ''] : (await store.listBuckets()).map(({ name }) => name);
+  const buckets = new Map<string, object>();
+  const rules = new Map<string, object>();
+  for (const bucket of names) {
+    const settings = await findBucket(store, bucket);
+    if (settings === undefined) continue;
+    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(state, bucket, settings));
+    for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [])) {
+      const text = /<Rule>.*<\/Rule>/s.exec(storedLifecycle({ rules: [rule] }))?.[0];
+      const updatedAt = wireTime(settings.updatedMs.get('LifecycleConfigXML'));
+      if (wantsRule?.(rule.id) === true) rules.set(rule.id, { 'ilm-rule': text, bucket, updatedAt });
+    }
+  }
+  return { Buckets: Object.fromEntries(buckets), ILMExpiryRules: Object.fromEntries(rules) };
+}
+
+function wireBucket(state: SiteState, bucket: string, settings: BucketSettings): object {
+  // MinIO takes a bucket without a creation time for a missing one.
+  const createdMs = Math.max(settings.createdMs, 1);
+  const members = sharedSettings(state, true).flatMap((setting): [string, unknown][] => {
+    const bytes = sharedDocument(setting, settings);
+    const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
+    const isUnset = bytes === undefined && updatedMs <= createdMs;
+    return [
+      [setting.listed, encodeMember(setting.listed, bytes)],
+      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, createdMs))],
+    ];
+  });
+  return {
+    bucket,
+    ...Object.fromEntries(members),
+    replicationConfig: encodeMember('replicationConfig', settings.documents.get('ReplicationConfigXML')),
+    replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
+    bucketTimestamp: wireTime(createdMs),
+    bucketDeletedTimestamp: wireTime(0),
+  };
+}
+
+async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): Promise<object> {
+  const [policies, users, groups] = [
+    selection(query, 'policies', 'policy'),
+    selection(query, 'users', 'user'),
+    selection(query, 'groups', 'group'),
+  ];
+  if (!policies && !users && !groups) return {};
+  const directory = await changes.directory();
+  const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
+    Object.fromEntries(all.filter(([name]) => wants(name)));
+  return {
+    ...(policies && { Policies: chosen(policies, wirePolicies(directory)) }),
+    ...(users && {
+      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
+      UserPolicies: chosen(users, [
+        ...wireMappings(directory.outsiderAttachments, 1, false),
+        ...wireMappings(directory.userAttachments, 0, false),
+      ]),
+    }),
+    ...(groups && {
+      GroupDescMap: chosen(groups, wireGroups(directory)),
+      GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 0, true)),
+    }),
+  };
+}
+
+type Entries = readonly (readonly [name: string, info: object])[];
+
+const wirePolicies = (directory: Directory): Entries =>
+  directory.policyNames.map((name) => {
+    const { document, updatedAt = wireTime(0) } = directory.policy(name) ?? {};
+    return [name, { policy: document, updatedAt }];
+  });
+
+/** Without times, as in MinIO: with one, MinIO would never heal a user towards this site. */
+const wireUsers = ({ users, accessKeys, temporary }: Directory, root: string, nowMs: number): Entries =>
+  [...users, ...accessKeys, ...temporary]
+    .filter(
+      ([name, { parent, expiresMs = Infinity }]) => name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs,
+    )
+    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off', updatedAt: wireTime(0) }]);
+
+const wireMappings = (all: ReadonlyMap<string, Attachment>, userType: number, isGroup: boolean): Entries =>
+  [...all].map(([name, { policies, updatedAt }]) => [
+    name,
+    { userOrGroup: name, userType, isGroup, policy: policies.join(','), updatedAt },
+  ]);
+
+const wireGroups = ({ groups, groupAttachments }: Directory): Entries =>
+  [...groups].map(([name, { isEnabled, members, updatedAt }]) => {
+    const policy = groupAttachments.get(name)?.policies.join(',') ?? '';
+    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt }];
+  });

@@ -1,0 +1,157 @@
+/** Calls to another site. */
+import { S3 } from '../client/index.js';
+import { SITE_ACCESS_KEY } from '../iam/index.js';
+import { sealPayload } from '../wire/index.js';
+import { reasonOf, SiteError } from './errors.js';
+import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
+import type { Site } from './state.js';
+
+const CALL_TIMEOUT_MS = 30_000;
+/** A site that does not respond to a trivial call within this time is offline. */
+const PROBE_TIMEOUT_MS = 10_000;
+const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+
+type Query = Readonly<Record<string, string>>;
+
+interface CallOptions {
+  readonly query?: Query;
+  readonly body?: Uint8Array;
+  readonly timeoutMs?: number;
+}
+
+interface Access {
+  readonly name: string;
+  readonly endpoint: string;
+  readonly accessKey: string;
+  readonly secretKey: string;
+}
+
+export class PeerClient {
+  readonly s3: S3;
+
+  constructor(
+    { name, endpoint, accessKey, secretKey }: Access,
+    authorities: readonly string[],
+    readonly signal: AbortSignal,
+  ) {
+    const url = new URL(endpoint).origin;
+    this.s3 = new S3({ name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' }, { authorities });
+  }
+
+  /** @param path below `/minio/admin/v3/`. Throws S3Error and ConnectionError. */
+  async call(method: 'GET' | 'PUT' | 'DELETE', path: string, options: CallOptions = {}): Promise<Buffer> {
+    const { query, body, timeoutMs = CALL_TIMEOUT_MS } = options;
+    const deadline = new AbortController();
+    const stop = (): void => deadline.abort();
+    const timer = setTimeout(stop, timeoutMs);
+    this.signal.throwIfAborted();
+    this.signal.addEventListener('abort', stop);
+    try {
+      const plainPath = `/minio/admin/v3/${path}`;
+      const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts: 2 };
+      const response = await this.s3.request({ ...request, signal: deadline.signal });
+      const chunks: Buffer[] = [];
+      let size = 0;
+      for await (const chunk of response.body as AsyncIterable<Buffer>) {
+        size += chunk.length;
+        if (size > RESPONSE_BYTES_MAX) throw new SiteError(`The response exceeds ${RESPONSE_BYTES_MAX} bytes`);
+        chunks.push(chunk);
+      }
+      return Buffer.concat(chunks);
+    } catch (error) {
+      if (!deadline.signal.aborted) throw error;
+      throw new SiteError(`No response within ${timeoutMs / 1000} s`, 'XMinioSiteReplicationPeerResp');
+    } finally {
+      clearTimeout(timer);
+      this.signal.removeEventListener('abort', stop);
+    }
+  }
+
+  /** @param path below `site-replication/` */
+  async put(path: string, message: unknown): Promise<void> {
+    await this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
+  }
+
+  async putSealed(path: string, message: unknown): Promise<void> {
+    const body = await sealPayload(this.s3.alias.secretKey, Buffer.from(JSON.stringify(message)));
+    await this.call('PUT', `site-replication/${path}`, { body });
+  }
+
+  async bucketOperation(bucket: string, operation: string, query: Query = {}): Promise<void> {
+    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { ...query, bucket, operation } });
+  }
+
+  async deploymentId(): Promise<string> {
+    const bytes = await this.call('GET', 'info', { timeoutMs: PROBE_TIMEOUT_MS });
+    const { deploymentID } = JSON.parse(bytes.toString()) as { readonly deploymentID?: unknown };
+    return typeof deploymentID === 'string' ? deploymentID : '';
+  }
+
+  /** Throws unless the server is this site: an empty listing of a server that left must not pass for removals. */
+  async info(site: Site, query: Query, timeoutMs = CALL_TIMEOUT_MS): Promise<SiteInfo> {
+    const info = readMessage(siteInfoSchema, await this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
+    if (info.DeploymentID === site.deploymentID) return info;
+    throw new SiteError(
+      info.DeploymentID === ''
+        ? 'Site replication is not enabled there'
+        : `Its endpoint belongs to deployment ${info.DeploymentID}, not ${site.deploymentID}`,
+    );
+  }
+}
+
+/** A site that responds, and that lists this one as its peer. */
+export interface Peer {
+  readonly site: Site;
+  readonly client: PeerClient;
+  readonly isMts: boolean;
+  /** Its view of the membership. */
+  readonly state: SiteInfo['State'];
+}
+
+/** One client for each peer, signed with the shared service account. */
+export class PeerClients {
+  readonly #clients = new Map<string, PeerClient>();
+
+  constructor(
+    private readonly deploymentId: string,
+    private readonly secretKey: () => Promise<string>,
+    private readonly authorities: readonly string[],
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Runs work with a client that is closed afterwards. */
+  async using<T>(access: Access, work: (client: PeerClient) => Promise<T>): Promise<T> {
+    const client = new PeerClient(access, this.authorities, this.signal);
+    try {
+      return await work(client);
+    } catch (error) {
+      const code = error instanceof SiteError ? error.code : 'XMinioSiteReplicationPeerResp';
+      throw new SiteError(`Site ${access.name} (${access.endpoint}): ${reasonOf(error)}`, code);
+    } finally {
+      client.s3.transport.close();
+    }
+  }
+
+  async of(site: Site): Promise<PeerClient> {
+    const secretKey = await this.secretKey();
+    const known = this.#clients.get(site.deploymentID);
+    if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
+    known?.s3.transport.close();
+    const client = new PeerClient({ ...site, accessKey: SITE_ACCESS_KEY, secretKey }, this.authorities, this.signal);
+    this.#clients.set(site.deploymentID, client);
+    return client;
+  }
+
+  /** Checks who responds at the site's endpoint before anything is sent there. */
+  async connect(site: Site): Promise<Peer> {
+    const client = await this.of(site);
+    const { State: state, mts: isMts } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
+      throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
+    return { site, client, isMts, state };
+  }
+
+  close(): void {
+    for (const client of this.#clients.values()) client.s3.transport.close();
+  }
+}

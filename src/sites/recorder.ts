@@ -1,0 +1,145 @@
+/** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
+import { StorageError, type Clock } from '../base/index.js';
+import type { BucketSettings } from '../bucket/index.js';
+import type { Locker } from '../cluster/index.js';
+import { SITE_REPLICATION_PATH } from '../format/index.js';
+import { accountOf, identityAt, parseDocument, SITE_ACCESS_KEY, type Document } from '../iam/index.js';
+import type { IamDocuments, Identities } from '../iam/index.js';
+import type { ObjectStore } from '../store/index.js';
+import { SETTINGS } from './buckets/settings.js';
+import { Outbox } from './outbox.js';
+import { decodeState, replicatesExpiry, timeMs, type SiteDocuments, type SiteState } from './state.js';
+
+interface RecorderOptions {
+  readonly documents: SiteDocuments;
+  readonly locker: Locker;
+  readonly clock: Clock;
+  readonly deploymentId: string;
+  /** The root user's access key. Its service accounts and temporary credentials stay on this site. */
+  readonly root: string;
+  readonly identities: () => Identities;
+  /** Gives a new bucket its rules, starts delivery, and waits a short time for the peers that are online. Never rejects. */
+  readonly deliver: (newBucket?: string) => Promise<void>;
+}
+
+type BucketChanges = Pick<ObjectStore, 'makeBucket' | 'updateBucket' | 'deleteBucket'>;
+
+export const documentTimeMs = (document: Document | undefined): number =>
+  timeMs([document?.['updatedAt'], document?.['UpdateDate']].find((value) => typeof value === 'string'));
+
+export class SiteRecorder {
+  readonly outbox: Outbox;
+
+  constructor(private readonly options: RecorderOptions) {
+    this.outbox = new Outbox(options.documents, options.locker, options.clock);
+  }
+
+  /** Undefined unless this site has peers. A deployment that never joined reads nothing from its drives for this. */
+  async state(): Promise<SiteState | undefined> {
+    const { identities, documents, deploymentId } = this.options;
+    if (identities().lacks(SITE_ACCESS_KEY)) return undefined;
+    const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
+    return typeof state === 'string' ? undefined : state;
+  }
+
+  /** The secret key of the service account that all sites share. */
+  async secretKey(): Promise<string> {
+    const account = (await this.options.identities().whole()).accessKeys.get(SITE_ACCESS_KEY);
+    if (account !== undefined) return account.secretKey;
+    throw new StorageError('access-key-not-found', `The service account ${SITE_ACCESS_KEY} does not exist`);
+  }
+
+  identityDocuments(documents: IamDocuments): IamDocuments {
+    let hasRecorded = false;
+    const change = async (path: string, bytes: Uint8Array | undefined): Promise<void> => {
+      const apply = (): Promise<void> => (bytes === undefined ? documents.remove(path) : documents.write(path, bytes));
+      const [state, subject] = [await this.state(), identityAt(path)];
+      if (state === undefined || subject === undefined) return apply();
+      if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY && bytes === undefined) throw siteKeyInUse();
+      const [before, after] = [await documents.read(path), bytes].map((some) => some && parseDocument(some));
+      const document = after ?? before;
+      if (document === undefined) return apply();
+      const account = accountOf(document, subject.name);
+      const nowMs = this.options.clock.now();
+      if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY) {
+        if (account?.secretKey !== (await this.secretKey()) || !account.isEnabled) throw siteKeyInUse();
+        return apply();
+      }
+      const hasExpired = subject.kind === 'temporary' && (account?.expiresMs ?? Infinity) <= nowMs;
+      if (account?.parent === this.options.root || hasExpired) return apply();
+      // The previous version may come from a site whose clock is ahead.
+      const atMs = Math.max(nowMs, documentTimeMs(before) + 1);
+      hasRecorded = true;
+      return this.outbox.record(state.peers, { ...subject, atMs, detail: account?.parent }, apply);
+    };
+    return {
+      ...documents,
+      write: change,
+      remove: (path) => change(path, undefined),
+      settled: async () => {
+        if (hasRecorded) await this.options.deliver();
+      },
+    };
+  }
+
+  /** The store for requests of clients. Changes from peers go to the store itself, so that they are not sent on. */
+  store<Store extends ObjectStore>(store: Store): Store {
+    const changes: BucketChanges = {
+      makeBucket: (bucket, options) => this.#makeBucket(store, bucket, options),
+      updateBucket: (bucket, documents) => this.#updateBucket(store, bucket, documents),
+      deleteBucket: (bucket, options) => this.#deleteBucket(store, bucket, options),
+    };
+    return { ...store, ...changes };
+  }
+
+  async #makeBucket(
+    store: ObjectStore,
+    name: string,
+    options: Parameters<ObjectStore['makeBucket']>[1],
+  ): Promise<void> {
+    const state = await this.state();
+    if (state === undefined) return store.makeBucket(name, options);
+    const change = { kind: 'bucket', name, atMs: this.options.clock.now() } as const;
+    // Recorded afterwards: a refused creation must not make an existing bucket look new, and healing finds a missed one.
+    await this.outbox.locked(change, async () => {
+      await store.makeBucket(name, { ...options, versioning: 'enabled', createdMs: change.atMs });
+      await this.outbox.add(state.peers, change);
+    });
+    await this.options.deliver(name);
+  }
+
+  async #updateBucket(store: ObjectStore, name: string, documents: BucketSettings['documents']): Promise<void> {
+    let apply = (): Promise<void> => store.updateBucket(name, documents);
+    const state = await this.state();
+    if (state === undefined) return apply();
+    const settings = await store.bucketSettings(name);
+    const changed = SETTINGS.filter(
+      ({ document, type }) => documents.has(document) && (type !== 'lc-config' || replicatesExpiry(state)),
+    );
+    for (const { type, document } of changed) {
+      const atMs = Math.max(this.options.clock.now(), (settings.updatedMs.get(document) ?? 0) + 1);
+      const inner = apply;
+      apply = () => this.outbox.record(state.peers, { kind: type, name, atMs }, inner);
+    }
+    await apply();
+    if (changed.length > 0) await this.options.deliver();
+  }
+
+  async #deleteBucket(store: ObjectStore, name: string, options: { readonly force: boolean }): Promise<void> {
+    const state = await this.state();
+    if (state === undefined) return store.deleteBucket(name, options);
+    const change = { kind: 'bucket-removal', name, atMs: this.options.clock.now() } as const;
+    // Recorded afterwards: after a crash in between, the peers restore the bucket, which loses nothing.
+    await this.outbox.locked(change, async () => {
+      await store.deleteBucket(name, options);
+      await this.outbox.add(state.peers, change);
+    });
+    await this.options.deliver();
+  }
+}
+
+const siteKeyInUse = (): StorageError =>
+  new StorageError(
+    'identity-refused',
+    `Site replication uses the service account ${SITE_ACCESS_KEY}; remove this site with "mts admin replicate remove" first`,
+  );

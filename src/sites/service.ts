@@ -1,0 +1,292 @@
+/** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
+import { setMaxListeners } from 'node:events';
+import { isStorageError, withLimit } from '../base/index.js';
+import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
+import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
+import { S3Error } from '../s3/index.js';
+import { healBuckets } from './buckets/heal.js';
+import { receiveBucket, receiveSetting } from './buckets/receive.js';
+import { receiveRemoval } from './buckets/removal.js';
+import { linkBucket } from './buckets/rules.js';
+import type { SiteContext, SiteOptions } from './context.js';
+import { Delivery, RETRY_MS } from './delivery.js';
+import { reasonOf, SiteError } from './errors.js';
+import { healIdentities, ownIdentities } from './identities/heal.js';
+import { KnownIdentities } from './identities/known.js';
+import { receiveIdentity } from './identities/receive.js';
+import { idpSettings } from './idp-settings.js';
+import { addSites, editSite, joinSites, removedSites, removeSites, saveSites, withExpiry } from './membership.js';
+import type { AddOptions } from './membership.js';
+import { addSchema, bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
+import { removeSchema, stateEditSchema } from './messages.js';
+import { metainfo, type InfoQuery } from './metainfo.js';
+import { PeerClients } from './peer.js';
+import { cancelResync, resyncProgress, startResync } from './resync.js';
+import { replicatesExpiry, siteSchema, timeMs, type Site, type SiteState } from './state.js';
+import { siteStatus } from './status.js';
+
+const HEAL_MS = 30_000;
+/** How long a client's change waits for the peers before it is acknowledged anyway. */
+const DELIVERY_WAIT_MS = 5000;
+/** How long `add` waits for the first synchronization, which continues afterwards. */
+const FIRST_SYNC_WAIT_MS = 45_000;
+
+type Body = string | Uint8Array;
+
+export class SiteService {
+  readonly #closing = new AbortController();
+  readonly #context: SiteContext;
+  readonly #delivery: Delivery;
+  readonly #healing: PeriodicTask;
+  readonly #retrying: PeriodicTask;
+  #missedPeer = false;
+
+  constructor(options: SiteOptions) {
+    const { recorder, documents, deploymentId, authorities, log } = options;
+    const { signal } = this.#closing;
+    const { outbox } = recorder;
+    setMaxListeners(0, signal);
+    const clients = new PeerClients(deploymentId, () => recorder.secretKey(), authorities, signal);
+    this.#context = { ...options, outbox, clients, signal, known: new KnownIdentities(documents, outbox, signal, log) };
+    this.#delivery = new Delivery(this.#context);
+    const failed = (error: unknown): void =>
+      log.warn('site replication healing failed; retrying', { reason: reasonOf(error) });
+    const pauseMs = (): number => (this.#missedPeer ? 2 * RETRY_MS : HEAL_MS);
+    this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
+    const retry = async (): Promise<void> => (this.#delivery.hasFailures ? this.deliver() : undefined);
+    this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, retry, failed);
+    this.#healing.start();
+    this.#retrying.start();
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#context.clients.close();
+    await Promise.all([this.#healing.close(), this.#retrying.close(), this.#delivery.idle()]);
+    await this.#context.known.saved();
+  }
+
+  /** Sends what the recorder queued. A new bucket gets its rules first. */
+  async deliver(newBucket?: string): Promise<void> {
+    const state = await this.#context.recorder.state();
+    if (state === undefined) return this.#delivery.reset();
+    if (newBucket !== undefined) await linkBucket(this.#context, newBucket);
+    await withLimit(this.#delivery.run(state), DELIVERY_WAIT_MS);
+  }
+
+  async info(): Promise<object> {
+    const state = await this.#context.recorder.state();
+    if (state === undefined) return { enabled: false };
+    return { enabled: true, name: state.self.name, sites: state.sites, serviceAccountAccessKey: SITE_ACCESS_KEY };
+  }
+
+  async status(query: InfoQuery): Promise<object> {
+    const state = await this.#context.recorder.state();
+    return state === undefined ? { Enabled: false } : siteStatus(this.#context, state, this.#delivery, query);
+  }
+
+  async metainfo(query: InfoQuery): Promise<object> {
+    return metainfo(this.#context, await this.#context.recorder.state(), query);
+  }
+
+  idpSettings(): object {
+    return idpSettings(this.#context);
+  }
+
+  async add(who: Requester, body: Body, options: AddOptions): Promise<object> {
+    const sent = readMessage(addSchema, body);
+    const added = await this.#changing(() => addSites(this.#context, who, sent, options));
+    let problems = ['It takes longer than this request waits, and continues in the background'];
+    const synced = this.#synchronize(added).then(
+      (errors) => (problems = errors),
+      (error: unknown) => (problems = [reasonOf(error)]),
+    );
+    await withLimit(synced, FIRST_SYNC_WAIT_MS);
+    return {
+      success: true,
+      status: 'Requested sites were configured for replication successfully.',
+      ...(problems.length > 0 && { initialSyncErrorMessage: problems.join('\n') }),
+    };
+  }
+
+  /** @param expiry whether expiration rules replicate from now on; undefined leaves that as it is */
+  async edit(body: Body, expiry: boolean | undefined): Promise<object> {
+    const edit = readMessage(editSchema, body);
+    const changes = await this.#changing(async () => editSite(this.#context, await this.#state(), edit, expiry));
+    await this.deliver();
+    this.#healing.wake();
+    return { success: true, status: ['The site replication configuration was updated:', ...changes].join('\n- ') };
+  }
+
+  async remove(body: Body): Promise<object> {
+    const removal = readMessage(removeSchema, body);
+    const failures = await this.#changing(async () => removeSites(this.#context, await this.#state(), removal));
+    await this.deliver();
+    const details = failures.map(({ site, reason }) => `Site ${site.name} was not notified: ${reason}`);
+    return {
+      // mc compares these texts.
+      status: failures.every(({ isRemoved }) => isRemoved)
+        ? 'Requested site(s) were removed from cluster replication successfully.'
+        : 'Some site(s) could not be removed from cluster replication configuration.',
+      ...(details.length > 0 && { errorDetail: details.join('\n') }),
+    };
+  }
+
+  async resync(operation: string, body: Body): Promise<object> {
+    const peer = await this.#peer(readMessage(editSchema, body).deploymentID);
+    if (operation === 'start') return startResync(this.#context, peer);
+    if (operation === 'cancel') return cancelResync(this.#context, peer);
+    throw new SiteError('The operation must be "start" or "cancel"');
+  }
+
+  async resyncProgress(deploymentId: string): Promise<object | undefined> {
+    const peer = (await this.#context.recorder.state())?.peers.find((site) => site.deploymentID === deploymentId);
+    return peer && resyncProgress(this.#context, peer);
+  }
+
+  async join(who: Requester, body: Body): Promise<void> {
+    const join = readMessage(joinSchema, body);
+    await this.#changing(() => joinSites(this.#context, who, join));
+  }
+
+  async receiveIdentity(who: Requester, body: Body): Promise<void> {
+    const state = await this.#stateFor(who);
+    await receiveIdentity(this.#context, state, readMessage(identityItemSchema, body));
+    if (state.peers.length > 1) void this.#delivery.run(state);
+  }
+
+  async receiveSetting(who: Requester, body: Body): Promise<void> {
+    await receiveSetting(this.#context, await this.#stateFor(who), readMessage(bucketItemSchema, body));
+  }
+
+  async receiveBucketOperation(who: Requester, query: InfoQuery): Promise<void> {
+    const context = this.#context;
+    const state = await this.#stateFor(who);
+    const { bucket = '', operation } = query;
+    switch (operation) {
+      case 'make-with-versioning':
+        return receiveBucket(context, state, bucket, {
+          createdMs: timeMs(query['createdAt']),
+          objectLock: query['lockEnabled'] === 'true',
+        });
+      case 'configure-replication':
+        return linkBucket(context, bucket);
+      case 'delete-bucket':
+      case 'force-delete-bucket':
+        return receiveRemoval(context, state, bucket, operation === 'force-delete-bucket').finally(
+          () => void this.#delivery.run(state),
+        );
+      // MinIO's marker of a deleted bucket has no counterpart here.
+      case 'purge-deleted-bucket':
+        return;
+      case undefined:
+      default:
+        throw new SiteError(`Unknown bucket operation ${JSON.stringify(operation?.slice(0, 64) ?? '')}`);
+    }
+  }
+
+  receiveEdit(who: Requester, body: Body): Promise<void> {
+    return this.#changeSites(who, ({ sites }) => {
+      const { deploymentID, endpoint, 'replicate-ilm-expiry': expiry } = readMessage(siteSchema, body);
+      return sites.map((site) => withExpiry(site.deploymentID === deploymentID ? { ...site, endpoint } : site, expiry));
+    });
+  }
+
+  receiveState(who: Requester, body: Body): Promise<void> {
+    return this.#changeSites(who, ({ sites, updatedMs }) => {
+      const { peers, updatedAt } = readMessage(stateEditSchema, body);
+      const expiry = timeMs(updatedAt) > updatedMs ? peers.some((site) => site['replicate-ilm-expiry']) : undefined;
+      return sites.map((site) => withExpiry(site, expiry));
+    });
+  }
+
+  receiveRemoval(who: Requester, body: Body): Promise<void> {
+    return this.#changeSites(who, (state) => {
+      const removal = readMessage(removeSchema, body);
+      const { requestingDepID: sender } = removal;
+      if (sender !== '' && !state.peers.some(({ deploymentID }) => deploymentID === sender))
+        throw new SiteError('The requesting site is not a peer of this one');
+      const removed = removedSites(state, removal);
+      return state.sites.filter((site) => !removed.includes(site));
+    });
+  }
+
+  #changeSites(who: Requester, change: (state: SiteState) => readonly Site[]): Promise<void> {
+    return this.#changing(async () => {
+      const state = await this.#stateFor(who);
+      await saveSites(this.#context, state, change(state), this.#context.clock.now());
+    });
+  }
+
+  #changing<T>(work: () => Promise<T>): Promise<T> {
+    return this.#context.outbox.exclusively('membership', work);
+  }
+
+  async #state(): Promise<SiteState> {
+    const state = await this.#context.recorder.state();
+    if (state !== undefined) return state;
+    throw new SiteError('Site replication is not enabled');
+  }
+
+  /** Peer calls create users and delete buckets, so a policy that allows them is not enough. */
+  #stateFor({ accessKey, isOwner }: Requester): Promise<SiteState> {
+    if (accessKey === SITE_ACCESS_KEY || isOwner) return this.#state();
+    throw new S3Error('AccessDenied', `Only ${SITE_ACCESS_KEY} and the root user may make the calls of a peer site.`);
+  }
+
+  async #peer(deploymentId: string): Promise<Site> {
+    const peer = (await this.#state()).peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    if (peer !== undefined) return peer;
+    throw new SiteError(`No peer site has the deployment ID ${JSON.stringify(deploymentId.slice(0, 64))}`);
+  }
+
+  /** Sends all identities and buckets to new peers. Gives the failures. */
+  async #synchronize(added: readonly Site[]): Promise<string[]> {
+    const { changes, outbox, store, clock, signal } = this.#context;
+    for (const { kind, name, atMs } of [...ownIdentities(await changes.directory(), changes.root, clock.now())]) {
+      signal.throwIfAborted();
+      await outbox.queue(added, { kind, name, atMs });
+    }
+    for (const { name, createdMs } of await store.listBuckets())
+      await outbox.queue(added, { kind: 'bucket', name, atMs: createdMs });
+    await this.#delivery.run(await this.#state(), { waitsForAll: true });
+    return added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
+  }
+
+  async #heal(): Promise<void> {
+    const { recorder, outbox } = this.#context;
+    this.#missedPeer = false;
+    const state = await recorder.state();
+    if (state === undefined) return;
+    // Entries that another node left behind, or this one before a restart.
+    await this.deliver();
+    const compare = async (): Promise<void> => {
+      for (const site of state.peers) await this.#compare(site);
+      await outbox.pruneTombstones();
+    };
+    await outbox.exclusively('healing', compare, RETRY_MS).catch((error: unknown) => {
+      // Another node is healing.
+      if (!isStorageError(error, 'timed-out')) throw error;
+    });
+    await this.deliver();
+  }
+
+  async #compare({ deploymentID }: Site): Promise<void> {
+    const context = this.#context;
+    const state = await context.recorder.state();
+    const site = state?.peers.find((one) => one.deploymentID === deploymentID);
+    if (state === undefined || site === undefined) return;
+    const peer = await context.clients.connect(site).catch(() => undefined);
+    this.#missedPeer ||= peer === undefined;
+    if (peer === undefined) return;
+    try {
+      await healIdentities(context, state, peer);
+      // Until both sites agree on it, one of them refuses expiration rules.
+      const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
+      await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);
+    } catch (error) {
+      if (context.signal.aborted) throw error;
+      context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: reasonOf(error) });
+    }
+  }
+}

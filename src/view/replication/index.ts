@@ -1,0 +1,3 @@
+/** Text of the `replicate` and `admin replicate` commands. */
+export { backlogLine, nodesText, resyncText, ruleText, statusText } from './bucket.js';
+export * from './sites.js';

@@ -1,0 +1,84 @@
+/** Site replication between mts and a real MinIO. Needs MTS_MINIO, and MTS_MC or an mc on the PATH. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { temporaryFolder } from '../e2e/server-process.js';
+import { replicateCommands } from '../sites/replicate-commands.js';
+import {
+  bucketsFollow,
+  deletionSparesUnreplicated,
+  expectRights,
+  expectSameVersions,
+  identitiesFollow,
+  joinWithData,
+  revocationsSurviveOutage,
+} from '../sites/scenarios.js';
+import { TestSite, WAIT } from '../sites/site.js';
+import { MINIO } from './servers.js';
+
+/** These wait for MinIO's healing, which runs every 30 seconds. */
+const EXHAUSTIVE = { tags: ['exhaustive'], timeout: 300_000 };
+
+async function mc(sites: readonly TestSite[], ...words: string[]): Promise<Record<string, unknown>> {
+  using folder = temporaryFolder('mc');
+  const env = sites.reduce((all, { alias }) => ({ ...all, ...alias }), process.env);
+  const all = ['--json', '--config-dir', join(folder.toString(), 'mc'), ...words];
+  const { stdout } = await promisify(execFile)(process.env['MTS_MC'] ?? 'mc', all, { env });
+  return JSON.parse(stdout) as Record<string, unknown>;
+}
+
+describe('mts adds a MinIO site', () => {
+  let mts: TestSite;
+  let minio: TestSite;
+
+  beforeAll(async () => {
+    [mts, minio] = await Promise.all([TestSite.start('mts'), TestSite.start('minio', { program: MINIO })]);
+    await joinWithData(mts, minio);
+  });
+  afterAll(async () => {
+    await Promise.all([mts, minio].map((site) => site[Symbol.asyncDispose]()));
+  });
+
+  it('sends buckets and their settings', () => bucketsFollow(mts, minio));
+  it('sends identities', () => identitiesFollow(mts, minio));
+  it('receives identities', () => identitiesFollow(minio, mts));
+  it('delivers revocations after an outage of MinIO', () => revocationsSurviveOutage(mts, minio, true));
+  it('finds the revocations that MinIO could not deliver', EXHAUSTIVE, () =>
+    revocationsSurviveOutage(minio, mts, false),
+  );
+  it('receives buckets and their settings', EXHAUSTIVE, () => bucketsFollow(minio, mts));
+  it('keeps a deleted bucket that MinIO has written to', EXHAUSTIVE, () => deletionSparesUnreplicated(mts, minio));
+  it('keeps a bucket with unreplicated versions that MinIO deletes', EXHAUSTIVE, () =>
+    deletionSparesUnreplicated(minio, mts),
+  );
+
+  it('serves the admin commands of mc', async () => {
+    const status = (): Promise<unknown> => mc([mts], 'admin', 'replicate', 'status', 'mts');
+    await expect.poll(status, WAIT).toMatchObject({ Enabled: true, PolicyStats: {}, MaxPolicies: 6 });
+    expect(await mc([mts], 'admin', 'replicate', 'info', 'mts')).toMatchObject({ enabled: true, name: 'mts' });
+    await mc([mts], 'admin', 'replicate', 'remove', 'mts', '--all', '--force');
+    expect(await minio.admin.sites()).toMatchObject({ enabled: false });
+  });
+});
+
+it('mts continues a site that MinIO set up, and MinIO continues it afterwards', async () => {
+  await using a = await TestSite.start('a', { program: MINIO });
+  await using b = await TestSite.start('b', { program: MINIO });
+  await joinWithData(a, b);
+  for (const [round, program] of [undefined, MINIO].entries()) {
+    await a.restartAs(program);
+    await a.put(`from-a-${round}`);
+    await expectSameVersions(a, b, round + 1);
+    await expectRights(b, await a.addUser(`user-${round}`, 'listers'), ['list']);
+    await a.s3.createBucket(`bucket-${round}`);
+    await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
+  }
+});
+
+it('the replicate commands work against MinIO', EXHAUSTIVE, async () => {
+  await using source = await TestSite.start('source', { program: MINIO });
+  await using target = await TestSite.start('target');
+  await replicateCommands(source, target);
+});

@@ -1,0 +1,183 @@
+/** Site replication between mts servers. test/beside-minio runs the same scenarios with MinIO. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { IdentityCalls } from '../../src/client/identities/calls.js';
+import { ReplicationAdmin } from '../../src/client/replication/index.js';
+import { signToken } from '../../src/iam/index.js';
+import { readZip } from '../../src/zip/index.js';
+import { runMts } from '../../test/commands/mts.js';
+import {
+  bucketsFollow,
+  deletionSparesUnreplicated,
+  expectRights,
+  expectSameVersions,
+  identitiesFollow,
+  joinWithData,
+  revocationsSurviveOutage,
+} from './scenarios.js';
+import { allowing, BUCKET, keyOf, TestSite, WAIT, type Key } from './site.js';
+
+const OPTIONS = { replicateILMExpiry: false, force: false };
+let a: TestSite;
+let b: TestSite;
+
+beforeAll(async () => {
+  [a, b] = await Promise.all([TestSite.start('a'), TestSite.start('b', { env: { MTS_REQUEST_WORKERS: '2' } })]);
+  await a.s3.createBucket('older');
+  await a.put('unversioned', 'older');
+  await joinWithData(a, b);
+});
+
+afterAll(async () => {
+  await Promise.all([a, b].map((site) => site[Symbol.asyncDispose]()));
+});
+
+const mts = (...words: string[]): ReturnType<typeof runMts> => runMts(words, { ...a.alias, ...b.alias });
+
+function peerCall(key: Key, path: string, message: unknown, query: Record<string, string> = {}): Promise<Buffer> {
+  const body = Buffer.from(JSON.stringify(message));
+  return new IdentityCalls(a.client(key)).bytes('PUT', `site-replication/peer/${path}`, { body, query });
+}
+
+const userItem = (name: string, updatedAt?: string): object => ({
+  type: 'iam-user',
+  iamUser: { accessKey: name, userReq: { secretKey: keyOf(name).secretKey, status: 'enabled' } },
+  updatedAt,
+});
+
+it('sends the objects that were there before the sites joined', () => expectSameVersions(a, b, 1, 'older'));
+
+it('replicates buckets, their settings and their objects, also from a request worker', () => bucketsFollow(b, a));
+
+it('replicates users, groups, policies, access keys and temporary credentials', () => identitiesFollow(b, a));
+
+describe('calls of peers', () => {
+  it('need the shared service account or the root user, whatever a policy allows', async () => {
+    const operator = await a.addUser('operator', 'consoleAdmin');
+    await expect(peerCall(operator, 'iam-item', userItem('added'))).rejects.toMatchObject({ code: 'AccessDenied' });
+    const deletion = { bucket: BUCKET, operation: 'force-delete-bucket' };
+    await expect(peerCall(operator, 'bucket-ops', {}, deletion)).rejects.toMatchObject({ code: 'AccessDenied' });
+  });
+
+  it('are refused where they are malformed or would grant the permissions of the root user', async () => {
+    const key = { ...keyOf('planted'), parent: a.root.accessKey };
+    const sessionToken = signToken({ accessKey: 'forged', parent: 'early', exp: 2 ** 32 }, 'another secret');
+    const items = [
+      [{ type: 'user' }, /type: unknown value/],
+      [{ type: 'iam-user' }, /iamUser is missing/],
+      [userItem('../policies/readonly'), /not a valid/],
+      [userItem(a.root.accessKey), /root user/],
+      [userItem('future', '2999-01-01T00:00:00Z'), /in the future/],
+      [{ type: 'policy', name: 'odd', policy: { Statment: [] } }, /Statment/],
+      [{ type: 'policy-mapping', policyMapping: { userOrGroup: 'nobody', policy: 'readwrite' } }, /does not exist/],
+      [{ type: 'service-account', serviceAccountChange: { crSvcAccCreate: key } }, /root user/],
+      [
+        { type: 'service-account', serviceAccountChange: { crSvcAccDelete: { accessKey: 'site-replicator-0' } } },
+        /site replication/,
+      ],
+      [{ type: 'sts-account', stsCredential: { ...keyOf('forged'), sessionToken, parentUser: 'early' } }, /not issued/],
+    ] as const;
+    for (const [item, message] of items) await expect(peerCall(a.root, 'iam-item', item)).rejects.toThrow(message);
+    const suspended = btoa('<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>');
+    const settings = [
+      [{ type: 'version-config', versioningConfig: suspended }, /cannot be suspended/],
+      [{ type: 'tags', tags: '<Tagging/>' }, /expected base64/],
+      [{ type: 'quota-config', quota: { quota: -1 } }, /whole numbers/],
+    ] as const;
+    for (const [item, message] of settings)
+      await expect(peerCall(a.root, 'bucket-meta', { ...item, bucket: BUCKET })).rejects.toThrow(message);
+  });
+
+  it('do not bring back a user who was removed later', async () => {
+    await a.addUser('former');
+    await a.iam.users.remove('former');
+    await peerCall(a.root, 'iam-item', userItem('former'));
+    await peerCall(a.root, 'iam-item', userItem('former', '2020-01-01T00:00:00Z'));
+    expect(await a.iam.users.list()).not.toHaveProperty('former');
+  });
+});
+
+it('protects the shared service account and the site rules, and exports neither', async () => {
+  await expect(a.iam.accessKeys.remove('site-replicator-0')).rejects.toThrow(/Site replication uses/);
+  await expect(a.iam.accessKeys.edit('site-replicator-0', { newStatus: 'off' })).rejects.toThrow(
+    /Site replication uses/,
+  );
+  await expect(a.setSetting('replication', '')).rejects.toThrow(/site replication/i);
+  const files = await readZip(await a.iam.export());
+  expect(files.map(({ bytes }) => Buffer.from(bytes).toString()).join()).not.toContain('site-replicator-0');
+  expect((await a.admin.targets(BUCKET)).map(({ credentials }) => credentials)).toEqual([
+    { accessKey: 'site-replicator-0' },
+  ]);
+});
+
+it('refuses to add sites with the reason, and to a user who may not read all secret keys', async () => {
+  const add = (...sites: TestSite['asNewSite'][]): Promise<unknown> => a.admin.addSites(sites, OPTIONS);
+  await expect(add(a.asNewSite, b.asNewSite)).rejects.toThrow(/already replicate/);
+  await expect(add(a.asNewSite, { ...a.asNewSite, name: 'twin' })).rejects.toThrow(/same deployment ID/);
+  await expect(add(a.asNewSite, { ...b.asNewSite, secretKey: 'mistyped-secret' })).rejects.toThrow(
+    /^Site b .*signature/i,
+  );
+  await expect(add(a.asNewSite, { ...b.asNewSite, endpoints: 'b:9000' })).rejects.toThrow(/expected http/);
+  const policy = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: ['admin:SiteReplicationAdd'] }] };
+  await a.iam.policies.create('joiner', JSON.stringify(policy));
+  const joiner = new ReplicationAdmin(a.client(await a.addUser('joiner', 'joiner')));
+  await expect(joiner.addSites([a.asNewSite, b.asNewSite], OPTIONS)).rejects.toMatchObject({ code: 'AccessDenied' });
+});
+
+describe('over outages', { tags: ['long'] }, () => {
+  it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
+
+  it('deletes a bucket on the peer unless it holds unreplicated versions', () => deletionSparesUnreplicated(a, b));
+
+  it('shows and changes the sites with the commands', async () => {
+    await expect
+      .poll(async () => (await mts('admin', 'replicate', 'status', 'a')).stdout, WAIT)
+      .toMatch(
+        /Site b: online, 0 pending changes\nBuckets: (\d+)\/\1 in sync\nPolicies: (\d+)\/\2 in sync\nUsers: (\d+)\/\3 in sync/,
+      );
+    const { deploymentID } = (await a.admin.sites()).sites!.find(({ name }) => name === 'b')!;
+    const flags = ['--deployment-id', deploymentID, '--mode', 'sync', '--bucket-bandwidth', '1GiB'];
+    expect(await mts('admin', 'replicate', 'update', 'a', ...flags)).toMatchObject({ code: 0 });
+    expect(await a.admin.targets(BUCKET)).toMatchObject([{ replicationSync: true, bandwidthlimit: 2 ** 30 }]);
+    expect((await mts('admin', 'replicate', 'info', 'a')).stdout).toMatch(/ b .* sync .* 1\.0 GiB\/s/);
+    expect((await mts('admin', 'replicate', 'resync', 'start', 'a', 'b')).stdout).toContain('Site resync started');
+    await expect
+      .poll(async () => (await mts('admin', 'replicate', 'resync', 'status', 'a', 'b')).stdout, WAIT)
+      .toContain('Status: Completed');
+  });
+
+  it('adds a third site, removes a dead one, and ends', async () => {
+    await using c = await TestSite.start('c');
+    await c.s3.createBucket('own');
+    const sites = [a, b, c].map(({ asNewSite }) => asNewSite);
+    await expect(a.admin.addSites(sites, OPTIONS)).rejects.toThrow(/The site c has buckets/);
+    await c.s3.deleteBucket('own');
+    await a.join(b, c);
+    await expectSameVersions(a, c, 1, 'older');
+    await expectRights(b, await c.addUser('user-of-c', 'listers'), ['list']);
+
+    await b.server.end('SIGKILL');
+    const user = await a.addUser('after-b', 'listers');
+    expect((await a.admin.sitesStatus({})).mts?.peers[0]).toMatchObject({
+      name: 'b',
+      online: false,
+      pendingChanges: 2,
+    });
+    expect(await mts('admin', 'replicate', 'remove', 'a', 'b', '--force')).toMatchObject({ code: 0 });
+    for (const site of [a, c]) {
+      expect((await site.admin.sites()).sites?.map(({ name }) => name)).toEqual(['a', 'c']);
+      expect(await site.admin.targets(BUCKET)).toHaveLength(1);
+    }
+    const temporary = await a.temporaryKey(user, allowing('ListBucket'));
+    await expectRights(c, temporary, ['list']);
+
+    await a.admin.removeSites([], true);
+    for (const site of [a, c]) {
+      expect(await site.admin.sites()).toEqual({ enabled: false });
+      expect(await site.setting('replication')).toBe('');
+      expect(await site.rights(temporary)).toEqual(['list']);
+      expect(await site.iam.accessKeys.serviceAccount('site-replicator-0')).toMatchObject({ accountStatus: 'off' });
+      expect(site.server.output).not.toMatch(/secret-of-(?!root)/);
+    }
+  });
+});
