@@ -1,9 +1,7 @@
 /**
- * `npm run bench [SECTION ...]`: the kernels, the server, the cluster, healing and the command line, each beside what bounds it, in one run.
+ * `npm run bench [SECTION ...]`: the kernels, the throughput table, healing and the command line, each beside what bounds it, in one run.
  * Figures swing with the machine: read the ratios. MTS_BENCH_SECONDS sets how long each load runs (5).
  */
-import { run as benchBigFolder } from './big-folder.js';
-import { run as benchCluster } from './cluster.js';
 import { run as benchEncrypted } from './encrypted.js';
 import { run as benchEvents } from './events.js';
 import { run as benchHeal, type HealRate } from './heal.js';
@@ -14,6 +12,7 @@ import { run as benchReactions, type ReactionRow } from './reactions.js';
 import { run as benchSelect } from './select.js';
 import { run as benchServer, type ServerRow } from './server.js';
 import { run as benchStartUp } from './start-up.js';
+import { run as benchThroughput } from './throughput/index.js';
 
 const durationMs = Number(process.env['MTS_BENCH_SECONDS'] ?? 5) * 1000;
 const sections = process.argv.slice(2);
@@ -52,27 +51,14 @@ function printReactionRow({ what, mts, minio }: ReactionRow): void {
 if (wants('kernel')) benchKernel();
 if (wants('md5')) benchMd5();
 if (wants('peer')) await benchPeer(durationMs);
-if (wants('server')) {
+if (wants('throughput')) await benchThroughput(durationMs);
+// Only on request: the same loads on one node, beside the disk's limits or a server that is already running.
+if (sections.includes('server')) {
   const { peakMb } = await benchServer(durationMs, printServerRow);
   console.log(`peak memory of the server: ${peakMb} MB`);
 }
-if (wants('big-folder')) {
-  const { mts, minio = [] } = await benchBigFolder();
-  const cell = (who: string, rate: (typeof mts)[number]): string =>
-    `${who} ${rate.keysPerSecond.toFixed(0)} keys/s (CPU time ${rate.processorMsOf1000.toFixed(0)} ms per 1,000)`;
-  for (const [i, rate] of mts.entries()) {
-    const beside = minio[i] && [
-      cell('MinIO', minio[i]),
-      `ratio ${(rate.keysPerSecond / minio[i].keysPerSecond).toFixed(2)}`,
-    ];
-    console.log(
-      [`large listing, ${i === 0 ? 'first' : 'repeated'}  ${cell('mts', rate)}`, ...(beside ?? [])].join('  |  '),
-    );
-  }
-}
 if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
 if (wants('select')) await benchSelect();
-if (wants('cluster')) await benchCluster(durationMs, printServerRow);
 if (wants('reactions')) {
   if (process.getuid?.() === 0) await benchReactions(printReactionRow);
   else console.log('latency during failures: requires root to create network namespaces');

@@ -12,8 +12,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/operations/index.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
-const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };
-const MIB = 1024 * 1024;
+export const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };
+export const MIB = 1024 * 1024;
 
 export interface Load {
   readonly op: PerfOp;
@@ -67,20 +67,26 @@ export class BenchServer {
       if ((await fetch(`${url}/minio/health/cluster`).catch(() => undefined))?.ok) break;
       await sleep(50);
     }
-    return new BenchServer(child, endpointOf('mts', new URL(url), KEYS));
+    return new BenchServer(child, endpointOf(minio === undefined ? 'mts' : 'MinIO', new URL(url), KEYS));
   }
 
   get pid(): number {
     return this.#child.pid ?? 0;
   }
 
-  /** Highest resident memory so far, MB. */
+  /** Highest resident memory so far, summed over its processes, MB. */
   get peakMb(): number {
-    const status = readFileSync(`/proc/${this.#child.pid}/status`, 'utf8');
-    return Math.round(Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024);
+    const peakKb = (pid: number): number =>
+      Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
+    return Math.round(processesOf(this.pid).reduce((sum, pid) => sum + peakKb(pid), 0) / 1024);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   async stop(): Promise<void> {
+    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const gone = new Promise((resolve) => this.#child.once('exit', resolve));
     this.#child.kill('SIGTERM');
     await gone;
@@ -113,6 +119,9 @@ function otherEndpoint(): PerfEndpoint | undefined {
 interface Spent {
   /** Time that the server took. */
   serverMs: number;
+  /** Of that, in its main process, and in that process's event loop. */
+  mainMs: number;
+  loopMs: number;
   /** Of all cores together, whoever used them. */
   allMs: number;
   idleMs: number;
@@ -130,8 +139,9 @@ class ProcessorTime {
     if (this.#running !== undefined) {
       const { name, start } = this.#running;
       const now = this.#read(name);
-      const spent = this.#spent.get(name) ?? { serverMs: 0, allMs: 0, idleMs: 0 };
-      for (const key of ['serverMs', 'allMs', 'idleMs'] as const) spent[key] += now[key] - start[key];
+      const spent = this.#spent.get(name) ?? { serverMs: 0, mainMs: 0, loopMs: 0, allMs: 0, idleMs: 0 };
+      for (const key of ['serverMs', 'mainMs', 'loopMs', 'allMs', 'idleMs'] as const)
+        spent[key] += now[key] - start[key];
       this.#spent.set(name, spent);
     }
     const name = text.slice(0, Math.max(0, text.indexOf(':')));
@@ -144,25 +154,45 @@ class ProcessorTime {
 
   /** Since the start of the process and of the machine; the kernel counts in hundredths of a second. */
   #read(name: string): Spent {
-    const own =
-      readFileSync(`/proc/${this.pids.get(name)}/stat`, 'utf8')
-        .split(') ')[1]
-        ?.split(' ') ?? [];
+    const pid = this.pids.get(name) ?? 0;
     // user, nice, system, idle, iowait, irq, softirq, steal
     const all = (/^cpu +(.*)$/m.exec(readFileSync('/proc/stat', 'utf8'))?.[1] ?? '').split(' ').slice(0, 8).map(Number);
     return {
-      serverMs: 10 * (Number(own[11]) + Number(own[12])),
+      serverMs: processesOf(pid).reduce((sum, one) => sum + cpuMs(`/proc/${one}/stat`), 0),
+      mainMs: cpuMs(`/proc/${pid}/stat`),
+      loopMs: cpuMs(`/proc/${pid}/task/${pid}/stat`),
       allMs: 10 * all.reduce((sum, ticks) => sum + ticks, 0),
       idleMs: 10 * ((all[3] ?? 0) + (all[4] ?? 0)),
     };
   }
 }
 
+/** A server's main process and its request workers. */
+function processesOf(pid: number): number[] {
+  return [pid, ...(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number)];
+}
+
+/** User and system time. */
+function cpuMs(statFile: string): number {
+  const fields = readFileSync(statFile, 'utf8').split(') ')[1]?.split(' ') ?? [];
+  return 10 * (Number(fields[11]) + Number(fields[12]));
+}
+
+export interface CpuUse {
+  /** CPU time per request, of all processes of the server. */
+  readonly requestMs: number;
+  /** Shares of that time, 0 to 1: of the main process, and of its event loop. */
+  readonly mainShare: number;
+  readonly loopShare: number;
+  /** The share of all cores that was idle. */
+  readonly idle: number;
+}
+
 export interface ServerRow {
   readonly load: Load;
   readonly result: PerfResult;
-  /** For each endpoint whose process is known: its time for one request, and the part of all cores that had nothing to do meanwhile, 0 to 1. */
-  readonly processor: readonly ({ readonly requestMs: number; readonly idle: number } | undefined)[];
+  /** For each endpoint whose process is known. */
+  readonly processor: readonly (CpuUse | undefined)[];
   readonly floor?: FloorRow;
 }
 
@@ -188,7 +218,14 @@ export async function* measure(
     time.stage('');
     const processor = result.rows.map(({ endpoint, requests }) => {
       const spent = time.spent(endpoint);
-      return spent && { requestMs: spent.serverMs / requests, idle: spent.idleMs / spent.allMs };
+      return (
+        spent && {
+          requestMs: spent.serverMs / requests,
+          mainShare: spent.mainMs / spent.serverMs,
+          loopShare: spent.loopMs / spent.serverMs,
+          idle: spent.idleMs / spent.allMs,
+        }
+      );
     });
     yield { load, result, processor };
   }

@@ -1,0 +1,31 @@
+/**
+ * The throughput table of docs/performance.md, as Markdown. MTS_MINIO and MTS_MC are the paths of the programs to compare
+ * with, and MTS_BENCH_ONLY selects rows.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { flatBucket } from './flat-bucket.js';
+import { fourNodes, oneNode, workers } from './loads.js';
+import { mirror } from './mirror.js';
+import { Table, type BenchContext } from './table.js';
+
+export async function run(durationMs: number): Promise<void> {
+  if (!(durationMs > 0)) throw new Error('MTS_BENCH_SECONDS must be a number above 0.');
+  const table = new Table(process.env['MTS_BENCH_ONLY']);
+  const inFolder = async <T>(group: (context: BenchContext) => Promise<T>): Promise<T> => {
+    const folder = mkdtempSync(join(process.env['MTS_BENCH_DIR'] ?? tmpdir(), 'mts-bench-'));
+    try {
+      return await group({ table, folder, durationMs, minio: process.env['MTS_MINIO'] });
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  };
+  await inFolder(oneNode);
+  await inFolder(fourNodes);
+  const projection = await inFolder(workers);
+  await inFolder(mirror);
+  await inFolder(flatBucket);
+  table.summarize();
+  if (projection.length > 0) console.log(['', ...projection].join('\n'));
+}

@@ -1,0 +1,153 @@
+/** Rows that put two servers under the same load in alternating slices: one node, four nodes, and request workers. */
+import { execFileSync } from 'node:child_process';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import type { PerfEndpoint, PerfOp } from '../../src/operations/index.js';
+import { TestCluster } from '../../test/e2e/cluster/harness.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../test/e2e/server-process.js';
+import { BenchServer, endpointOf, measure, MIB, type CpuUse, type Load, type ServerRow } from '../server.js';
+import type { BenchContext, Measurement, RowId } from './table.js';
+
+const PROJECTED_CORES = 16;
+
+const large = (op: PerfOp, sizeBytes: number, objects = 0): Load => ({ op, sizeBytes, concurrency: 8, objects });
+const small = (op: PerfOp, objects = 0, concurrency = 16): Load => ({ op, sizeBytes: 4096, concurrency, objects });
+const GET_10M = large('get', 10 * MIB, 24);
+const PUT_10M = large('put', 10 * MIB);
+
+interface Subject {
+  readonly endpoint: PerfEndpoint;
+  readonly pid?: number;
+}
+
+async function compare(subjects: readonly Subject[], load: Load, durationMs: number): Promise<ServerRow> {
+  // The writes and deletions of the previous row must not slow this one down.
+  execFileSync('sync');
+  const endpoints = subjects.map(({ endpoint }) => endpoint);
+  const pids = new Map(subjects.flatMap(({ endpoint, pid }) => (pid === undefined ? [] : [[endpoint.name, pid]])));
+  let last: ServerRow | undefined;
+  for await (const row of measure(endpoints, pids, load, durationMs)) last = row;
+  if (last === undefined) throw new Error(`the ${load.op} load gave no result`);
+  return last;
+}
+
+/** JIT compilation takes several seconds of CPU time in each process, which a server in production has behind it. */
+async function warmUp(subject: Subject, durationMs: number): Promise<void> {
+  await compare([subject], small('mixed', 100), durationMs);
+  await compare([subject], large('mixed', 2 * MIB, 16), durationMs);
+}
+
+function measurementOf({ load, result, processor }: ServerRow): Measurement {
+  const [mts = '', other] = result.rows.map(({ bytesPerSecond, opsPerSecond }, index) => {
+    const rate =
+      load.sizeBytes >= MIB
+        ? `${(bytesPerSecond / MIB).toFixed(0)} MiB/s`
+        : `${opsPerSecond.toFixed(0)}${load.op === 'list' ? ' keys' : ''}/s`;
+    const cpu = processor[index];
+    return cpu === undefined ? rate : `${rate} (${cpu.requestMs.toPrecision(3)} ms)`;
+  });
+  const failed = result.rows.find(({ errors }) => errors > 0);
+  return {
+    mts,
+    comparedWith: other && `${result.rows[1]?.endpoint}: ${other}`,
+    value: result.ratio,
+    error: failed && `${failed.endpoint}: ${failed.firstError}`,
+  };
+}
+
+export async function oneNode({ table, folder, durationMs, minio }: BenchContext): Promise<void> {
+  const loads: readonly (readonly [RowId, Load])[] = [
+    ['node-get-10m', GET_10M],
+    ['node-get-1m', large('get', MIB, 100)],
+    ['node-get-4k', small('get', 1000)],
+    ['node-stat', small('stat', 1000)],
+    ['node-list', small('list', 2000, 4)],
+    ['node-put-4k', small('put')],
+    // About as many objects as can be deleted in that time.
+    ['node-delete', small('delete', Math.ceil(durationMs))],
+    ['node-put-1m', large('put', MIB)],
+    ['node-put-10m', PUT_10M],
+  ];
+  const wanted = loads.filter(([id]) => table.wants(id));
+  if (wanted.length === 0) return;
+  await using mts = await BenchServer.start(join(folder, 'mts'));
+  await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio);
+  await warmUp(mts, durationMs);
+  for (const [id, load] of wanted)
+    table.add(id, measurementOf(await compare(other ? [mts, other] : [mts], load, durationMs)));
+}
+
+/** One drive per node, all on this machine. The load enters through the first node. */
+export async function fourNodes({ table, durationMs, minio }: BenchContext): Promise<void> {
+  if (!table.wants('cluster-get-10m', 'cluster-put-10m')) return;
+  const layout = { nodes: 4, drivesPerNode: 1 };
+  const entryOf = async (name: string, cluster: TestCluster): Promise<Subject> => {
+    await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
+    return {
+      endpoint: endpointOf(name, new URL(cluster.node(1).url), { accessKey: ACCESS_KEY, secretKey: SECRET_KEY }),
+    };
+  };
+  await using cluster = await TestCluster.start(layout);
+  await using other = minio === undefined ? undefined : await TestCluster.start({ ...layout, minio });
+  const mts = await entryOf('mts', cluster);
+  const subjects = other ? [mts, await entryOf('MinIO', other)] : [mts];
+  await warmUp(mts, durationMs);
+  for (const [id, load] of [
+    ['cluster-get-10m', GET_10M],
+    ['cluster-put-10m', PUT_10M],
+  ] as const)
+    if (table.wants(id)) table.add(id, measurementOf(await compare(subjects, load, durationMs)));
+}
+
+/** Resolves to the lines of the projection. */
+export async function workers({ table, folder, durationMs }: BenchContext): Promise<string[]> {
+  const loads: readonly (readonly [Load, RowId, RowId?])[] = [
+    [GET_10M, 'workers-get-10m', 'serial-get-10m'],
+    [small('get', 1000), 'workers-get-4k'],
+    [small('put'), 'workers-put-4k'],
+    [PUT_10M, 'workers-put-10m', 'serial-put-10m'],
+  ];
+  const wanted = loads.filter(([, id, serialId = id]) => table.wants(id, serialId));
+  if (wanted.length === 0) return [];
+  await using two = await BenchServer.start(join(folder, 'two'), undefined, { MTS_REQUEST_WORKERS: '2' });
+  await using one = await BenchServer.start(join(folder, 'one'), undefined, { MTS_REQUEST_WORKERS: '1' });
+  const subjects = [two, { pid: one.pid, endpoint: { ...one.endpoint, name: 'One worker' } }];
+  for (const subject of subjects) await warmUp(subject, durationMs);
+  const projections: string[] = [];
+  for (const [load, id, serialId] of wanted) {
+    const row = await compare(subjects, load, durationMs);
+    const measurement = measurementOf(row);
+    table.add(id, measurement);
+    const [cpu, single] = row.processor;
+    if (serialId === undefined || cpu === undefined || single === undefined) continue;
+    table.add(serialId, {
+      mts: `${percent(cpu.loopShare)} (whole main process: ${percent(cpu.mainShare)})`,
+      comparedWith: `One worker: ${percent(single.loopShare)}`,
+      value: cpu.loopShare * 100,
+      error: measurement.error,
+    });
+    projections.push(projection(load, cpu));
+  }
+  if (projections.length === 0) return [];
+  return [
+    `Projection to ${PROJECTED_CORES} cores by Amdahl's law, from ${availableParallelism()} cores. It is not a ` +
+      'measurement, and assumes that drives and network keep up.\n',
+    `| Workload | Serial share | CPU time per request | Projected speedup over one core | Projected CPU limit |`,
+    '|---|---|---|---|---|',
+    ...projections,
+  ];
+}
+
+const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
+
+function projection({ op, sizeBytes }: Load, { loopShare, requestMs }: CpuUse): string {
+  const speedup = 1 / (loopShare + (1 - loopShare) / PROJECTED_CORES);
+  const mibPerSecond = (sizeBytes / MIB) * (1000 / requestMs) * speedup;
+  const cells = [
+    percent(loopShare),
+    `${requestMs.toFixed(1)} ms`,
+    speedup.toFixed(1),
+    `${mibPerSecond.toFixed(0)} MiB/s`,
+  ];
+  return `| ${op.toUpperCase()} ${sizeBytes / MIB} MiB | ${cells.join(' | ')} |`;
+}
