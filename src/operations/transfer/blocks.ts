@@ -2,7 +2,7 @@
  * What comes in small pieces, handed on in large ones: sockets give some ten kilobytes at a time, and each write and each message to a digest
  * thread costs the same, however much it carries.
  */
-import { copyBytes } from '../../base/index.js';
+import { copyBytes, freeMemory } from '../../base/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads keep a shared memory of this size, and are told of the places in it only. */
@@ -14,6 +14,9 @@ const spare: Uint8Array[] = [];
 
 function takeBlock(): Uint8Array {
   if (spare.length === 0) {
+    // Once glibc has freed an allocation this large, it stops returning smaller ones to the kernel. Otherwise each
+    // chunk from the HTTP parser costs a page fault per 4 KiB.
+    freeMemory(Buffer.allocUnsafeSlow(MEMORY_BYTES / 2));
     // WebAssembly memory is page-aligned, as direct I/O requires.
     const pages = MEMORY_BYTES / WASM_PAGE_BYTES;
     const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }).buffer;

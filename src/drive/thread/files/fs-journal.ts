@@ -27,3 +27,8 @@ export function keepsOrder(path: string): boolean {
     throw error;
   }
 }
+
+/** True for ext4 without a journal. A journal defers the freeing of blocks to its next commit. */
+export function freesSynchronously(path: string): boolean {
+  return statfsSync(path).type === EXT4 && !keepsOrder(path);
+}

@@ -2,7 +2,7 @@
  * The drive's root folder inside its thread: names become paths here, and here the drive's identity is watched, so that
  * nothing is ever written to the empty mount point of a drive that went away.
  */
-import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
 
 import { StorageError } from '../../../base/index.js';
 import { encodeOldFolder, SYSTEM_VOLUME } from '../../../format/index.js';
@@ -31,7 +31,8 @@ export class DriveRoot {
   /** xl.meta of the keys that empty folders are on it; undefined where they are none. */
   oldFolder: Uint8Array | undefined;
   #identity: Identity = { state: 'online' };
-  #formatStamp = '';
+  /** Of the format.json that was last read and accepted. */
+  #formatStats: Stats | undefined;
   readonly #spelling: Spelling;
 
   constructor(path: string) {
@@ -53,7 +54,7 @@ export class DriveRoot {
   attach(id: string): void {
     this.#id = id;
     this.#spelling.reset();
-    this.#formatStamp = '';
+    this.#formatStats = undefined;
   }
 
   /** Throws volume-not-found if the file system takes the name for that of another volume. */
@@ -211,14 +212,13 @@ export class DriveRoot {
   #lookAtFormat(id: string): Identity {
     const file = this.#formatFile;
     try {
-      const stat = statSync(file, { throwIfNoEntry: false, bigint: true });
+      const stat = statSync(file, { throwIfNoEntry: false });
       if (stat === undefined) {
         if (statSync(this.path, { throwIfNoEntry: false }) === undefined) return this.#gone();
         const message = `drive ${this.path} has no ${SYSTEM_VOLUME}/format.json: is it mounted? A new drive must be formatted first`;
         return { state: 'unformatted', error: new StorageError('drive-unformatted', message, { drive: this.path }) };
       }
-      const stamp = `${stat.dev}:${stat.ino}:${stat.mtimeNs}:${stat.size}`;
-      if (stamp === this.#formatStamp && this.#identity.state === 'online') return this.#identity;
+      if (isSameFile(stat, this.#formatStats) && this.#identity.state === 'online') return this.#identity;
       const found = identityIn(readFileSync(file, 'utf8'));
       if (found === undefined || (found.driveId !== id && !found.isBlankFor(id))) {
         const message = `drive ${this.path} ${found === undefined ? 'has a corrupted format.json' : `is drive ${found.driveId}`}, expected drive ${id}: check what is mounted there`;
@@ -227,7 +227,7 @@ export class DriveRoot {
       this.holdsOldObjects = found.isOld;
       const slot = found.oldSet?.indexOf(id) ?? -1;
       this.oldFolder = found.oldSet === undefined || slot < 0 ? undefined : encodeOldFolder(found.oldSet.length, slot);
-      this.#formatStamp = stamp;
+      this.#formatStats = stat;
       return { state: 'online' };
     } catch (error) {
       if (isErrno(error, 'ENOTDIR')) return this.#gone();
@@ -245,6 +245,10 @@ export class DriveRoot {
     if (!(failure instanceof StorageError)) throw failure;
     return { state: 'faulty', error: new StorageError('drive-faulty', failure.message, { drive: this.path }) };
   }
+}
+
+function isSameFile(now: Stats, before: Stats | undefined): boolean {
+  return now.dev === before?.dev && now.ino === before.ino && now.mtimeMs === before.mtimeMs && now.size === before.size;
 }
 
 interface FoundIdentity {

@@ -2,7 +2,7 @@
  * The only asynchronous file calls: those that wait for the device. They run beside each other so that the file system can
  * commit many at once, and within a bound so that a drive that hangs does not take all of libuv's pool.
  */
-import { closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
+import { close, closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
 
 import { isErrno } from '../../failures.js';
 import { keepsOrder } from './fs-journal.js';
@@ -34,6 +34,11 @@ export class Syncs {
   renames(folder: string): Promise<void> {
     this.#isOrdered ??= keepsOrder(this.root.path);
     return this.folder(this.#isOrdered ? this.root.tmp : folder);
+  }
+
+  /** Closes a file that was removed, which frees its blocks. */
+  close(fd: number): Promise<void> {
+    return this.#run((done) => close(fd, done));
   }
 
   /** Writes all of `bytes` at a position of a file opened for direct I/O, which waits for the device. */

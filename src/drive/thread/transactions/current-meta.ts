@@ -19,9 +19,8 @@ export function readCurrent(
   action: string,
 ): Uint8Array | undefined {
   try {
-    // The way of every new object, and of many removals, so without an error object for nobody.
-    const isNowhereElse = change.kind === 'put' || root.oldFolder === undefined;
-    if (isNowhereElse && !hasObjectMeta(root, objectFolder) && isThere(root.folderOf(volume))) return undefined;
+    // Most writes are of new objects, for which a look costs less than an error. Most removals find their object.
+    if (change.kind === 'put' && !hasObjectMeta(root, objectFolder) && isThere(root.folderOf(volume))) return undefined;
     return readObjectMeta(root, objectFolder, WHOLE_FILE_BYTES);
   } catch (error) {
     if (isErrno(error, 'EISDIR')) return removeEmptyFolder(root, `${objectFolder}/xl.meta`, action);

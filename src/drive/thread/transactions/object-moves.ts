@@ -10,6 +10,7 @@ import { isErrno } from '../../failures.js';
 import { isThere, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { makeFolder, pruneFolders, removeEmptyFolder, renameInto } from '../files/object-folder.js';
+import { PinnedFiles } from '../files/pinned-files.js';
 import type { Removals } from '../files/removals.js';
 import type { DriveRoot } from '../files/root.js';
 import type { Syncs } from '../files/syncs.js';
@@ -26,7 +27,11 @@ interface MoveTools {
 }
 
 export class ObjectMoves {
-  constructor(private readonly tools: MoveTools) {}
+  readonly #pins: PinnedFiles;
+
+  constructor(private readonly tools: MoveTools) {
+    this.#pins = new PinnedFiles(tools.root, tools.syncs);
+  }
 
   /** Moves data dirs and then xl.meta into the object's folder. Steps that an earlier try made are passed over. */
   putIn(transaction: string, state: StagedState): void {
@@ -92,6 +97,13 @@ export class ObjectMoves {
     const folder = pruneFolders(state.objectFolder, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
     return folder;
+  }
+
+  /** `clearAway` and then `syncRemoval`. */
+  clearAndSync(transaction: string, state: StagedState): Promise<void> {
+    return this.#pins.during([state.objectFolder, this.tools.area.path(transaction, 'removed')], () =>
+      this.syncRemoval(state, this.clearAway(transaction, state)),
+    );
   }
 
   /** Makes a removal last by the folder it was made in or, where others have removed that since, by the one that held it. */

@@ -147,10 +147,8 @@ export class Transactions {
       if (state.removesObject) {
         this.#moves.takeAway(transaction, state);
         state.isVisible = true;
-        await this.#moves.syncRemoval(
-          state,
-          leavesTrace || state.replaced !== undefined ? state.objectFolder : this.#moves.clearAway(transaction, state),
-        );
+        if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectFolder);
+        else await this.#moves.clearAndSync(transaction, state);
       } else {
         this.#moves.putIn(transaction, state);
         state.isVisible = true;

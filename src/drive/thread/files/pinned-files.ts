@@ -1,0 +1,46 @@
+/**
+ * The kernel frees a removed file's blocks when its last reference ends, normally inside `unlink` or `rmdir`. On ext4
+ * without a journal that waits for the device (for a discard, if it is mounted so), and with it all requests of the
+ * drive's thread. Holding the file open moves the wait to `close`, which runs on libuv's pool.
+ */
+import { openSync } from 'node:fs';
+
+import { freesSynchronously } from './fs-journal.js';
+import type { DriveRoot } from './root.js';
+import type { Syncs } from './syncs.js';
+
+/** Beyond this, files are freed in the drive's thread. */
+const PINNED_MAX = 32;
+
+export class PinnedFiles {
+  #count = 0;
+  #isNeeded: boolean | undefined;
+
+  constructor(
+    private readonly root: DriveRoot,
+    private readonly syncs: Syncs,
+  ) {}
+
+  /**
+   * Runs `remove`, which removes these files and empty directories before it first waits. Resolves when it has ended and
+   * their space is free.
+   */
+  async during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
+    this.#isNeeded ??= freesSynchronously(this.root.path);
+    const fds = this.#isNeeded ? paths.flatMap((path) => this.#pin(path) ?? []) : [];
+    const removed = (async () => remove())();
+    await Promise.all([removed, ...fds.map((fd) => this.syncs.close(fd).finally(() => this.#count--))]);
+  }
+
+  #pin(path: string): number | undefined {
+    if (this.#count === PINNED_MAX) return undefined;
+    try {
+      const fd = openSync(path, 'r');
+      this.#count++;
+      return fd;
+    } catch {
+      // It is gone already or descriptors are scarce. The removal works without the pin, and reports a failing drive.
+      return undefined;
+    }
+  }
+}
