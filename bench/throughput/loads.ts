@@ -80,7 +80,9 @@ export async function oneNode({ table, folder, durationMs, minio }: BenchContext
 /** One drive per node, all on this machine. The load enters through the first node. */
 export async function fourNodes({ table, durationMs, minio }: BenchContext): Promise<void> {
   if (!table.wants('cluster-get-10m', 'cluster-put-10m')) return;
-  const layout = { nodes: 4, drivesPerNode: 1 };
+  // In some containers, MinIO waits forever for peers on loopback addresses.
+  const network = process.getuid?.() === 0 ? 'namespaces' : 'loopback';
+  const layout = { nodes: 4, drivesPerNode: 1, network } as const;
   const entryOf = async (name: string, cluster: TestCluster): Promise<Subject> => {
     await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
     return {

@@ -1,6 +1,7 @@
 /** `mts mirror` and `mc mirror` download the same objects in turn, from MinIO if it is available. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LightClient, makePayload } from '../../src/operations/perf/light-client.js';
@@ -40,8 +41,14 @@ export async function mirror({ table, folder, minio }: BenchContext): Promise<vo
     own.push(await seconds(process.execPath, MTS));
     if (mc !== undefined) others.push(await seconds(mc));
   }
+  // mts syncs each file and mc does not, so the disk's own time is a lower bound for mts only.
+  await execute('sync');
+  const startMs = performance.now();
+  const write = (index: number): Promise<void> => writeFile(join(folder, `raw-${index}`), payload.data, { flush: true });
+  await Promise.all(Array.from({ length: OBJECTS }, (_, index) => write(index)));
+  const rawSeconds = (performance.now() - startMs) / 1000;
   table.add('mirror', {
-    mts: `${median(own).toFixed(2)} s`,
+    mts: `${median(own).toFixed(2)} s (writing and syncing alone: ${rawSeconds.toFixed(2)} s)`,
     comparedWith: mc && `mc: ${median(others).toFixed(2)} s`,
     value: mc === undefined ? undefined : median(own) / median(others),
   });
