@@ -44,7 +44,8 @@ export async function mirror({ table, folder, minio }: BenchContext): Promise<vo
   // mts syncs each file and mc does not, so the disk's own time is a lower bound for mts only.
   await execute('sync');
   const startMs = performance.now();
-  const write = (index: number): Promise<void> => writeFile(join(folder, `raw-${index}`), payload.data, { flush: true });
+  const write = (index: number): Promise<void> =>
+    writeFile(join(folder, `raw-${index}`), payload.data, { flush: true });
   await Promise.all(Array.from({ length: OBJECTS }, (_, index) => write(index)));
   const rawSeconds = (performance.now() - startMs) / 1000;
   table.add('mirror', {

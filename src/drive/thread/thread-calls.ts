@@ -144,12 +144,10 @@ export class ThreadCalls {
         return this.#writers.sync(...args);
       case 'dropParts':
         return this.#writers.drop(...args);
-      case 'openWalk': {
-        const batch = this.#walks.open(...args);
-        return batch instanceof Promise ? batch.then((first) => new WalkResponse(first)) : new WalkResponse(batch);
-      }
+      case 'openWalk':
+        return this.#walks.open(...args).then((batch) => new WalkResponse(batch));
       case 'nextWalk':
-        return new WalkResponse(this.#walks.next(...args));
+        return this.#walks.next(...args).then((batch) => new WalkResponse(batch));
       case 'closeWalk':
         return this.#walks.close(...args);
       default:

@@ -248,7 +248,9 @@ export class DriveRoot {
 }
 
 function isSameFile(now: Stats, before: Stats | undefined): boolean {
-  return now.dev === before?.dev && now.ino === before.ino && now.mtimeMs === before.mtimeMs && now.size === before.size;
+  return (
+    now.dev === before?.dev && now.ino === before.ino && now.mtimeMs === before.mtimeMs && now.size === before.size
+  );
 }
 
 interface FoundIdentity {

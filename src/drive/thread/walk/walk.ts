@@ -134,6 +134,7 @@ export class Walk {
   /** Ends a walk that has not reached its end. */
   close(): void {
     this.#search?.walk.close();
+    this.#search = undefined;
     for (const frame of this.#frames.splice(0)) frame.names?.release();
   }
 

@@ -1,4 +1,6 @@
 /** Walks under way in the drive's thread, batch by batch, each made only when it is asked for. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { assert } from '../../../base/index.js';
 import type { WalkOptions } from '../../drive.js';
 import { guarded } from '../../failures.js';
@@ -25,15 +27,25 @@ export class Walks {
   }
 
   /** Gives the first batch. The walk finds every key that was on the drive before this call. */
-  open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): WalkBatch | Promise<WalkBatch> {
+  async open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): Promise<WalkBatch> {
     const walk = guarded(`walk ${volume}`, this.root.path, () => new Walk(this.root, this.#folders, volume, options));
     this.#walks.set(id, { walk, expected: options.expected ?? Infinity });
-    return this.#folders.isWatching ? drainEvents().then(() => this.next(id)) : this.next(id);
+    return this.#nextAfter(id, this.#folders.isWatching ? drainEvents() : nextTurn());
   }
 
-  next(id: number): WalkBatch {
+  next(id: number): Promise<WalkBatch> {
+    return this.#nextAfter(id, nextTurn());
+  }
+
+  /**
+   * Batches are not made in the message handler. Node.js handles up to a thousand messages in a row while more arrive,
+   * and the completed syncs of other requests would wait for all of them.
+   */
+  async #nextAfter(id: number, turn: Promise<void>): Promise<WalkBatch> {
     const open = this.#walks.get(id);
     assert(open !== undefined, 'batches are requested only from an open walk');
+    // A walk that is closed meanwhile has no more steps.
+    await turn;
     this.root.check();
     const batch = guarded('walk', this.root.path, () =>
       this.#batch(open.walk, Math.min(open.expected, BATCH_ENTRIES_MAX)),

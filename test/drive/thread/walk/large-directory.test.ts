@@ -46,7 +46,7 @@ describe('a large directory', () => {
   const list = async (options: Partial<WalkOptions> = {}, limit = Infinity): Promise<string[]> => {
     const id = ++lastId;
     const found: string[] = [];
-    for (let batch = await walks.open(id, 'bucket', { ...OPTIONS, ...options }); ; batch = walks.next(id)) {
+    for (let batch = await walks.open(id, 'bucket', { ...OPTIONS, ...options }); ; batch = await walks.next(id)) {
       if (batch.sizes.length > 0) found.push(...batch.keys.split('\0'));
       if (batch.isLast || found.length >= limit) break;
     }
@@ -94,6 +94,17 @@ describe('a large directory', () => {
     }
     expect(await list()).toEqual(expected());
     expectReads(1);
+  });
+
+  it('lets the event loop run between batches, however soon the next one is requested', async () => {
+    let turns = 0;
+    let batches = 0;
+    for (let { isLast } = await walks.open(0, 'bucket', OPTIONS); !isLast; batches++) {
+      setImmediate(() => turns++);
+      ({ isLast } = await walks.next(0));
+    }
+    expect(batches).toBeGreaterThan(1);
+    expect(turns).toBe(batches);
   });
 
   it('includes keys that are added while it is being read', async () => {

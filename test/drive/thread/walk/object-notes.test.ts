@@ -24,58 +24,58 @@ describe('what a walk remembers of objects', () => {
     renameSync(join(folder(key), 'new'), join(folder(key), 'xl.meta'));
   };
   /** What a walk tells of each object. */
-  const walk = (detail: WalkOptions['detail']): Map<string, Uint8Array> => {
+  const walk = async (detail: WalkOptions['detail']): Promise<Map<string, Uint8Array>> => {
     const told = new Map<string, Uint8Array>();
     const options = { prefix: '', from: '', recursive: true, detail, expected: 1000 };
-    let { batch } = calls.answer([1, 'openWalk', [1, 'bucket', options]], []) as WalkResponse;
+    let { batch } = (await calls.answer([1, 'openWalk', [1, 'bucket', options]], [])) as WalkResponse;
     for (;;) {
       let at = 0;
       if (batch.sizes.length > 0)
         for (const [i, key] of batch.keys.split('\0').entries())
           told.set(key, batch.metas.subarray(at, (at += batch.sizes[i] ?? 0)));
       if (batch.isLast) return told;
-      ({ batch } = calls.answer([1, 'nextWalk', [1]], []) as WalkResponse);
+      ({ batch } = (await calls.answer([1, 'nextWalk', [1]], [])) as WalkResponse);
     }
   };
   /** Sizes by key. */
-  const sizes = (): Record<string, number | undefined> =>
-    Object.fromEntries([...walk('brief')].map(([key, meta]) => [key, readBrief(meta)?.size]));
+  const sizes = async (): Promise<Record<string, number | undefined>> =>
+    Object.fromEntries([...(await walk('brief'))].map(([key, meta]) => [key, readBrief(meta)?.size]));
   const names = Array.from({ length: 40 }, (_, i) => `k${i + 10}`);
   const unchanged = Object.fromEntries(names.map((name) => [name, 1]));
 
-  beforeEach(() => {
+  beforeEach(async () => {
     root = mkdtempSync(join(tmpdir(), 'mts-notes-'));
     mkdirSync(join(root, '.minio.sys'));
     for (const name of names) put(name, 1);
     calls = new ThreadCalls(root);
     vi.useFakeTimers({ now: Date.now() + 5000, toFake: ['Date'] });
-    expect(sizes()).toEqual(unchanged);
+    expect(await sizes()).toEqual(unchanged);
   });
   afterEach(() => {
     vi.useRealTimers();
     rmSync(root, { recursive: true, force: true });
   });
 
-  it('is not read again, and is what was read', () => {
+  it('is not read again, and is what was read', async () => {
     // Written into the file that is there, which no server does: whoever looks for damage reads it.
     writeFileSync(join(folder('k20'), 'xl.meta'), 'damaged');
-    expect(sizes()).toEqual(unchanged);
-    expect(walk('records').get('k20')).toHaveLength(0);
+    expect(await sizes()).toEqual(unchanged);
+    expect((await walk('records')).get('k20')).toHaveLength(0);
   });
 
-  it('gives way to what is there, whatever changes', () => {
+  it('gives way to what is there, whatever changes', async () => {
     put('k20', 2);
-    expect(sizes()).toEqual({ ...unchanged, k20: 2 });
+    expect(await sizes()).toEqual({ ...unchanged, k20: 2 });
     put('k20/below', 3);
-    expect(sizes()).toEqual({ ...unchanged, k20: 2, 'k20/below': 3 });
+    expect(await sizes()).toEqual({ ...unchanged, k20: 2, 'k20/below': 3 });
     rmSync(join(folder('k20'), 'xl.meta'));
-    expect(sizes()).toEqual({ ...unchanged, k20: undefined, 'k20/below': 3 });
+    expect(await sizes()).toEqual({ ...unchanged, k20: undefined, 'k20/below': 3 });
     rmSync(folder('k20'), { recursive: true });
     const { k20: _, ...others } = unchanged;
-    expect(sizes()).toEqual(others);
+    expect(await sizes()).toEqual(others);
     put('a', 4);
     put('z', 5);
-    expect(sizes()).toEqual({ ...others, a: 4, z: 5 });
+    expect(await sizes()).toEqual({ ...others, a: 4, z: 5 });
     expect(readdirSync(join(root, 'bucket'))).toHaveLength(41);
   });
 });
