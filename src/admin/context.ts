@@ -1,6 +1,7 @@
 /** What admin calls may use, and how they are asked and answer. */
 import type { IncomingMessage } from 'node:http';
 import type { Clock, Random, Tracer } from '../base/index.js';
+import type { BatchTools } from '../batch/index.js';
 import type { Deployment, DriveStatus, Locker } from '../cluster/index.js';
 import type { StoredSettings } from '../config/index.js';
 import type { Kms } from '../content/index.js';
@@ -53,6 +54,7 @@ export interface AdminContext {
   readonly deadLetters: ClusterDeadLetters;
   readonly healing: Healing;
   readonly tiers: ClusterTiers;
+  readonly batch: BatchTools;
   readonly jobs: Jobs;
   readonly authority: Authority;
   /** What is known of users, groups, policies and access keys, and how it changes. */

@@ -52,6 +52,14 @@ import {
   externalEntities,
 } from './calls/ldap.js';
 import { listProvidersKeys } from './calls/openid.js';
+import {
+  batchJobStatus,
+  cancelBatchJob,
+  describeBatchJob,
+  dryRunBatchJob,
+  listBatchJobs,
+  startBatchJob,
+} from './calls/batch.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
@@ -267,6 +275,17 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['ImportBucketMetadata'],
     call: importBuckets,
   },
+  { method: 'POST', path: 'start-job', name: 'StartBatchJob', needs: ['StartBatchJob'], call: startBatchJob },
+  { method: 'GET', path: 'list-jobs', name: 'ListBatchJobs', needs: ['ListBatchJobs'], call: listBatchJobs },
+  { method: 'GET', path: 'status-job', name: 'BatchJobStatus', needs: ['ListBatchJobs'], call: batchJobStatus },
+  {
+    method: 'GET',
+    path: 'describe-job',
+    name: 'DescribeBatchJob',
+    needs: ['DescribeBatchJob'],
+    call: describeBatchJob,
+  },
+  { method: 'DELETE', path: 'cancel-job', name: 'CancelBatchJob', needs: ['CancelBatchJob'], call: cancelBatchJob },
   { method: 'PUT', path: 'tier', name: 'AddTier', needs: ['SetTier'], call: addTier },
   { method: 'GET', path: 'tier', name: 'ListTier', needs: ['ListTier'], call: listTiers },
   { method: 'POST', path: 'tier/', name: 'EditTier', needs: ['SetTier'], call: editTier },
@@ -331,6 +350,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
+  { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
   { method: 'GET', path: 'mts/jobs', name: 'ListJobs', needs: jobs.VIEW_ACTIONS, call: jobs.listJobs },
   { method: 'GET', path: 'mts/jobs/status', name: 'JobStatus', needs: jobs.VIEW_ACTIONS, call: jobs.describeJob },

@@ -34,3 +34,6 @@ export type * from './configuration/index.js';
 /** Remote tiers. */
 export const loadTiers = () => import('./tiers/index.js');
 export type { TierCalls } from './tiers/index.js';
+/** Batch jobs. */
+export const loadBatchCalls = () => import('./batch/index.js');
+export type { BatchCalls, BatchStatus } from './batch/index.js';

@@ -72,10 +72,10 @@ export class S3Listings extends S3Connection {
   }
 
   /** ListObjectVersions, one page; versions of a key come newest first. */
-  async listVersions(bucket: string, options: ListOptions = {}): Promise<Page<VersionEntry>> {
+  async listVersions(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<VersionEntry>> {
     // Google's answer has the name of ListObjects'.
     const root = await this.#list(
-      { method: 'GET', bucket, query: { versions: '' } },
+      { method: 'GET', bucket, query: { versions: '', 'key-marker': options.startAfter } },
       options,
       'ListVersionsResult',
       'ListBucketResult',

@@ -7,7 +7,7 @@ import * as https from 'node:https';
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
-import type { Readable } from 'node:stream';
+import type { Duplex, Readable } from 'node:stream';
 import { trustedCaCertificates } from './authorities.js';
 import { connectionError } from './errors.js';
 import { toHeader } from './header-text.js';
@@ -39,6 +39,8 @@ export interface ConnectionOptions {
   readonly settingsFolders?: readonly string[];
   /** More of them, PEM. */
   readonly authorities?: readonly string[];
+  /** Opens the connection for each request, in place of the network. */
+  readonly createConnection?: () => Duplex;
   /** Receives the lines of the `--debug` trace. */
   readonly trace?: (text: string) => void;
 }
@@ -122,6 +124,7 @@ export class Transport {
     const url = target.origin;
     const isTls = url.protocol === 'https:';
     const proxy = proxyFor(url);
+    const { createConnection } = this.#options;
     const throughProxy = proxy !== undefined && !isTls;
     return new Promise<HttpResponse>((resolve, reject) => {
       const fail = (error: unknown): void => {
@@ -141,7 +144,7 @@ export class Transport {
           throughProxy && proxy.authorization !== undefined
             ? { ...headers, 'proxy-authorization': proxy.authorization }
             : headers,
-        agent: isTls ? this.#tls() : this.#plain(),
+        ...(createConnection ? { createConnection, defaultPort: 80 } : { agent: isTls ? this.#tls() : this.#plain() }),
         ...(isTls && proxy !== undefined
           ? {
               agent: false,

@@ -17,3 +17,4 @@ export { ByteFeed } from './byte-feed.js';
 export { loadSnappy } from './snappy.js';
 export { NewContent, type ContentEncoding } from './write/new-content.js';
 export type { Encryption } from './write/object-key.js';
+export { rotatedKey } from './rotate-key.js';

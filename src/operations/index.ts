@@ -96,3 +96,5 @@ export const loadPolicyFile = () => import('./input/policy-file.js');
 /** The `config.json` of old MinIO releases. */
 export const loadOldConfig = () => import('./input/old-config.js');
 export type { OldConfig } from './input/old-config.js';
+/** Templates and files of batch jobs. */
+export const loadBatchFiles = () => import('./batch/index.js');

@@ -4,6 +4,7 @@
  * share its signature verification and error table.
  */
 export { AuthorizationContext } from './access/context.js';
+export { currentDelegate, delegationOf, type Delegate, type Delegation } from './access/delegation.js';
 export type { RequestDetails } from './access/request-keys.js';
 export { createAuthenticator, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './response/cors.js';

@@ -263,7 +263,7 @@ async function openServices(
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
     startReplication(replication, services);
-    startJobs(store, services, tiers);
+    startJobs(store, services, tiers, endpoints);
   }
   return {
     asked,

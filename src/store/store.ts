@@ -2,7 +2,7 @@
 import type { Clock, Log, Random } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';
-import { SYSTEM_VOLUME } from '../format/index.js';
+import { SYSTEM_VOLUME, type XlVersionEntry } from '../format/index.js';
 import { JobManager, Throttle, scheduleByTimers, type Jobs, type Schedule } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
@@ -11,7 +11,7 @@ import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
-import { withLock, type HealNotices, type StoreContext } from './context.js';
+import { objectRef, withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import { reportingUnreadable } from './heal/unreadable-objects.js';
@@ -37,6 +37,7 @@ import { importVersion, type ImportOptions } from './transfer/import-version.js'
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveLanes } from './write/drive-lanes.js';
+import { keyVersions } from './write/key-versions.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 
 export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'> {
@@ -88,6 +89,8 @@ export interface Store extends ObjectStore {
   readonly healing: Healing;
   readonly jobs: Jobs;
   readonly tiering: Tiering;
+  /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
+  keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
   readonly records: VersionRecords;
   /** Lets a feature act on every key that the scanner visits on this node. */
   addScanHook(hook: ScanHook): void;
@@ -181,6 +184,7 @@ export function createStore(options: StoreOptions): Store {
     requestRestore: activity.changing(tiering.requestRestore),
     configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
     tiering,
+    keyVersions: async (bucket, key) => keyVersions(context, objectRef(bucket, key)),
 
     list: reportingUnreadable(context, async (bucket, list) => {
       const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));

@@ -91,3 +91,4 @@ export type { CommandTable } from './cli/arguments.js';
 export { expected, type Expected } from './cli/completion.js';
 export { completionFile, completionScripts, shellOf, SHELLS } from './cli/completion-scripts.js';
 export { tierArguments, TierCommand, tierKeyFlags } from './admin/tier-command.js';
+export { batchArguments, BatchCommand } from './admin/batch-command.js';

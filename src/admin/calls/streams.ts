@@ -4,6 +4,7 @@ import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { RecentLog, LogRecord } from '../recent-log.js';
 import { nanoseconds, wireTime } from '../wire.js';
+import { batchMetrics } from './batch.js';
 import { scannerMetrics } from './scanner-metrics.js';
 
 const STREAM_TYPE = 'text/event-stream';
@@ -180,6 +181,7 @@ export function logEntry(deploymentId: string, node: string, record: LogRecord):
 /** MinIO's bits of realtime metrics. */
 const SCANNER = 1;
 const DISK = 2;
+const BATCH_JOBS = 8;
 const NET = 32;
 const MEMORY = 64;
 const CPU = 128;
@@ -254,7 +256,10 @@ async function realtime(
   });
   return {
     hosts: reports.map(({ endpoint }) => endpoint),
-    aggregated: of(reports),
+    aggregated: {
+      ...of(reports),
+      ...((types & BATCH_JOBS) !== 0 && (await batchMetrics(room, query.get('by-jobID') ?? ''))),
+    },
     ...(isByHost && { by_host: Object.fromEntries(reports.map((report) => [report.endpoint, of([report])])) }),
     final: isFinal,
   };

@@ -36,14 +36,21 @@ export interface NewKey {
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Throws kms-key-missing where the server has no key, kms-key-unknown where it has another. */
-export async function newObjectKey(encryption: Encryption, name: ObjectName, kms: Kms | undefined): Promise<NewKey> {
+/**
+ * Throws kms-key-missing where the server has no key, kms-key-unknown where it has another.
+ * @param objectKey an existing key, to seal it again
+ */
+export async function newObjectKey(
+  encryption: Encryption,
+  name: ObjectName,
+  kms: Kms | undefined,
+  objectKey: Uint8Array = randomBytes(KEY_BYTES),
+): Promise<NewKey> {
   const path = objectPath(name);
   const { plain, metadata } =
     encryption.kind === 'SSE-C'
       ? { plain: encryption.key, metadata: {} }
       : await dataKey(encryption, name.bucket, path, kms);
-  const objectKey = randomBytes(KEY_BYTES);
   const iv = randomBytes(KEY_BYTES);
   const sealed = sealBytes(objectKey, sealingKeyOf(plain, iv, encryption.kind, path));
   const all = {

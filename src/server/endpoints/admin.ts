@@ -139,6 +139,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       ]),
       healing,
       tiers: clusterTiers(options),
+      batch: { ...options, deployment: opened.deployment },
       jobs: store.jobs,
       authority: options.authority,
       changes: options.changes,

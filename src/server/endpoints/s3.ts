@@ -31,7 +31,7 @@ interface Tools {
   readonly events: EventDispatcher;
   readonly replication?: Replication;
   readonly sites?: Sites;
-  readonly proxy: ReadProxy;
+  readonly proxy?: ReadProxy;
   readonly deploymentId: string;
   readonly clock: Clock;
   readonly random: Random;

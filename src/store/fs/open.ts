@@ -40,6 +40,7 @@ export function openFsStore(root: string, why: string): Store {
   const fs = new FsStore(root);
   return {
     ...refusedChanges(why),
+    keyVersions: () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`)),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
     // Nothing can be written, and nothing counts the objects.

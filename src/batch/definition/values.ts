@@ -1,0 +1,103 @@
+/** The scalar values of job definitions. Parsers return undefined for invalid text. */
+import type { GenericSchema } from 'valibot';
+import { nsToMs, rfc3339ToNs } from '../../format/index.js';
+import type { SchemaBuilders } from '../../schema/index.js';
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
+const DURATION_PIECE = /(\d{1,12}(?:\.\d{1,9})?)(ns|us|ms|s|m|h|d|w)/g;
+const TEXT_LENGTH_MAX = 4096;
+
+function durationMs(text: string): number | undefined {
+  if (text === '0') return 0;
+  if (text === '' || text.replace(DURATION_PIECE, '') !== '') return undefined;
+  let sum = 0;
+  for (const [, count, unit = ''] of text.matchAll(DURATION_PIECE)) sum += Number(count) * (UNIT_MS[unit] ?? 0);
+  return sum;
+}
+
+function timeMs(text: string): number | undefined {
+  const day = text.slice(0, 10);
+  // Date.parse takes February 31 for a day in March.
+  if (!/^\d{4}-\d\d-\d\d$/.test(day) || new Date(day).toJSON()?.startsWith(day) !== true) return undefined;
+  const ns = rfc3339ToNs(text === day ? `${day}T00:00:00Z` : text);
+  return ns === undefined ? undefined : nsToMs(ns);
+}
+
+function sizeBytes(text: string): number | undefined {
+  const [, count, unit = '', binary] = /^(\d{1,16}(?:\.\d{1,9})?) ?(?:([kmgtp])(i)?)?b?$/i.exec(text) ?? [];
+  const power = unit === '' ? 0 : 'kmgtp'.indexOf(unit.toLowerCase()) + 1;
+  return count === undefined ? undefined : Math.round(Number(count) * (binary ? 1024 : 1000) ** power);
+}
+
+function httpUrl(text: string): URL | undefined {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  return url && /^https?:$/.test(url.protocol) && url.username + url.password === '' ? url : undefined;
+}
+
+function originOf(text: string): string | undefined {
+  const url = httpUrl(text);
+  return url && url.href === `${url.origin}/` ? url.origin : undefined;
+}
+
+/** Base64 of a JSON object with text values, as in S3's header. */
+function kmsContext(text: string): Record<string, string> | undefined {
+  try {
+    const value = JSON.parse(Buffer.from(text, 'base64').toString()) as unknown;
+    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
+    return isObject && Object.values(value).every((one) => typeof one === 'string')
+      ? (value as Record<string, string>)
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export type Values = ReturnType<typeof valueSchemas>;
+
+export function valueSchemas(v: SchemaBuilders) {
+  const text = v.pipe(v.string(), v.maxLength(TEXT_LENGTH_MAX));
+  const parsed = <T>(parse: (text: string) => T | undefined, expected: string): GenericSchema<unknown, T> =>
+    v.pipe(
+      v.string(`expected ${expected}`),
+      v.maxLength(TEXT_LENGTH_MAX),
+      v.rawTransform<string, T>(({ dataset, addIssue, NEVER }) => {
+        const value = parse(dataset.value);
+        if (value === undefined) addIssue({ message: `expected ${expected}` });
+        return value ?? NEVER;
+      }),
+    );
+  return {
+    text,
+    name: v.pipe(text, v.nonEmpty()),
+    /** A field that may be missing or empty, as in the output of MinIO's `describe`. */
+    unset: <T>(schema: GenericSchema<unknown, T>): GenericSchema<unknown, T | undefined> =>
+      v.optional(
+        v.pipe(
+          v.unknown(),
+          v.transform((input) => (input === '' || input === null ? undefined : input)),
+          v.optional(schema),
+        ),
+      ),
+    duration: parsed(durationMs, 'a duration such as 500ms, 12h or 7d12h'),
+    time: parsed(timeMs, 'a time such as 2030-01-31T12:00:00Z, or a date'),
+    size: parsed(sizeBytes, 'a size such as 4096, 10MiB or 1GB'),
+    count: (max: number) =>
+      parsed(
+        (one) => (/^\d+$/.test(one) && Number(one) <= max ? Number(one) : undefined),
+        `a whole number from 0 to ${max}`,
+      ),
+    flag: parsed((one) => (/^(true|false)$/i.test(one) ? one.toLowerCase() === 'true' : undefined), 'true or false'),
+    url: parsed((one) => httpUrl(one)?.href, 'an http or https URL without credentials'),
+    origin: parsed(originOf, 'http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path'),
+    kmsContext: parsed(kmsContext, 'a base64-encoded JSON object with string values'),
+  };
+}

@@ -1,0 +1,104 @@
+/** One task of a running batch job: its walk, retries and counts. */
+import { isStorageError, pause } from '../base/index.js';
+import { clientSize } from '../content/index.js';
+import type { Task } from '../jobs/index.js';
+import { walkSet, type VersionInfo } from '../store/index.js';
+import type { Definition } from './definition/definition.js';
+import { KEYS_AT_ONCE, localLister, visibleVersions, walkListing, type KeyVersions } from './keys.js';
+import { ItemDenied, type Starter } from './permissions.js';
+import { BatchError, type BatchRunTools } from './types.js';
+
+export interface Item {
+  readonly key: string;
+  readonly versionId: string | undefined;
+  readonly isDeleteMarker: boolean;
+  readonly bytes: number;
+}
+
+export const itemOf = (version: VersionInfo): Item => ({
+  key: version.key,
+  versionId: version.versionId,
+  isDeleteMarker: version.kind === 'delete-marker',
+  bytes: version.kind === 'object' ? clientSize(version) : 0,
+});
+
+/** `skipped`: the version no longer exists or is no longer selected. */
+type ItemOutcome = 'done' | 'skipped' | 'failed';
+
+interface RunOptions<D> {
+  readonly tools: BatchRunTools;
+  readonly task: Task;
+  readonly definition: D;
+  readonly starter: Starter;
+  /** Ages are measured from this time. */
+  readonly startedMs: number;
+  /** True if each set has its own task; otherwise one task lists the whole bucket. */
+  readonly isBySet: boolean;
+}
+
+export class Run<D extends Definition> {
+  constructor(readonly options: RunOptions<D>) {}
+
+  walkLocal(visit: (key: KeyVersions<VersionInfo>) => Promise<void>): Promise<void> {
+    const { tools, task, definition, isBySet } = this.options;
+    const { bucket, prefixes } = definition;
+    if (!isBySet) return walkListing(task, { bucket, prefixes, list: localLister(tools.store, bucket) }, visit);
+    return walkSet(task, {
+      ranges: prefixes.map((prefix) => ({ bucket, prefix })),
+      concurrency: KEYS_AT_ONCE,
+      visit: ({ key, versions }) => visit({ key, versions: visibleVersions(key, versions) }),
+    });
+  }
+
+  /**
+   * Does the work for one version, with retries, and counts the outcome.
+   * @param checkPeer called before a failure is recorded; throws to end the job, if every other version would fail too
+   */
+  async attempt(
+    item: Item,
+    work: () => Promise<'done' | 'skipped'>,
+    checkPeer?: () => Promise<void>,
+  ): Promise<ItemOutcome> {
+    const { task, definition } = this.options;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const outcome = await work();
+        if (outcome === 'done') task.done({ objects: 1, bytes: item.bytes });
+        if (outcome === 'done' && item.isDeleteMarker) task.count('deleteMarkers');
+        return outcome;
+      } catch (error) {
+        // Without a write quorum the job waits, and continues at this key.
+        if (
+          task.signal.aborted ||
+          error instanceof BatchError ||
+          isStorageError(error, 'write-quorum', 'bucket-not-found')
+        )
+          throw error;
+        if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return 'skipped';
+        if (attempt >= definition.retry.attempts || isPermanent(error)) {
+          await checkPeer?.();
+          this.fail(item, error instanceof Error ? error.message : String(error));
+          return 'failed';
+        }
+        task.count('retries');
+        await pause(definition.retry.delayMs, task.signal);
+      }
+    }
+  }
+
+  fail({ key, versionId, isDeleteMarker, bytes }: Item, reason: string): void {
+    const { task, definition } = this.options;
+    task.fail({ bucket: definition.bucket, key, versionId, reason }, bytes);
+    if (isDeleteMarker) task.count('deleteMarkersFailed');
+  }
+}
+
+function isPermanent(error: unknown): boolean {
+  const { name, status = 500 } = error as Error & { status?: number };
+  return (
+    error instanceof ItemDenied ||
+    name === 'TransferRefusal' ||
+    isStorageError(error, 'object-locked', 'key-wrong', 'kms-key-missing', 'kms-key-unknown', 'object-on-tier') ||
+    (status < 500 && status !== 408 && status !== 429)
+  );
+}

@@ -1,0 +1,287 @@
+/** Batch jobs between two servers in this process. */
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { silentLog } from '../../src/base/index.js';
+import { BatchCalls } from '../../src/client/batch/index.js';
+import type { BatchStatus, S3 } from '../../src/client/index.js';
+import { startServer, type RunningServer } from '../../src/index.js';
+import { openServer, type OpenServer } from '../../src/server/server.js';
+import { sealPayload } from '../../src/wire/index.js';
+import { RemoteLink } from '../doubles/remote-link.js';
+import { temporaryFolder } from '../e2e/server-process.js';
+import { content, md5 } from '../store/life.js';
+import { clientOf, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../tiers/clients.js';
+import { runMts, type Ended } from './mts.js';
+
+const folder = temporaryFolder('batch');
+let server: OpenServer;
+let endpoint: Endpoint;
+let other: RunningServer;
+let link: RemoteLink;
+let s3: S3;
+let remote: S3;
+let batch: BatchCalls;
+
+beforeAll(async () => {
+  const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
+  const environment = { MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 1).toString('base64')}` };
+  const drives = [join(folder.toString(), 'drive')];
+  server = await openServer({
+    drives,
+    address: '127.0.0.1:0',
+    ...keys,
+    environment,
+    log: silentLog,
+    allowRootDrive: true,
+  });
+  endpoint = { url: `http://127.0.0.1:${server.port}`, ...keys };
+  other = await startServer({ accessKey: 'other', secretKey: 'other-secret' });
+  link = await RemoteLink.open(other.url);
+  [s3, remote] = [clientOf(endpoint), clientOf(other)];
+  batch = new BatchCalls(s3);
+});
+
+afterAll(async () => {
+  for (const client of [s3, remote]) client.transport.close();
+  await server.close(5000);
+  await link[Symbol.asyncDispose]();
+  await other.close();
+  folder[Symbol.dispose]();
+});
+
+/** JSON is YAML. */
+const job = (type: string, fields: object): string => JSON.stringify({ [type]: { apiVersion: 'v1', ...fields } });
+const here = (bucket: string, more: object = {}): object => ({ type: 'minio', bucket, ...more });
+const there = (bucket: string, more: object = {}): object =>
+  here(bucket, { endpoint: link.url, credentials: { accessKey: 'other', secretKey: 'other-secret' }, ...more });
+
+async function ended(id: string): Promise<BatchStatus> {
+  await expect.poll(async () => (await batch.status(id)).state, SOON).toMatch(/completed|failed|canceled/);
+  return batch.status(id);
+}
+const run = async (yaml: string, calls = batch): Promise<BatchStatus> => ended((await calls.start(yaml)).id);
+
+async function versionedBucket(client: S3, bucket: string): Promise<void> {
+  await client.createBucket(bucket);
+  await client.setVersioning(bucket, 'Enabled');
+}
+const keysIn = async (client: S3, bucket: string): Promise<string[]> =>
+  (await versionsIn(client, bucket)).map(({ key }) => key);
+
+async function admin(path: string, query: Record<string, string>, body?: Uint8Array): Promise<void> {
+  (await s3.request({ method: 'PUT', plainPath: `/minio/admin/v3/${path}`, query, body })).body.resume();
+}
+
+/** A user who may start jobs and has these statements. */
+async function userWith(name: string, ...statements: object[]): Promise<S3> {
+  const secretKey = `${name}-secret`;
+  const user = Buffer.from(JSON.stringify({ secretKey, status: 'enabled' }));
+  await admin('add-user', { accessKey: name }, await sealPayload(endpoint.secretKey, user, { kind: 'pbkdf2-aes' }));
+  const Statement = [{ Effect: 'Allow', Action: ['admin:StartBatchJob'] }, ...statements];
+  await admin('add-canned-policy', { name }, Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement })));
+  await admin('set-user-or-group-policy', { policyName: name, userOrGroup: name, isGroup: 'false' });
+  return clientOf({ url: endpoint.url, accessKey: name, secretKey });
+}
+const on = (Effect: string, action: string, resource: string): object => ({
+  Effect,
+  Action: [action],
+  Resource: [`arn:aws:s3:::${resource}`],
+});
+
+describe('expire', () => {
+  it('deletes what its dry run lists, by the first rule that matches the latest version', async () => {
+    await versionedBucket(s3, 'expire');
+    const headers = { 'x-amz-tagging': 'kind=scratch' };
+    for (const key of ['a/gone', 'a/kept', 'a/tagged', 'a/tagged', 'a/tagged', 'a/large', 'b/tagged'])
+      await s3.put('expire', key, content(key === 'a/large' ? 2000 : 10), key === 'a/kept' ? {} : { headers });
+    await s3.delete('expire', 'a/gone');
+    const before = await versionsIn(s3, 'expire');
+    const rules = [
+      { type: 'object', olderThan: '1h' },
+      {
+        type: 'object',
+        tags: [{ key: 'kind', value: 'scr*' }],
+        size: { lessThan: '1KiB' },
+        purge: { retainVersions: 1 },
+      },
+      { type: 'deleted', name: 'a/g*' },
+    ];
+    const yaml = job('expire', { bucket: 'expire', prefix: 'a/', rules });
+    const planned: string[] = [];
+    for await (const { versionId } of batch.dryRun(yaml)) planned.push(versionId);
+    expect(await versionsIn(s3, 'expire')).toEqual(before);
+    expect((await run(yaml)).LastMetric).toMatchObject({ complete: true, expired: { objects: 3, deleteMarkers: 1 } });
+    expect(await versionsIn(s3, 'expire')).toEqual(before.filter(({ versionId }) => !planned.includes(versionId)));
+    expect(await keysIn(s3, 'expire')).toEqual(['a/kept', 'a/large', 'a/tagged', 'b/tagged']);
+  });
+
+  it('keeps locked versions and the delete marker that hides one, and reports the failure', async () => {
+    await s3.createBucket('locked', { withLock: true });
+    const until = new Date(Date.now() + 86_400_000).toISOString();
+    for (const mode of ['COMPLIANCE', 'GOVERNANCE']) {
+      const headers = { 'x-amz-object-lock-mode': mode, 'x-amz-object-lock-retain-until-date': until };
+      await s3.put('locked', mode, content(0), { headers: { ...headers, 'x-amz-checksum-crc32': 'AAAAAA==' } });
+    }
+    await s3.delete('locked', 'COMPLIANCE');
+    await s3.put('locked', 'free', content(1));
+    const reports: unknown[] = [];
+    await using hook = createServer((request, response) => {
+      void json(request).then((report) => reports.push([request.headers.authorization, report]) && response.end());
+    });
+    await new Promise<void>((resolve) => hook.listen(0, '127.0.0.1', resolve));
+    const notify = { endpoint: `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`, token: 'Bearer t' };
+    const status = await run(
+      job('expire', { bucket: 'locked', rules: [{ type: 'object' }, { type: 'deleted' }], notify }),
+    );
+    const counts = { objects: 1, objectsFailed: 2, deleteMarkersFailed: 1 };
+    expect(status.LastMetric).toMatchObject({ complete: false, failed: true, expired: counts });
+    expect(reports).toMatchObject([['Bearer t', { failed: true, ...counts }]]);
+    expect(await keysIn(s3, 'locked')).toEqual(['COMPLIANCE', 'COMPLIANCE', 'GOVERNANCE']);
+  });
+
+  it('has only the permissions of its starter', async () => {
+    await s3.createBucket('shared');
+    for (const key of ['mine', 'theirs']) await s3.put('shared', key, content(1));
+    const user = await userWith(
+      'cleaner',
+      on('Allow', 's3:*', 'shared*'),
+      on('Deny', 's3:DeleteObject', 'shared/theirs'),
+    );
+    const calls = new BatchCalls(user);
+    const rules = [{ type: 'object' }];
+    await expect(calls.start(job('expire', { bucket: 'expire', rules }))).rejects.toMatchObject({
+      code: 'AccessDenied',
+    });
+    const { id } = await calls.start(job('expire', { bucket: 'shared', rules }));
+    expect((await ended(id)).failures).toMatchObject([
+      { key: 'theirs', reason: 'cleaner is not allowed s3:DeleteObject' },
+    ]);
+    expect(await keysIn(s3, 'shared')).toEqual(['theirs']);
+    for (const call of [() => calls.list(), () => calls.describe(id), () => calls.cancel(id)])
+      await expect(call()).rejects.toMatchObject({ code: 'AccessDenied' });
+    user.transport.close();
+  });
+});
+
+it('keyrotate seals the keys again and changes nothing else', async () => {
+  await versionedBucket(s3, 'rotate');
+  const headers = { 'x-amz-server-side-encryption': 'AES256', 'x-amz-tagging': 'a=b' };
+  for (const size of [100, 300_000]) await s3.put('rotate', 'secret', content(size), { headers });
+  await s3.put('rotate', 'plain', content(1));
+  const before = await versionsIn(s3, 'rotate');
+  const rotate = (encryption: object): string => job('keyrotate', { bucket: 'rotate', encryption });
+  await expect(batch.start(rotate({ type: 'sse-kms', key: 'absent' }))).rejects.toThrow(/cannot provide the new key/);
+  for (const encryption of [{ type: 'sse-s3' }, { type: 'sse-kms', key: 'main', context: btoa('{"a":"b"}') }])
+    expect((await run(rotate(encryption))).LastMetric).toMatchObject({ complete: true, rotation: { objects: 2 } });
+  expect(await versionsIn(s3, 'rotate')).toEqual(before);
+  for (const { key, versionId, sizeBytes } of before)
+    expect(await digestOf(s3, 'rotate', key, versionId)).toBe(md5(content(sizeBytes)));
+  expect((await s3.head('rotate', 'secret')).headers).toMatchObject({
+    'x-amz-server-side-encryption': 'aws:kms',
+    'x-amz-tagging-count': '1',
+  });
+  expect((await run(rotate({ type: 'sse-s3' }))).LastMetric).toMatchObject({
+    failed: true,
+    rotation: { objectsFailed: 2 },
+  });
+});
+
+describe('replicate', () => {
+  it('pushes and pulls versions and delete markers with their IDs, times, ETags and metadata', async () => {
+    await Promise.all([versionedBucket(s3, 'source'), versionedBucket(remote, 'middle'), versionedBucket(s3, 'back')]);
+    const headers = { 'x-amz-tagging': 'a=b%20c', 'x-amz-meta-owner': 'me', 'content-type': 'text/plain' };
+    for (const size of [0, 10, 700_000]) await s3.put('source', 'a ü', content(size), { headers });
+    await s3.put('source', 'deleted', content(1));
+    await s3.delete('source', 'deleted');
+    const uploadId = await s3.createUpload('source', 'parts');
+    const parts = [];
+    for (const [index, size] of [5 * 1024 * 1024, 9].entries()) {
+      const { etag } = await s3.uploadPart('source', 'parts', uploadId, index + 1, content(size));
+      parts.push({ partNumber: index + 1, etag });
+    }
+    await s3.completeUpload('source', 'parts', uploadId, parts);
+    const push = job('replicate', { source: here('source'), target: there('middle') });
+    const pull = job('replicate', { source: there('middle'), target: here('back') });
+    for (const yaml of [push, pull, pull])
+      expect(await run(yaml)).toMatchObject({
+        failures: [],
+        error: '',
+        LastMetric: { replicate: { objects: 5, deleteMarkers: 1 } },
+      });
+    expect(await versionsIn(s3, 'back')).toEqual(await versionsIn(s3, 'source'));
+    for (const key of ['a ü', 'parts']) expect(await digestOf(s3, 'back', key)).toBe(await digestOf(s3, 'source', key));
+    expect((await s3.head('back', 'a ü')).headers).toMatchObject({
+      'x-amz-meta-owner': 'me',
+      'content-type': 'text/plain',
+    });
+    expect(await s3.tagsOf('back', 'a ü')).toEqual({ a: 'b c' });
+  });
+
+  it('copies only the latest versions that pass the filter with the type s3, under the default encryption', async () => {
+    await Promise.all([remote.createBucket('flat'), s3.createBucket('sealed')]);
+    await s3.setEncryption('sealed', { algorithm: 'AES256' });
+    await expect(batch.start(job('replicate', { source: here('source'), target: there('flat') }))).rejects.toThrow(
+      /versioning/,
+    );
+    const flags = { filter: { tags: [{ key: 'a', value: 'b*' }] } };
+    await run(job('replicate', { source: here('source'), target: there('flat', { type: 's3', prefix: 'x' }), flags }));
+    await run(job('replicate', { source: there('flat', { type: 's3' }), target: here('sealed'), flags }));
+    expect(await keysIn(remote, 'flat')).toEqual(['x/a ü']);
+    expect(await s3.head('sealed', 'x/a ü')).toMatchObject({
+      sizeBytes: 700_000,
+      headers: { 'x-amz-server-side-encryption': 'AES256' },
+    });
+  });
+
+  it('fails when the other server goes offline or its starter is disabled, and can be canceled', async () => {
+    await Promise.all([s3.createBucket('many'), remote.createBucket('many')]);
+    await Promise.all(Array.from({ length: 20 }, (_, index) => s3.put('many', `${index}`, content(1))));
+    const user = await userWith('copier', on('Allow', 's3:*', 'many*'));
+    const yaml = job('replicate', { source: here('many'), target: there('many'), flags: { retry: { delay: '1ms' } } });
+    const interrupted = async (interrupt: (id: string) => unknown): Promise<BatchStatus> => {
+      const hold = link.hold(({ method }) => method === 'PUT');
+      const { id } = await new BatchCalls(user).start(yaml);
+      await expect.poll(hold.count, SOON).toBeGreaterThan(0);
+      await interrupt(id);
+      hold.release();
+      return ended(id).finally(() => (link.isOffline = false));
+    };
+    const failed = { complete: false, failed: true };
+    expect(await interrupted((id) => batch.cancel(id))).toMatchObject({ state: 'canceled', LastMetric: failed });
+    expect((await interrupted(() => (link.isOffline = true))).error).toMatch(/remote bucket .* cannot be used/);
+    const disable = (): Promise<void> => admin('set-user-status', { accessKey: 'copier', status: 'disabled' });
+    expect(await interrupted(disable)).toMatchObject({
+      error: expect.stringMatching(/no longer/) as string,
+      LastMetric: failed,
+    });
+    user.transport.close();
+  });
+});
+
+it('is run with the batch commands', { tags: ['long'] }, async () => {
+  const mts = (...words: string[]): Promise<Ended> =>
+    runMts(['batch', ...words, '--json'], { MC_HOST_srv: hostOf(endpoint) });
+  await s3.createBucket('commands');
+  await s3.put('commands', 'a', content(3));
+  const file = join(folder.toString(), 'job.yaml');
+  writeFileSync(file, job('expire', { bucket: 'commands', rules: [{ type: 'object' }] }));
+  expect((await mts('start', 'srv', file, '--dry-run')).objects).toMatchObject([
+    { key: 'a', wouldDelete: true },
+    { total: { versions: 1, bytes: 3 } },
+  ]);
+  const { id } = (await mts('start', 'srv', file)).objects[0]?.['result'] as { id: string };
+  expect((await mts('status', 'srv', id)).objects.at(-1)).toMatchObject({
+    status: 'complete',
+    metric: { expired: { objects: 1 } },
+  });
+  expect((await mts('list', 'srv', '--type', 'expire')).objects[0]?.['jobs']).toContainEqual(
+    expect.objectContaining({ id, status: 'completed' }),
+  );
+  expect((await mts('describe', 'srv', id)).stdout).toContain('bucket: commands');
+  expect(await mts('cancel', 'srv', 'nosuch')).toMatchObject({ code: 1 });
+});
