@@ -43,6 +43,7 @@ export function fileCalls(files: FileSystems): Record<string, Call> {
     'statSync',
     'lstatSync',
     'readdirSync',
+    'opendirSync',
     'mkdirSync',
     'rmdirSync',
     'renameSync',
@@ -178,6 +179,11 @@ class SimulatedCalls {
       isFile: () => kind === 'file',
       isSymbolicLink: () => kind === 'link',
     }));
+  }
+
+  opendirSync(path: string): unknown {
+    const entries = this.readdirSync(path, { withFileTypes: true }) as unknown[];
+    return { readSync: () => entries.shift() ?? null, closeSync: () => undefined };
   }
 
   mkdirSync(path: string, options: { recursive?: boolean } = {}): void {
