@@ -73,8 +73,11 @@ export async function oneNode({ table, folder, durationMs, minio }: BenchContext
   await using mts = await BenchServer.start(join(folder, 'mts'));
   await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio);
   await warmUp(mts, durationMs);
-  for (const [id, load] of wanted)
+  for (const [id, load] of wanted) {
+    // Deletions use up their objects, so they are the only load without a warm-up of its own.
+    if (load.op === 'delete') await compare([mts], load, durationMs);
     table.add(id, measurementOf(await compare(other ? [mts, other] : [mts], load, durationMs)));
+  }
 }
 
 /** One drive per node, all on this machine. The load enters through the first node. */
