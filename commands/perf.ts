@@ -1,26 +1,35 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
+import { loadTransfers, PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/operations/index.js';
 import {
-  loadTransfers,
-  parseDurationMs,
-  PERF_OPS,
-  runPerf,
-  type PerfEndpoint,
-  type PerfOp,
-} from '../src/operations/index.js';
-import { EXIT_HELP, MtsCommand, PERF_COLUMNS, perfCells, perfRowJson, renderTable } from '../src/view/index.js';
+  EXIT_HELP,
+  failWith,
+  formatSize,
+  PERF_COLUMNS,
+  perfCells,
+  perfRowJson,
+  renderTable,
+  RowsCommand,
+} from '../src/view/index.js';
 
-export default class Perf extends MtsCommand<typeof Perf> {
-  static override summary = 'Benchmark the performance of S3 servers.';
+const OBJECT_FLAGS = ['vs', 'op', 'size', 'concurrency', 'objects', 'bucket'];
+const DRIVE_BLOCK_BYTES = 4 * 2 ** 20;
+
+const perSecond = (bytes: number): string => `${formatSize(bytes)}/s`;
+
+export default class Perf extends RowsCommand<typeof Perf> {
+  static override summary = 'Benchmark the performance of S3 servers, or run a drive or network speed test.';
   static override description =
     'Runs each operation in turn and reports throughput, requests per second and latency. With --vs, the two ' +
     'servers are measured in short alternating intervals so that background load affects both equally. The ' +
     'benchmark uses a temporary bucket unless you specify --bucket, and removes only the objects that it ' +
-    `created. ${EXIT_HELP}`;
+    'created.\n\nWith --drives or --network, an mts or MinIO server measures its own drives or the network between ' +
+    `its nodes. This slows down its clients. ${EXIT_HELP}`;
   static override usage = 'perf [FLAGS] ALIAS';
   static override examples = [
     '<%= config.bin %> perf local',
     '<%= config.bin %> perf local --vs other --op get,stat --size 4KiB -c 16 -d 10s',
+    '<%= config.bin %> perf --drives local',
   ];
   static override flags = {
     vs: Flags.string({ description: 'another alias to compare with' }),
@@ -39,17 +48,26 @@ export default class Perf extends MtsCommand<typeof Perf> {
     duration: Flags.string({ char: 'd', default: '5s', description: 'duration per operation and server' }),
     objects: Flags.integer({ default: 500, min: 1, description: 'number of objects to read, list or delete' }),
     bucket: Flags.string({ description: 'bucket to use instead of a temporary bucket' }),
+    drives: Flags.boolean({
+      exclusive: ['network', 'duration', ...OBJECT_FLAGS],
+      description: 'measure the sequential write and read speed of every drive',
+    }),
+    'file-size': Flags.string({
+      dependsOn: ['drives'],
+      description: 'size of the test file on each drive [default: 256MiB]',
+    }),
+    network: Flags.boolean({ exclusive: OBJECT_FLAGS, description: 'measure the throughput between the nodes' }),
   };
 
   async run(): Promise<void> {
     const [name = ''] = await this.given(1, 1);
     const { parseSize } = await loadTransfers();
     const { flags } = this;
+    if (flags.drives) return this.#drives(name, parseSize(flags['file-size'] ?? '256MiB', '--file-size'));
+    const durationMs = this.durationMs(flags.duration);
+    if (flags.network) return this.#network(name, durationMs);
     const ops = flags.op.split(',').map((text) => parseOp(text.trim()));
     const endpoints = [name, ...(flags.vs === undefined ? [] : [flags.vs])].map((alias) => this.#endpoint(alias));
-    const durationMs = parseDurationMs(flags.duration);
-    if (durationMs === undefined || durationMs <= 0)
-      throw new UsageError(`\`${flags.duration}\` is not a valid duration.`, 'Use a value such as 10s or 1m.');
     const run = this.#measure(endpoints, {
       ops,
       sizeBytes: parseSize(flags.size, '--size'),
@@ -66,6 +84,37 @@ export default class Perf extends MtsCommand<typeof Perf> {
     );
     await run;
     forget();
+  }
+
+  async #drives(alias: string, fileBytes: number): Promise<void> {
+    const diagnostics = await this.diagnostics(alias);
+    const rows = await diagnostics
+      .driveSpeed(DRIVE_BLOCK_BYTES, fileBytes)
+      .catch(failWith('Unable to test the drives.'));
+    await this.rows(
+      rows.filter(({ error }) => error === undefined),
+      {
+        Node: ({ node }) => node,
+        Drive: ({ path }) => path,
+        Write: ({ writeThroughput }) => perSecond(writeThroughput),
+        Read: ({ readThroughput }) => perSecond(readThroughput),
+      },
+      'No drive was measured.',
+    );
+    for (const { node, path, error } of rows)
+      if (error !== undefined) this.itemFailed(`Unable to test ${node}${path}.`, new Error(error));
+  }
+
+  async #network(alias: string, durationMs: number): Promise<void> {
+    const diagnostics = await this.diagnostics(alias);
+    const rows = await diagnostics.networkSpeed(durationMs).catch(failWith('Unable to test the network.'));
+    await this.rows(
+      rows.filter(({ tx, rx }) => tx + rx > 0),
+      { Node: ({ endpoint }) => endpoint, Sent: ({ tx }) => perSecond(tx), Received: ({ rx }) => perSecond(rx) },
+      'No node was measured.',
+    );
+    for (const { endpoint, error } of rows)
+      if (error !== undefined) this.itemFailed(`The test failed on ${endpoint}.`, new Error(error));
   }
 
   async #measure(

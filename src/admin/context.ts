@@ -14,6 +14,7 @@ import type { Sites } from '../sites/index.js';
 import type { Healing, ObjectStore } from '../store/index.js';
 import type { ClusterTiers } from '../tiers/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
+import type { Diagnostics } from './diagnostics/diagnostics.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
 import type { Nodes } from './node-report.js';
@@ -52,6 +53,7 @@ export interface AdminContext {
   readonly events: Pick<EventDispatcher, 'targets'>;
   readonly replication: Replication;
   readonly deadLetters: ClusterDeadLetters;
+  readonly diagnostics: Diagnostics;
   readonly healing: Healing;
   readonly tiers: ClusterTiers;
   readonly batch: BatchTools;

@@ -24,3 +24,4 @@ export {
 } from './node-report.js';
 export type { ServiceControl } from './context.js';
 export type { AdminContext } from './context.js';
+export { clusterDiagnostics, loadCpuProfile, type ProcessProfile } from './diagnostics/diagnostics.js';

@@ -168,7 +168,7 @@ function wordFor({ isOnline, condition, drive }: DriveStatus): WireDriveState {
   }
 }
 
-function folderOf(endpoint: string): string {
+export function folderOf(endpoint: string): string {
   return endpoint.includes('://') ? decodeURIComponent(new URL(endpoint).pathname) : endpoint;
 }
 

@@ -25,6 +25,7 @@ import {
   showSettings,
 } from './calls/configuration.js';
 import { listDeadLetters, removeDeadLetters, replayDeadLetters } from './calls/dead-letters.js';
+import { driveSpeedTest, networkSpeedTest, profile, topLocks } from './calls/diagnostics.js';
 import { adoptFormerRoot } from './calls/former-root.js';
 import { backgroundHealStatus, emptyQuarantine, heal, listQuarantine, restoreQuarantined } from './calls/heal.js';
 import * as jobs from './calls/jobs.js';
@@ -102,6 +103,10 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'metrics', name: 'Metrics', needs: ['ServerInfo'], call: withSiteResync(realtimeMetrics) },
   { method: 'GET', path: 'trace', name: 'Trace', needs: ['ServerTrace'], call: trace },
   { method: 'GET', path: 'log', name: 'ConsoleLog', needs: ['ConsoleLog'], call: consoleLog },
+  { method: 'GET', path: 'top/locks', name: 'TopLocks', needs: ['TopLocksInfo'], call: topLocks },
+  { method: 'POST', path: 'speedtest/drive', name: 'DriveSpeedtest', needs: ['OBDInfo'], call: driveSpeedTest },
+  { method: 'POST', path: 'speedtest/net', name: 'Netperf', needs: ['OBDInfo'], call: networkSpeedTest },
+  { method: 'POST', path: 'profile', name: 'Profile', needs: ['Profiling'], call: profile },
   { method: 'GET', path: 'inspect-data', name: 'InspectData', needs: ['InspectData'], call: inspectData },
   { method: 'POST', path: 'inspect-data', name: 'InspectData', needs: ['InspectData'], call: inspectData },
   { method: 'GET', path: 'help-config-kv', name: 'HelpConfigKV', needs: ['ConfigUpdate'], call: describeSettings },

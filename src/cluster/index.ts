@@ -7,6 +7,7 @@ export { openDeployment, type OpenDeploymentOptions, type OpenedDeployment } fro
 export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';
 export { UnresolvedHostError, type Hosts, type NodeAddress } from './layout/node-addresses.js';
 export type * from './locks/locker.js';
+export { ListedLocker, type HeldLock } from './locks/listed-locker.js';
 export { LocalLocker } from './locks/local-locker.js';
 export type { PoolList } from './identity/known-pools.js';
 export { layoutDifference, layoutInfo } from './layout/layout-info.js';

@@ -1,11 +1,12 @@
 /** Runs all checks against a server, within one deadline. It changes nothing. */
-import { ConnectionError, isS3Error, type Admin, type ServerInfo } from '../client/index.js';
+import { ConnectionError, isS3Error, loadAdmin, type Admin, type ServerInfo } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
 import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
 import { checkDrives } from './checks/drives.js';
+import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, type ClockOffset } from './checks/nodes.js';
-import { checkConfiguration, checkKms, checkQueues, checkUnreadable } from './checks/services.js';
+import { checkKms, checkQueues, checkReplication, checkSites, checkUnreadable } from './checks/services.js';
 import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
 import { probe } from './requests.js';
 
@@ -58,6 +59,7 @@ class Examination {
       this.#cluster(),
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
+      this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
     return [...connection, ...rest.flat()];
   }
@@ -107,7 +109,8 @@ class Examination {
       ...checkUnreadable(state),
       ...checkQueues(info, alias),
       ...checkKms(info, alias),
-      ...checkConfiguration(state, alias),
+      ...checkReplication(state, alias),
+      ...checkSites(state, alias),
     ];
   }
 

@@ -18,7 +18,7 @@ export const CHECKS = [
   'jobs',
   'queues',
   'kms',
-  'configuration',
+  'site-replication',
 ] as const;
 
 export type Check = (typeof CHECKS)[number];

@@ -11,3 +11,4 @@ export const loadMigration = async () => ({
   ...(await import('./migration/from-drives.js')),
   ...(await import('./migration/from-server.js')),
 });
+export const loadSupportBundle = () => import('./support-bundle.js');

@@ -98,3 +98,5 @@ export const loadOldConfig = () => import('./input/old-config.js');
 export type { OldConfig } from './input/old-config.js';
 /** Templates and files of batch jobs. */
 export const loadBatchFiles = () => import('./batch/index.js');
+/** The busiest API calls and drives. */
+export const loadTop = () => import('./diagnostics/top.js');

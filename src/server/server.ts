@@ -4,7 +4,13 @@
  */
 import { RecentLog } from '../admin/index.js';
 import { SystemClock, Tracer, systemRandom, type Log } from '../base/index.js';
-import { LocalLocker, type Deployment, type DriveStatus, type OpenedDeployment } from '../cluster/index.js';
+import {
+  ListedLocker,
+  LocalLocker,
+  type Deployment,
+  type DriveStatus,
+  type OpenedDeployment,
+} from '../cluster/index.js';
 import { kmsSettings, type Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import { DiskThreads, LocalDrive } from '../drive/index.js';
@@ -189,7 +195,7 @@ async function openServices(
   const { deployment } = opened;
   const served = new ServedSettings(s3.environment, log);
   followClasses(served, opened, log);
-  const locker = peers?.lockGroup(deployment) ?? new LocalLocker();
+  const locker = new ListedLocker(peers?.lockGroup(deployment) ?? new LocalLocker(), tools.clock);
   /** Open before anything expires. */
   const later: { events?: EventDispatcher; replication?: Replication; sites?: Sites } = {};
   const dayMs = lifecycleDayMs(environment, log);
@@ -234,7 +240,7 @@ async function openServices(
   const { asked, ...control } = serviceRequests();
   const region = regionIn(served.atStart);
   const admin = openAdmin({
-    ...tools,
+    ...own,
     replication,
     endpoint: self,
     targets,
@@ -243,13 +249,11 @@ async function openServices(
     opened,
     store: clientStore,
     tiers,
-    locker,
     ...identities,
     settings,
     region,
     version: VERSION,
     environment,
-    workers: async () => (await workers?.reports()) ?? [],
     gate: front.gate,
     ...control,
   });

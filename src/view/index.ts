@@ -5,6 +5,7 @@
  */
 export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
 export { JobsCommand, jobArguments } from './admin/jobs-command.js';
+export { RowsCommand } from './admin/rows-command.js';
 export { infoText } from './admin/admin-info.js';
 /** Renderers that need packages which most commands do without. */
 export const loadClusterView = () => import('./admin/cluster-status.js');

@@ -1,7 +1,8 @@
 /** `mts doctor` against a real MinIO, and `--migration` against it and its drives. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { readZip } from '../../src/zip/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import { doctor, featureRows, mtsOn } from '../doctor/run-doctor.js';
 import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
@@ -33,6 +34,20 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
     code: 1,
     summary: ['warning public-buckets', 'warning shared-disk'],
   });
+
+  const bundle = join(root, 'bundle.zip');
+  await minio.mts('admin', 'support-bundle', '-o', bundle, 'srv');
+  const bundled = (await readZip(readFileSync(bundle))).map(({ bytes }) => Buffer.from(bytes).toString()).join();
+  expect(bundled).toContain('MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_idle');
+  expect(bundled).not.toContain('a-secret-token');
+  await minio.mts('admin', 'profile', '-d', '1s', '-o', bundle, 'srv');
+  expect((await readZip(readFileSync(bundle))).map(({ name }) => name)).toContainEqual(
+    expect.stringMatching(/cpu\.pprof$/),
+  );
+  for (const words of ['admin top drives', 'perf --drives --file-size 8MiB']) {
+    const { code, objects } = await mtsOn(minio, [...words.split(' '), '--json', 'srv']);
+    expect([words, code, objects.length]).toEqual([words, 0, 4]);
+  }
 
   const stored = [
     'supported erasure-coded drives',

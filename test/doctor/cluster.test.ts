@@ -10,6 +10,8 @@ import { doctor, mtsOn, WAIT } from './run-doctor.js';
 
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
+/** A scan that happens to run during an outage is a stalled job. */
+const ANY_SCAN = ['--ignore', 'jobs'];
 
 /** A copy of the program that reports another version. */
 function otherRelease(folder: string): string {
@@ -35,7 +37,7 @@ it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed 
   const first = cluster.node(1);
   const last = cluster.node(4);
   const subject = `${last.host}:${cluster.port}`;
-  const findings = async () => (await doctor(first, ANY_DISK)).findings;
+  const findings = async () => (await doctor(first, [...ANY_DISK, ...ANY_SCAN])).findings;
   await expect.poll(findings, WAIT).toEqual([]);
 
   last.freeze();

@@ -24,7 +24,8 @@ const mount = (path: string): void =>
 let server: ServerProcess;
 let loop: LoopDrive;
 
-const summary = async (): Promise<string[]> => (await doctor(server)).summary;
+/** A scan that happens to meet a damaged object is a failed job. */
+const summary = async (): Promise<string[]> => (await doctor(server, ['--ignore', 'jobs'])).summary;
 const becomes = (...findings: string[]): Promise<void> => expect.poll(summary, WAIT).toEqual(findings);
 
 beforeAll(async () => {
@@ -186,6 +187,32 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
         expect.stringContaining('the KMS server is offline'),
       ]),
     );
+});
+
+it('reports an offline replication target, and a resync job that fails', async () => {
+  const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
+  await using source = await startServer(keys);
+  await using target = await startServer(keys);
+  const remote = target.url.replace('//', `//${keys.accessKey}:${keys.secretKey}@`);
+  const run = async (...words: string[]): Promise<void> =>
+    expect(await mtsOn(source, words, { MC_HOST_remote: remote })).toMatchObject({ code: 0 });
+  await run('mb', '--with-versioning', 'srv/files', 'remote/files');
+  await run('replicate', 'add', 'srv/files', '--remote-bucket', 'remote/files');
+  await target.close();
+  await run('cp', file, 'srv/files/queued');
+  const { objects } = await mtsOn(source, ['replicate', 'export', '--json', 'srv/files']);
+  await run(
+    'replicate',
+    'resync',
+    'start',
+    'srv/files',
+    '--remote-bucket',
+    /arn:minio:[^"]+/.exec(JSON.stringify(objects))![0],
+  );
+  const findings = async (): Promise<string[]> => (await doctor(source, ANY_DISK)).summary;
+  await expect.poll(findings, WAIT).toEqual(['warning queues']);
+  await run('replicate', 'remove', '--all', '--force', 'srv/files');
+  await expect.poll(findings, WAIT).toContain('warning jobs');
 });
 
 it('reports a certificate that expires soon or has expired, and a wrong local clock', async () => {

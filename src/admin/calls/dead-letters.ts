@@ -1,7 +1,7 @@
 /** `mts/dead-letters`: events that notification, audit and log targets rejected. */
 import { shortened } from '../../base/index.js';
 import type { ListedDeadLetter } from '../../events/index.js';
-import type { NodeResults } from '../cluster-dead-letters.js';
+import type { NodeResults } from '../all-nodes.js';
 import type { AdminResponse, AdminCall, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { wireTime } from '../wire.js';

@@ -3,3 +3,4 @@ export { Admin, TRACE_TYPES, type TraceType } from './admin.js';
 export type * from './job-types.js';
 export { JobsClient } from './jobs.js';
 export type * from './types.js';
+export { Diagnostics } from './diagnostics.js';

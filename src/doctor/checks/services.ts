@@ -46,6 +46,24 @@ export function checkQueues({ services = {} }: ServerInfo, alias: string): Findi
   });
 }
 
+/** A backlog that is older does not drain as fast as it grows. */
+const REPLICATION_LAG_SECONDS = 15 * 60;
+
+export function checkReplication({ replication = [] }: ClusterState, alias: string): Finding[] {
+  return replication
+    .filter(({ online, oldestAgeSeconds }) => !online || oldestAgeSeconds >= REPLICATION_LAG_SECONDS)
+    .map(({ endpoint, online, count, oldestAgeSeconds, lastError }) => ({
+      check: 'queues',
+      severity: 'warning',
+      subject: endpoint,
+      problem:
+        `the replication target ${online ? 'lags' : 'is offline'}; changes queued: ${count}, the oldest for ` +
+        `${Math.round(oldestAgeSeconds / 60)} min${lastError === undefined ? '' : ` (${lastError})`}`,
+      advice: 'Start the target or remove the cause of its errors, and the backlog drains.',
+      command: `${shell`mts replicate status ${`${alias}/`}`}"$BUCKET"`,
+    }));
+}
+
 export function checkKms({ services }: ServerInfo, alias: string): Finding[] {
   const servers = services?.kmsStatus ?? [];
   const offline = servers.filter(({ status }) => status?.toLowerCase() === 'offline');
@@ -59,13 +77,14 @@ export function checkKms({ services }: ServerInfo, alias: string): Finding[] {
   }));
 }
 
-export function checkConfiguration({ warnings = [] }: ClusterState, alias: string): Finding[] {
+/** The server's own warnings, which say what to do. */
+export function checkSites({ warnings = [] }: ClusterState, alias: string): Finding[] {
   return warnings.map((problem) => ({
-    check: 'configuration',
+    check: 'site-replication',
     severity: 'warning',
     subject: alias,
     problem,
-    advice: 'Review the features in use that mts does not apply.',
-    command: shell`mts doctor --migration ${alias}`,
+    advice: 'Check that all sites are online and agree.',
+    command: shell`mts admin replicate status ${alias}`,
   }));
 }

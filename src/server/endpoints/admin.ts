@@ -2,6 +2,7 @@
 import type { Clock, Random, Tracer } from '../../base/index.js';
 import {
   clusterDeadLetters,
+  clusterDiagnostics,
   createAdminHandler,
   HealSequences,
   localReport,
@@ -15,9 +16,8 @@ import {
   type RecentLog,
   type NodeReport,
   type Nodes,
-  type WorkerReport,
 } from '../../admin/index.js';
-import { allSets, type Locker, type OpenedDeployment } from '../../cluster/index.js';
+import { allSets, type ListedLocker, type OpenedDeployment } from '../../cluster/index.js';
 import type { Kms } from '../../content/index.js';
 import type { EventTargets, LogTargets } from '../../events/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
@@ -26,6 +26,7 @@ import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
 import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
 import type { SettingsDocument } from '../node/settings-document.js';
+import type { RequestWorkers } from '../workers/request-workers.js';
 import type { FreezeGate } from './gate.js';
 
 interface AdminOptions {
@@ -37,7 +38,8 @@ interface AdminOptions {
   readonly kms: Kms | undefined;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
-  readonly locker: Locker;
+  readonly locker: ListedLocker;
+  readonly isReadOnly: boolean;
   readonly replication: AdminContext['replication'];
   readonly authority: Authority;
   readonly changes: Changes;
@@ -54,7 +56,7 @@ interface AdminOptions {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
-  readonly workers: () => Promise<readonly WorkerReport[]>;
+  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles'> | undefined;
   readonly gate: FreezeGate;
   /** undefined where this server is alone. */
   readonly cluster?:
@@ -99,7 +101,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     kms: options.kms,
     eventTargets: options.targets,
     recordTargets: options.records,
-    workers: options.workers,
+    workers: async () => (await options.workers?.reports()) ?? [],
     healing: store.healing,
     resources: new ResourceMeter(),
     waiting: () => gate.waiting,
@@ -137,6 +139,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
         ...options.targets.deadLetterSources,
         ...options.records.deadLetterSources,
       ]),
+      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses: facts.statuses }),
       healing,
       tiers: clusterTiers(options),
       batch: { ...options, deployment: opened.deployment },

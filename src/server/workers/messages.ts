@@ -55,6 +55,7 @@ export interface WorkerCalls {
   /** Has events of these kinds sent from now on, and no others. */
   trace(kinds: readonly TraceKind[]): void;
   report(): Promise<WorkerReport>;
+  cpuProfile(durationMs: number): Promise<string>;
   /** Finishes requests in flight, for at most this long, and ends. */
   close(limitMs: number): Promise<void>;
 }

@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { dirname } from 'node:path';
 
-import { isAdminPath, processReport, type WorkerReport } from '../../admin/index.js';
+import { isAdminPath, loadCpuProfile, processReport, type WorkerReport } from '../../admin/index.js';
 import { assert, silentLog, SystemClock, systemRandom, Tracer, type Log, type TraceKind } from '../../base/index.js';
 import { NodeLocker, type OpenedDeployment } from '../../cluster/index.js';
 import { NO_COUNTS, openKms, type Kms } from '../../content/index.js';
@@ -209,6 +209,10 @@ export class RequestWorker implements WorkerCalls {
       isFull = !this.tell({ kind: 'trace', event });
       if (isFull) setImmediate(() => (isFull = false));
     });
+  }
+
+  async cpuProfile(durationMs: number): Promise<string> {
+    return (await loadCpuProfile()).cpuProfile(durationMs);
   }
 
   async report(): Promise<WorkerReport> {

@@ -5,7 +5,7 @@
 import cluster from 'node:cluster';
 import { fileURLToPath } from 'node:url';
 
-import type { WorkerReport } from '../../admin/index.js';
+import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
 import { pause, type Clock, type Log, type Tracer } from '../../base/index.js';
 import type { Certificate, Listener, PeerServer, RequestHandler } from '../../net/index.js';
 import { endedTraffic } from '../../s3/index.js';
@@ -104,6 +104,15 @@ export class RequestWorkers implements Listener {
   /** Resolves when those that answer serve by the settings that are on the drives now. */
   refreshSettings(): Promise<void> {
     return this.#tellAll('refreshSettings');
+  }
+
+  /** Of those that run until the end. */
+  async cpuProfiles(durationMs: number): Promise<ProcessProfile[]> {
+    const profiles = [...this.#links.values()].map(async (link, index) => {
+      const profile = await link.ask('cpuProfile', durationMs).catch(() => undefined);
+      return profile === undefined ? [] : [{ process: `worker-${index + 1}`, profile }];
+    });
+    return (await Promise.all(profiles)).flat();
   }
 
   /** What each has served and used, those that died included. */

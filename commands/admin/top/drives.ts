@@ -1,0 +1,28 @@
+import { loadTop } from '../../../src/operations/index.js';
+import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/view/index.js';
+
+export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
+  static override summary = 'Show the top drives by time spent in calls during the last minute.';
+  static override description = EXIT_HELP;
+  static override args = { target: argument('ALIAS') };
+  static override examples = [
+    { description: 'Find the busiest drive.', command: '<%= config.bin %> admin top drives local' },
+  ];
+
+  async run(): Promise<void> {
+    const [target = ''] = await this.given(1, 1);
+    const [{ admin }, { topDrives }] = await Promise.all([this.target(target), loadTop()]);
+    await this.rows(
+      topDrives(await admin.storageInfo(this.signal).catch(failWith('Unable to get the drive statistics.'))),
+      {
+        Drive: ({ endpoint }) => endpoint,
+        State: ({ state }) => state,
+        Calls: ({ calls }) => String(calls),
+        Busy: ({ busyMs }) => formatCallTime(busyMs),
+        Mean: ({ busyMs, calls }) => (calls === 0 ? '' : formatCallTime(busyMs / calls)),
+        Waiting: ({ waiting }) => String(waiting),
+      },
+      'The server reports no drives.',
+    );
+  }
+}

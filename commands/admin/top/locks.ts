@@ -1,0 +1,29 @@
+import { Flags } from '@oclif/core';
+import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/view/index.js';
+
+export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
+  static override summary = 'Show the top locks: those that have been held longest.';
+  static override description = `Background jobs hold a lock for as long as they run. MinIO lists locks only in a cluster of several nodes. ${EXIT_HELP}`;
+  static override args = { target: argument('ALIAS') };
+  static override flags = {
+    count: Flags.integer({ default: 10, min: 1, max: 10_000, description: 'number of locks to show' }),
+  };
+  static override examples = [
+    { description: 'Find what blocks a request.', command: '<%= config.bin %> admin top locks local' },
+  ];
+
+  async run(): Promise<void> {
+    const [target = ''] = await this.given(1, 1);
+    const diagnostics = await this.diagnostics(target);
+    await this.rows(
+      await diagnostics.locks(this.flags.count).catch(failWith('Unable to list the locks.')),
+      {
+        Held: ({ elapsed }) => formatCallTime(elapsed / 1e6),
+        Type: ({ type }) => type,
+        Resource: ({ resource }) => resource,
+        Owner: ({ owner }) => owner,
+      },
+      'No locks are held.',
+    );
+  }
+}

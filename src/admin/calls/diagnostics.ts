@@ -1,0 +1,97 @@
+/** `top/locks`, `speedtest/drive`, `speedtest/net` and `profile`, in MinIO's formats. */
+import { writeZip } from '../../zip/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { DURATION_MAX_MS } from '../diagnostics/diagnostics.js';
+import { AdminError } from '../errors.js';
+import { nanoseconds, wireTime } from '../wire.js';
+import { parseGoDurationMs } from './streams.js';
+
+const MIB = 2 ** 20;
+const LOCKS_MAX = 10_000;
+/** Direct I/O works in multiples of this. */
+const SECTOR_BYTES = 4096;
+
+function integer({ query }: AdminRequest, name: string, fallback: number, min: number, max: number): number {
+  const text = query.get(name) || String(fallback);
+  if (!/^\d{1,15}$/.test(text) || Number(text) < min || Number(text) > max)
+    throw new AdminError('XMinioAdminInvalidArgument', `${name} must be a whole number from ${min} to ${max}.`);
+  return Number(text);
+}
+
+function duration({ query }: AdminRequest): number {
+  const durationMs = parseGoDurationMs(query.get('duration') || '10s');
+  if (!(durationMs >= 100 && durationMs <= DURATION_MAX_MS))
+    throw new AdminError('XMinioAdminInvalidArgument', `duration must be from 100ms to ${DURATION_MAX_MS / 60_000}m.`);
+  return durationMs;
+}
+
+/** The locks of a node that does not respond expire with their lease, so they are left out. */
+export async function topLocks(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const count = integer(request, 'count', 10, 1, LOCKS_MAX);
+  const { results } = await room.diagnostics.locks(count);
+  const locks = results.flatMap(({ node, value }) => value.map((lock) => ({ node, ...lock })));
+  return {
+    json: locks
+      .sort((a, b) => b.heldMs - a.heldMs)
+      .slice(0, count)
+      .map(({ node, name, mode, heldMs }) => ({
+        time: wireTime(Math.round(room.clock.now() - heldMs)),
+        elapsed: nanoseconds(heldMs),
+        resource: name,
+        type: mode.toUpperCase(),
+        owner: node,
+      })),
+  };
+}
+
+export async function driveSpeedTest(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const blockBytes = integer(request, 'blocksize', 4 * MIB, SECTOR_BYTES, 64 * MIB);
+  if (blockBytes % SECTOR_BYTES !== 0)
+    throw new AdminError('XMinioAdminInvalidArgument', `blocksize must be a multiple of ${SECTOR_BYTES}.`);
+  const fileBytes = integer(request, 'filesize', 1024 * MIB, blockBytes, 16 * 1024 * MIB);
+  const query = { blockBytes, fileBytes, isSerial: request.query.get('serial') === 'true' };
+  const { results, failures } = await room.diagnostics.driveSpeed(query, request.signal);
+  const lines = [
+    ...results.map(({ node, value }) => ({ version: room.version, endpoint: node, drivePerf: value })),
+    // MinIO's clients read a node's error from a member of this name.
+    ...failures.map(({ node, reason }) => ({ version: room.version, endpoint: node, string: reason })),
+  ];
+  return {
+    bytes: Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join('')),
+    contentType: 'application/json',
+  };
+}
+
+export async function networkSpeedTest(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  if (!room.nodes.isDistributed)
+    throw new AdminError('XMinioAdminInvalidArgument', 'The network test requires a cluster of several nodes.');
+  const { results, failures } = await room.diagnostics.networkSpeed(duration(request), request.signal);
+  const all = results.flatMap(({ value }) => value);
+  const total = (rates: typeof all): number => rates.reduce((sum, rate) => sum + rate.bytesPerSecond, 0);
+  const nodeResults = results.map(({ node, value }) => {
+    const errors = value.flatMap((rate) => (rate.error === undefined ? [] : [`to ${rate.node}: ${rate.error}`]));
+    const rx = total(all.filter((rate) => rate.node === node));
+    return { endpoint: node, tx: total(value), rx, ...(errors.length > 0 && { error: errors.join('; ') }) };
+  });
+  const failed = failures.map(({ node, reason }) => ({ endpoint: node, tx: 0, rx: 0, error: reason }));
+  return { json: { nodeResults: [...nodeResults, ...failed] } };
+}
+
+/** mc asks for several types at once, so the archive names those that only Go has. */
+export async function profile(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const types = (request.query.get('profilerType') ?? '').split(',');
+  if (!types.includes('cpu'))
+    throw new AdminError('XMinioAdminInvalidArgument', 'Only the profile type cpu is supported.');
+  const { results, failures } = await room.diagnostics.cpuProfile(duration(request), request.signal);
+  const errors = failures.map(({ node, reason }) => `${node}: ${reason}`);
+  if (results.length === 0) throw new AdminError('XMinioAdminJobConflict', errors.join('; '));
+  errors.push(...types.filter((type) => type !== 'cpu').map((type) => `the profile type ${type} is not supported`));
+  const entries = results.flatMap(({ node, value }) =>
+    value.map((one) => ({
+      name: `profile-${node.replace(/[^\w.-]/g, '_')}-${one.process}.cpuprofile`,
+      bytes: Buffer.from(one.profile),
+    })),
+  );
+  if (errors.length > 0) entries.push({ name: 'errors.txt', bytes: Buffer.from(`${errors.join('\n')}\n`) });
+  return { bytes: writeZip(entries), contentType: 'application/zip' };
+}

@@ -1,0 +1,47 @@
+/** Checks of background jobs. */
+import type { JobDetails, JobsClient } from '../../client/index.js';
+import { shell, type Finding } from '../finding.js';
+import { mapLimited } from '../requests.js';
+
+/** A working job saves its progress every few seconds. */
+const STALLED_MS = 15 * 60_000;
+/** Ended jobs are kept much longer. */
+const FAILURE_REPORTED_MS = 24 * 3_600_000;
+
+export async function checkJobs(jobs: JobsClient, alias: string, signal: AbortSignal): Promise<Finding[]> {
+  const nowMs = Date.now();
+  const suspects = (await jobs.list(signal)).filter(({ state, rate, ended }) =>
+    state === 'failed'
+      ? ended === undefined || nowMs - Date.parse(ended) < FAILURE_REPORTED_MS
+      : state === 'running' && rate.objects === 0,
+  );
+  const details = await mapLimited(suspects, signal, ({ id }) => jobs.status(id, signal));
+  return details.flatMap((job): Finding[] => {
+    const problem = problemOf(job, nowMs);
+    if (problem === undefined) return [];
+    const status = shell`mts admin jobs status ${alias} ${job.id}`;
+    return [
+      {
+        check: 'jobs',
+        severity: 'warning',
+        subject: job.id,
+        problem,
+        advice: job.canResume
+          ? 'Remove the cause that the status shows, then resume the job.'
+          : 'Remove the cause that the status shows.',
+        command: job.canResume ? `${status}; ${shell`mts admin jobs resume ${alias} ${job.id}`}` : status,
+      },
+    ];
+  });
+}
+
+function problemOf({ kind, state, error, failures, updated }: JobDetails, nowMs: number): string | undefined {
+  if (state === 'failed')
+    return `the ${kind} job failed: ${error ?? failures[0]?.reason ?? 'the server gives no reason'}`;
+  if (state !== 'running') return undefined;
+  if (error !== undefined) return `the ${kind} job is stalled: ${error}`;
+  const idleMs = updated === undefined ? 0 : nowMs - Date.parse(updated);
+  return idleMs < STALLED_MS
+    ? undefined
+    : `the ${kind} job has made no progress for ${Math.round(idleMs / 60_000)} minutes`;
+}
