@@ -8,7 +8,11 @@ import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { silentLog } from '../../src/base/index.js';
+import { SITE_REPLICATION_PATH } from '../../src/format/index.js';
+import { openTarget } from '../../src/offline/convert/open-drives.js';
 import { startServer } from '../../src/server/index.js';
+import { SystemDocuments } from '../../src/server/node/system-documents.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { LoopDrive } from '../e2e/loop-drive.js';
 import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
@@ -213,6 +217,15 @@ it('reports an offline replication target, and a resync job that fails', async (
   await expect.poll(findings, WAIT).toEqual(['warning queues']);
   await run('replicate', 'remove', '--all', '--force', 'srv/files');
   await expect.poll(findings, WAIT).toContain('warning jobs');
+});
+
+it('reports site replication that is configured but not running', async () => {
+  const drives = [join(root, 'site')];
+  const opened = await openTarget(drives, silentLog);
+  await new SystemDocuments(opened.store, {}).write(SITE_REPLICATION_PATH, Buffer.from('{'));
+  await opened.close();
+  await using site = await startServer({ drives, accessKey: 'operator', secretKey: 'operator-secret' });
+  expect((await doctor(site, ANY_DISK)).summary).toEqual(['warning site-replication']);
 });
 
 it('reports a certificate that expires soon or has expired, and a wrong local clock', async () => {
