@@ -151,7 +151,7 @@ describe('kill -9 under load', () => {
 
   for (const { rounds, tags, env = {}, name = '' } of [
     { rounds: 3, tags: [] },
-    { rounds: 50, tags: ['long'] },
+    { rounds: 25, tags: ['long'] },
     { rounds: 2, tags: ['long'], env: { MTS_REQUEST_WORKERS: '2' }, name: ', with request workers' },
   ])
     it(

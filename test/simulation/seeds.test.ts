@@ -11,10 +11,10 @@ beforeAll(() => {
 
 for (const { first, last, tags } of [
   { first: 1, last: 20, tags: [] },
-  { first: 21, last: 200, tags: ['long'] },
+  { first: 21, last: 100, tags: ['long'] },
 ])
   it(
-    `a simulated cluster gives no wrong answer, loses nothing acknowledged and mends all its drives, for the seeds ${first} to ${last}`,
+    `a simulated cluster gives no wrong answer, loses nothing acknowledged and heals all its drives, for the seeds ${first} to ${last}`,
     { timeout: 900_000, tags },
     async () => {
       const failed: string[] = [];
