@@ -11,24 +11,30 @@ FROM node:22-bookworm-slim
 LABEL org.opencontainers.image.title="mts" \
       org.opencontainers.image.description="S3 server on MinIO's drive format, and its operations toolkit" \
       org.opencontainers.image.licenses="Apache-2.0"
-WORKDIR /opt/mts
-COPY --from=build /build/package.json /build/oclif.manifest.json /build/LICENSE ./
-COPY --from=build /build/bin ./bin
-COPY --from=build /build/deploy/health.cjs ./deploy/health.cjs
-COPY --from=build /build/dist ./dist
-COPY --from=build /build/node_modules ./node_modules
-# Volumes inherit the owner of these directories. For TLS, put public.crt and private.key in /config/.minio/certs.
-RUN ln -s /opt/mts/bin/run.js /usr/local/bin/mts \
- && mkdir -p /data1 /data2 /config/.minio/certs \
- && chown -R node:node /data1 /data2 /config
-ENV HOME=/config \
-    NODE_ENV=production \
-    MINIO_VOLUMES=/data1
-# The user "node", as a numeric ID so that Kubernetes can verify runAsNonRoot.
-USER 1000:1000
-VOLUME ["/data1", "/data2", "/config"]
+# Health checks written for MinIO's image call curl. Debian removes old versions, so none is pinned.
+# hadolint ignore=DL3008
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends ca-certificates curl \
+ && rm -rf /var/lib/apt/lists/*
+COPY --from=build /build/package.json /build/oclif.manifest.json /build/LICENSE /opt/mts/
+COPY --from=build /build/bin /opt/mts/bin
+COPY --from=build /build/dist /opt/mts/dist
+COPY --from=build /build/node_modules /opt/mts/node_modules
+COPY deploy/health.cjs /opt/mts/deploy/health.cjs
+COPY deploy/docker-entrypoint.sh /usr/bin/docker-entrypoint.sh
+COPY deploy/minio.sh /usr/bin/minio
+# Scripts written for MinIO's image expect sh to be bash. New volumes inherit the mode of these directories, so that
+# any user can write to them.
+RUN chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/minio \
+ && ln -s /opt/mts/bin/run.js /usr/local/bin/mts \
+ && ln -s /opt/mts/bin/run.js /usr/bin/mc \
+ && ln -sf bash /usr/bin/sh \
+ && install -d -m 777 /data /data1 /data2 \
+ && install -d -o 1000 -g 1000 /config /config/.minio /config/.minio/certs
+ENV MC_CONFIG_DIR=/tmp/.mc \
+    NODE_ENV=production
+# There is no USER: volumes that MinIO's image wrote belong to root. Any other user works with volumes that it owns.
+VOLUME ["/data"]
 EXPOSE 9000
-# Liveness only: a node that is waiting for its peers must not be restarted.
-HEALTHCHECK --interval=10s --timeout=5s --start-period=30s --retries=3 CMD ["node", "/opt/mts/deploy/health.cjs"]
-ENTRYPOINT ["mts"]
+ENTRYPOINT ["/usr/bin/docker-entrypoint.sh"]
 CMD ["server"]

@@ -11,7 +11,15 @@ x-node: &node
     MTS_TRUSTED_PROXIES: 172.29.90.2
   networks:
     - mts
+  user: '1000:1000'
   restart: unless-stopped
+  # Liveness only: a node that is waiting for its peers must not be restarted.
+  healthcheck:
+    test: [CMD, node, /opt/mts/deploy/health.cjs]
+    interval: 10s
+    timeout: 5s
+    start_period: 30s
+    retries: 3
   # Covers 30 s for requests in flight (MINIO_SHUTDOWN_TIMEOUT) and the cleanup of completed writes.
   stop_grace_period: 60s
   ulimits:
@@ -45,7 +53,6 @@ services:
       timeout: 5s
       retries: 3
 
-  # The image defines the health check for the nodes.
   node1:
     volumes:
       - node1-data1:/data1

@@ -25,6 +25,7 @@ need openssl openssl
 [ -x /usr/sbin/mkfs.ext4 ] || missing+=(e2fsprogs)
 [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || missing+=(rabbitmq-server)
 need nats-server nats-server
+need promtool prometheus
 [ -x /usr/sbin/mosquitto ] || missing+=(mosquitto)
 if [ "${#missing[@]}" -gt 0 ]; then
   if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then

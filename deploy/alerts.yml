@@ -1,0 +1,133 @@
+# Prometheus alerting rules for mts. They need the jobs of prometheus.yml. See docs/monitoring.md.
+groups:
+  - name: mts
+    rules:
+      - alert: MtsScrapeFailing
+        expr: up{job=~"minio-job.*"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}.
+          action: Check that the server runs, and that the bearer token of job {{ $labels.job }} is valid.
+
+      - alert: MtsWriteQuorumLost
+        expr: min by (job, pool, set) (minio_cluster_health_erasure_set_status) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} rejects writes.
+          action: Run `mts cluster status ALIAS` and bring the offline drives or nodes back.
+
+      - alert: MtsNoDriveTolerance
+        # Sets of one or two drives have no tolerance even when they are healthy.
+        expr: >-
+          min by (job, pool, set) (minio_cluster_health_erasure_set_online_drives)
+            == max by (job, pool, set) (minio_cluster_health_erasure_set_write_quorum)
+          and on (job) max by (job) (minio_cluster_drive_offline_total) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} will reject writes if one more drive fails.
+          action: Run `mts cluster status ALIAS` and replace the offline drives.
+
+      - alert: MtsNodeOffline
+        expr: max by (job) (minio_cluster_nodes_offline_total) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} nodes are offline.'
+          action: Run `mts cluster status ALIAS` to see which, and why.
+
+      - alert: MtsDriveOffline
+        expr: max by (job) (minio_cluster_drive_offline_total) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} drives are offline.'
+          action: Run `mts cluster status ALIAS` to see which, and how to fix them.
+
+      - alert: MtsDriveSpaceLow
+        expr: min by (job, server, drive) (minio_node_drive_free_bytes / minio_node_drive_total_bytes) < 0.1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Drive {{ $labels.drive }} of {{ $labels.server }} has {{ $value | humanizePercentage }} free space.
+          action: Delete data, add lifecycle rules, or add a pool.
+
+      - alert: MtsDriveInodesLow
+        expr: min by (job, server, drive) (minio_node_drive_free_inodes / minio_node_drive_total_inodes) < 0.1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Drive {{ $labels.drive }} of {{ $labels.server }} has {{ $value | humanizePercentage }} free inodes.
+          action: Delete objects or old versions, or add a pool.
+
+      - alert: MtsBucketQuotaNearlyReached
+        expr: max by (job, bucket) (minio_bucket_usage_total_bytes / minio_bucket_quota_total_bytes) > 0.9
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Bucket {{ $labels.bucket }} uses {{ $value | humanizePercentage }} of its quota.
+          action: Delete objects, or raise the quota with `mts quota set`.
+
+      - alert: MtsServerErrors
+        expr: >-
+          sum by (job, server) (rate(minio_s3_requests_5xx_errors_total[5m]))
+            / sum by (job, server) (rate(minio_s3_requests_total[5m])) > 0.05
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the S3 requests to {{ $labels.server }} fail with a 5xx status.'
+          action: Run `mts admin trace --errors ALIAS` and `mts admin logs ALIAS`.
+
+      - alert: MtsHealingFailed
+        expr: sum by (job, server) (increase(minio_heal_objects_errors_total[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.server }} could not heal some objects in the last hour.'
+          action: Run `mts heal ALIAS` to list them.
+
+      - alert: MtsKmsOffline
+        expr: min by (job) (minio_cluster_kms_online) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The KMS is offline, so encrypted objects cannot be read or written.
+          action: Run `mts admin kms key status ALIAS`, and check the KES servers.
+
+      - alert: MtsTargetOffline
+        expr: >-
+          max by (job, server, target_name, target_id) (mts_target_queue_length and mts_target_online == 0) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} events wait for the offline target {{ $labels.target_name }}:{{ $labels.target_id }}.'
+          action: Run `mts admin info ALIAS` for the reason. Events are dropped once the queue is full.
+
+      - alert: MtsEventsDropped
+        expr: sum by (job, server, target_name, target_id) (increase(mts_target_dropped_events_total[1h])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Events for the target {{ $labels.target_name }}:{{ $labels.target_id }} were lost in the last hour.
+          action: Bring the target back, or raise its queue limit.
+
+      - alert: MtsDeadLetters
+        expr: max by (job, server, target_name, target_id) (mts_target_dead_letters) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The target {{ $labels.target_name }}:{{ $labels.target_id }} has rejected {{ $value }} events.
+          action: Inspect and replay them with `mts event dead-letter`.
