@@ -34,6 +34,14 @@ export function sizeOf(version: Version): number {
   return version.kind === 'object' && !isPurged(version.metaSys) ? version.size : 0;
 }
 
+export function totalOf(versions: readonly OwedVersion[]): { count: number; bytes: number; sinceMs: number } {
+  return {
+    count: versions.length,
+    bytes: versions.reduce((sum, { version }) => sum + sizeOf(version), 0),
+    sinceMs: versions.reduce((oldest, { sinceMs }) => Math.min(oldest, sinceMs), Infinity),
+  };
+}
+
 type KeyPage = Awaited<ReturnType<Store['records']['list']>>['keys'];
 
 /** The keys of a bucket with all their records. Throws read-quorum, and the signal's reason. */

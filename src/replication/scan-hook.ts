@@ -2,7 +2,7 @@
 import { awaitsDeletion, replicationRules } from '../bucket/index.js';
 import { decodeVersion, isHidden, isPurged } from '../format/index.js';
 import type { ScanHook, Store } from '../store/index.js';
-import { owedVersions, sizeOf } from './owed.js';
+import { owedVersions, totalOf } from './owed.js';
 import type { Senders } from './senders.js';
 
 /** Younger changes are most likely being sent. */
@@ -30,13 +30,8 @@ export function replicationScanHook(store: Pick<Store, 'records' | 'bucketSettin
           )
           .map(({ header }) => removeTombstone(bucket, key, header.versionId));
         for (const arn of arns) {
-          const versions = owedVersions(settings, listed, arn);
-          const sinceMs = versions.reduce((oldest, one) => Math.min(oldest, one.sinceMs), Infinity);
-          if (nowMs - sinceMs < AGE_MIN_MS) continue;
-          const bytes = versions.reduce((sum, { version }) => sum + sizeOf(version), 0);
-          work.push(
-            senders.deliver({ kind: 'found', bucket, key, arn, owed: { count: versions.length, bytes, sinceMs } }),
-          );
+          const owed = totalOf(owedVersions(settings, listed, arn));
+          if (nowMs - owed.sinceMs >= AGE_MIN_MS) work.push(senders.deliver({ kind: 'found', bucket, key, arn, owed }));
         }
         return work.length === 0 ? undefined : Promise.all(work).then(() => undefined);
       },

@@ -237,7 +237,9 @@ export class Senders {
     if (lock === undefined) return;
     const sender = new BucketSender({ ...this.options, bucket }, lock);
     this.#own.set(bucket, sender);
-    lock.signal.addEventListener('abort', () => void this.#refresh(bucket), { once: true });
+    // Only a lock in a cluster can be lost.
+    if (this.options.cluster !== undefined)
+      lock.signal.addEventListener('abort', () => void this.#refresh(bucket), { once: true });
     await sender.configure(configuration);
   }
 

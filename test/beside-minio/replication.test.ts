@@ -1,4 +1,4 @@
-/** A real MinIO replicates a bucket to mts. Needs MTS_MINIO, and MTS_MC or an mc on the PATH. */
+/** A real MinIO replicates a bucket to mts, and mts to a real MinIO. Needs MTS_MINIO, and MTS_MC or an mc on the PATH. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -99,78 +99,83 @@ async function statuses(s3: S3): Promise<(string | undefined)[]> {
   return [...new Set((await Promise.all(heads)).map(({ ReplicationStatus }) => ReplicationStatus))];
 }
 
-it('versions, encrypted objects, changes of metadata and deletions arrive from MinIO', async () => {
-  // For the readiness probe of the servers. SSE-C needs TLS.
-  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  using folder = temporaryFolder('replication');
-  const root = folder.toString();
-  const certificates = join(root, 'certs');
-  mkdirSync(join(certificates, 'CAs'), { recursive: true });
-  for (const name of ['public.crt', 'CAs/public.crt']) writeFileSync(join(certificates, name), certificate.cert);
-  writeFileSync(join(certificates, 'private.key'), certificate.key);
-  await using minio = await ServerProcess.start([join(root, 'source')], masterKey(1), { certificates, program: MINIO });
-  await using mts = await ServerProcess.start([join(root, 'target{1...4}')], masterKey(2), { certificates });
-  const [source, target] = [clientOf(minio), clientOf(mts)];
-  for (const s3 of [source, target]) await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
-  const rule = [
-    '--remote-bucket',
-    `${withKeys(mts)}/${Bucket}`,
-    '--replicate',
-    'delete,delete-marker',
-    '--priority',
-    '1',
-  ];
-  await promisify(execFile)(
-    process.env['MTS_MC'] ?? 'mc',
-    ['--config-dir', root, 'replicate', 'add', `source/${Bucket}`, ...rule],
-    {
-      env: { PATH: process.env['PATH'], HOME: root, MC_HOST_source: withKeys(minio) },
-    },
-  );
-  const arrived = async (): Promise<void> => {
-    await expect.poll(() => statuses(source), WAIT).toEqual(['COMPLETED']);
-    // The source is read each time: while MinIO purges a version, its listing shows no version of the key as the latest.
-    await vi.waitFor(async () => expect(await contents(target)).toEqual(await contents(source)), WAIT);
-  };
-  const put = async (Key: string, Body: string, options: object = {}) => {
-    const { VersionId } = await source.putObject({ Bucket, Key, Body, ...options });
-    return { Bucket, Key, VersionId };
-  };
+it.each(['MinIO', 'mts'])(
+  'versions, encrypted objects, changes of metadata and deletions arrive from %s',
+  async (sender) => {
+    // For the readiness probe of the servers. SSE-C needs TLS.
+    vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    using folder = temporaryFolder('replication');
+    const root = folder.toString();
+    const certificates = join(root, 'certs');
+    mkdirSync(join(certificates, 'CAs'), { recursive: true });
+    for (const name of ['public.crt', 'CAs/public.crt']) writeFileSync(join(certificates, name), certificate.cert);
+    writeFileSync(join(certificates, 'private.key'), certificate.key);
+    const launch = (isMinio: boolean) => ({ certificates, ...(isMinio && { program: MINIO }) });
+    await using from = await ServerProcess.start([join(root, 'source')], masterKey(1), launch(sender === 'MinIO'));
+    await using to = await ServerProcess.start([join(root, 'target{1...4}')], masterKey(2), launch(sender !== 'MinIO'));
+    const [source, target] = [clientOf(from), clientOf(to)];
+    for (const s3 of [source, target]) await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
+    const rule = [
+      '--remote-bucket',
+      `${withKeys(to)}/${Bucket}`,
+      '--replicate',
+      'delete,delete-marker',
+      '--priority',
+      '1',
+    ];
+    await promisify(execFile)(
+      process.env['MTS_MC'] ?? 'mc',
+      ['--config-dir', root, 'replicate', 'add', `source/${Bucket}`, ...rule],
+      {
+        env: { PATH: process.env['PATH'], HOME: root, MC_HOST_source: withKeys(from) },
+      },
+    );
+    const arrived = async (): Promise<void> => {
+      await expect.poll(() => statuses(source), WAIT).toEqual(['COMPLETED']);
+      // The source is read each time: while MinIO purges a version, its listing shows no version of the key as the latest.
+      await vi.waitFor(async () => expect(await contents(target)).toEqual(await contents(source)), WAIT);
+    };
+    const put = async (Key: string, Body: string, options: object = {}) => {
+      const { VersionId } = await source.putObject({ Bucket, Key, Body, ...options });
+      return { Bucket, Key, VersionId };
+    };
 
-  const old = await put('note', 'old', { Tagging: 'state=new', Metadata: { draft: '1' }, ContentType: 'text/plain' });
-  const newest = await put('note', 'new', { Tagging: 'state=new' });
-  const deed = await put('deed', 'signed');
-  await put('empty', '');
-  const encrypted = [];
-  for (const [kind, options] of Object.entries(KINDS)) {
-    encrypted.push(await put(`${kind}/small`, 'words', options));
-    await putParts(source, `${kind}/parts`, options);
-  }
-  await arrived();
-  expect(await statuses(target)).toEqual(['REPLICA']);
+    const old = await put('note', 'old', { Tagging: 'state=new', Metadata: { draft: '1' }, ContentType: 'text/plain' });
+    const newest = await put('note', 'new', { Tagging: 'state=new' });
+    const deed = await put('deed', 'signed');
+    await put('empty', '');
+    const encrypted = [];
+    for (const [kind, options] of Object.entries(KINDS)) {
+      encrypted.push(await put(`${kind}/small`, 'words', options));
+      await putParts(source, `${kind}/parts`, options);
+    }
+    await arrived();
+    expect(await statuses(target)).toEqual(['REPLICA']);
 
-  const Tagging = { TagSet: [{ Key: 'state', Value: 'read' }] };
-  for (const version of [old, ...encrypted]) await source.putObjectTagging({ ...version, Tagging });
-  await source.deleteObjectTagging(newest);
-  const Retention = { Mode: 'GOVERNANCE', RetainUntilDate: new Date(Date.now() + 86_400_000) } as const;
-  for (const version of [old, deed]) await source.putObjectRetention({ ...version, Retention });
-  await arrived();
-  await source.putObjectLegalHold({ ...old, LegalHold: { Status: 'ON' } });
-  await arrived();
-  await source.putObjectRetention({ ...old, Retention: {}, BypassGovernanceRetention: true });
-  await source.deleteObject({ ...deed, BypassGovernanceRetention: true });
-  const { VersionId } = await source.deleteObject({ Bucket, Key: 'note' });
-  await arrived();
-  await source.deleteObject({ Bucket, Key: 'note', VersionId });
-  await expect.poll(async () => (await source.listObjectVersions({ Bucket })).DeleteMarkers, WAIT).toBeUndefined();
-  await arrived();
-  expect(await (await target.getObject({ Bucket, Key: 'note' })).Body?.transformToString()).toBe('new');
+    const Tagging = { TagSet: [{ Key: 'state', Value: 'read' }] };
+    for (const version of [old, ...encrypted]) await source.putObjectTagging({ ...version, Tagging });
+    await source.deleteObjectTagging(newest);
+    const Retention = { Mode: 'GOVERNANCE', RetainUntilDate: new Date(Date.now() + 86_400_000) } as const;
+    for (const version of [old, deed]) await source.putObjectRetention({ ...version, Retention });
+    await arrived();
+    await source.putObjectLegalHold({ ...old, LegalHold: { Status: 'ON' } });
+    await arrived();
+    await source.putObjectRetention({ ...old, Retention: {}, BypassGovernanceRetention: true });
+    await source.deleteObject({ ...deed, BypassGovernanceRetention: true });
+    const { VersionId } = await source.deleteObject({ Bucket, Key: 'note' });
+    await arrived();
+    await source.deleteObject({ Bucket, Key: 'note', VersionId });
+    await expect.poll(async () => (await source.listObjectVersions({ Bucket })).DeleteMarkers, WAIT).toBeUndefined();
+    await arrived();
+    expect(await (await target.getObject({ Bucket, Key: 'note' })).Body?.transformToString()).toBe('new');
 
-  // After a rollback MinIO reads the replicas, and knows that they are replicas.
-  await mts.end();
-  await using successor = await ServerProcess.start(mts.drives, mts.env, { certificates, program: MINIO });
-  const wanted = await contents(source);
-  await expect.poll(() => contents(clientOf(successor)), WAIT).toEqual(wanted);
-  expect(await statuses(clientOf(successor))).toEqual(['REPLICA']);
-});
+    if (sender !== 'MinIO') return;
+    // After a rollback MinIO reads the replicas, and knows that they are replicas.
+    await to.end();
+    await using successor = await ServerProcess.start(to.drives, to.env, { certificates, program: MINIO });
+    const wanted = await contents(source);
+    await expect.poll(() => contents(clientOf(successor)), WAIT).toEqual(wanted);
+    expect(await statuses(clientOf(successor))).toEqual(['REPLICA']);
+  },
+);

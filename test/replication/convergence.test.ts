@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
+import { startServer } from '../../src/server/index.js';
+import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
 import { Link, Site, WAIT } from './site.js';
 
 const bucket = 'papers';
@@ -38,6 +39,7 @@ it(
 
     /** By version ID: the last tag that was set, on whichever side. */
     const alive = new Map<string, string | undefined>();
+    const deleted = new Set<string>();
     const seed = fc.readConfigureGlobal().seed ?? 1;
     for (const [index, { side, action, key, choice }] of fc.sample(step, { seed, numRuns: STEPS }).entries()) {
       const site = sites[side];
@@ -49,13 +51,11 @@ it(
       else if (action === 'mark') {
         // A key that is already hidden gets no new marker.
         const id = await site.mark(bucket, key);
-        if (id !== '' && !entries.some(({ versionId }) => versionId === id)) {
-          const listed = (await site.s3.listVersions(bucket, { prefix: key })).entries;
-          if (listed.some(({ versionId }) => versionId === id)) alive.set(id, undefined);
-        }
+        if (id !== '' && !deleted.has(id)) alive.set(id, undefined);
       } else if (action === 'delete' && chosen !== undefined) {
         await site.s3.delete(bucket, key, { versionId: chosen.versionId });
         alive.delete(chosen.versionId);
+        deleted.add(chosen.versionId);
       } else if (action === 'tag' && chosen?.isDeleteMarker === false) {
         const tagging = site.tag(bucket, key, chosen.versionId, { step: `${index}` });
         if (alive.has(chosen.versionId)) await tagging.then(() => alive.set(chosen.versionId, `${index}`));
@@ -96,3 +96,34 @@ it(
     expect([...new Set(toSecond.writes), ...toFirst.writes]).toEqual([`PUT /${bucket}/last?versionId=${versionId}`]);
   },
 );
+
+it('another node sends the backlog when the sending node is lost', { tags: ['long'], timeout: 240_000 }, async () => {
+  using folder = temporaryFolder('lost-sender');
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const drives = ports.flatMap((port) =>
+    ['a', 'b'].map((name) => `http://127.0.0.1:${port}${join(folder.toString(), `${port}${name}`)}`),
+  );
+  const nodes = await Promise.all(ports.map((port) => ServerProcess.start(drives, {}, { port })));
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.end('SIGKILL')))));
+  await using remote = await startServer();
+  const [sender, other] = nodes.map(({ url }) => new Site({ url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY })) as [
+    Site,
+    Site,
+  ];
+  const target = new Site(remote);
+  onTestFinished(() => [sender, other, target].forEach((site) => site.close()));
+  await using link = await Link.to(target.address);
+  for (const site of [sender, target]) await site.makeBucket(bucket);
+  await sender.replicate(bucket, link.address);
+
+  const sent = await other.put(bucket, 'removed');
+  await expect.poll(() => target.keys(bucket), WAIT).toEqual(['removed']);
+  link.isDown = true;
+  await other.s3.delete(bucket, 'removed', { versionId: sent });
+  for (const [index, site] of [sender, other].entries()) await site.put(bucket, `from-${index}`);
+  await expect.poll(() => other.targets(bucket), WAIT).toMatchObject([{ online: false, backlog: { count: 3 } }]);
+  const [{ node: sending = '' } = {}] = await other.targets(bucket);
+  await nodes.find(({ url }) => url === `http://${sending}`)!.end('SIGKILL');
+  link.isDown = false;
+  await expect.poll(() => target.keys(bucket), WAIT).toEqual(['from-0', 'from-1']);
+});

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { legalHoldDocument } from '../../src/bucket/index.js';
+import { loadAdmin } from '../../src/client/index.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { MTS } from '../e2e/server-process.js';
 import { Link, Site, WAIT, type Fate } from './site.js';
@@ -47,6 +48,11 @@ async function converged(): Promise<void> {
 }
 
 const status = async () => (await a.targets(bucket))[0];
+
+async function metrics(): Promise<string> {
+  const admin = new (await loadAdmin()).Admin(a.s3);
+  return admin.metrics('bucket');
+}
 
 function mts(...words: string[]): Promise<{ code: number; lines: Record<string, unknown>[] }> {
   const urlOf = ({ address }: Site): string =>
@@ -161,6 +167,7 @@ describe('the backlog', () => {
       await a.call({ method: 'GET', bucket, query: { 'replication-metrics': '2' } }),
       ...logged,
     ];
+    expect(await metrics()).toMatch(new RegExp(`^mts_replication_backlog_count\\{bucket="${bucket}".*\\} 3$`, 'm'));
     expect(shown.join()).not.toContain(TARGET_SECRET);
     link.isDown = false;
     await converged();

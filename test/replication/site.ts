@@ -63,7 +63,7 @@ export class Site {
       type: 'replication',
       ...more,
     };
-    const body = await sealPayload(this.address.secretKey, Buffer.from(JSON.stringify(target)));
+    const body = await sealPayload(this.address.secretKey, Buffer.from(JSON.stringify(target)), { kind: 'pbkdf2-aes' });
     return JSON.parse(await this.admin('PUT', 'set-remote-target', { bucket, ...query }, body)) as string;
   }
 

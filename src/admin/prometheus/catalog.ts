@@ -3,6 +3,7 @@ import type { MetricGroup } from './group.js';
 import { CLUSTER_METRICS } from './groups/cluster.js';
 import { DRIVE_METRICS } from './groups/drives.js';
 import { PROCESS_METRICS } from './groups/process.js';
+import { REPLICATION_METRICS } from './groups/replication.js';
 import { REQUEST_METRICS } from './groups/requests.js';
 import { RESOURCE_METRICS } from './groups/resources.js';
 import { SCANNER_METRICS } from './groups/scanner.js';
@@ -13,6 +14,7 @@ export const METRIC_GROUPS: readonly MetricGroup[] = [
   ...CLUSTER_METRICS,
   ...DRIVE_METRICS,
   ...PROCESS_METRICS,
+  ...REPLICATION_METRICS,
   ...REQUEST_METRICS,
   ...RESOURCE_METRICS,
   ...SCANNER_METRICS,

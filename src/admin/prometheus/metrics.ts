@@ -6,7 +6,7 @@ import { renderMetrics } from './exposition.js';
 import { V2_ENDPOINTS, type ApiVersion, type Descriptor, type MetricGroup, type Scrape } from './group.js';
 
 /** Existing scrape jobs for these paths succeed even if mts has no metrics there. */
-const OTHER_V3_PATHS = ['/debug/go', '/replication', '/bucket/replication'];
+const OTHER_V3_PATHS = ['/debug/go'];
 
 /** @param name `cluster`, `node`, `bucket` or `resource`. Returns undefined for any other. */
 export function metricsV2(context: AdminContext, name: string): Promise<AdminResponse> | undefined {

@@ -1,7 +1,7 @@
 /** Finds a target's backlog on the drives: after a start, a change of rules, the loss of a node, or an overflow. */
 import { pause } from '../../base/index.js';
 import type { Store } from '../../store/index.js';
-import { keyPages, owedVersions, sizeOf } from '../owed.js';
+import { keyPages, owedVersions, totalOf } from '../owed.js';
 import { Tally, type Backlog, type Owed } from './backlog.js';
 
 const ROOM_POLL_MS = 50;
@@ -60,9 +60,7 @@ async function* owedKeys(
   for await (const page of keyPages(store, bucket, { after, signal })) {
     const settings = await store.bucketSettings(bucket);
     for (const listed of page) {
-      const owed = new Tally();
-      for (const { version, sinceMs } of owedVersions(settings, listed, arn))
-        owed.add({ count: 1, bytes: sizeOf(version), sinceMs });
+      const owed = totalOf(owedVersions(settings, listed, arn));
       if (owed.count > 0) yield { key: listed.key, previous, owed };
       previous = listed.key;
     }

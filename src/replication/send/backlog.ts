@@ -11,6 +11,8 @@ const WAITING_MAX = 10_000;
 const LISTED_MAX = 2000;
 /** Keys that wait for a retry. */
 const FAILED_MAX = 1000;
+/** In one call. */
+const RECOUNTED_MAX = 200;
 const LARGE_BYTES = 32 * 1024 * 1024;
 /** Large objects never take all transfers. */
 const LARGE_ACTIVE_MAX = 8;
@@ -40,6 +42,8 @@ export class Tally implements Owed {
 export class Entry extends Tally {
   failures = 0;
   retryMs = 0;
+  /** The last attempt left work without failing: the key changed while it was sent. */
+  isRepeated = false;
   /** An earlier attempt may have reached the target. */
   mayBeSent = false;
   /** Versions before this time are compared with the target, whatever their status says. */
@@ -76,6 +80,8 @@ export class Backlog {
   readonly #failed: Queue = new Map();
   /** A key is never sent twice at a time, which keeps its changes in order. It may also be waiting again. */
   readonly #active: Queue = new Map();
+  /** Keys whose amounts were added up from several reports, which may overlap or leave something out. */
+  readonly #estimated = new Set<string>();
   readonly #queues = [this.#urgent, this.#large, this.#small];
 
   get activeCount(): number {
@@ -109,7 +115,10 @@ export class Backlog {
 
   /** Queues a key that a listing found, unless it is known. Returns false if there is no place. */
   offer(key: string, owed: Owed): boolean {
-    if (this.has(key)) return true;
+    if (this.has(key)) {
+      this.#estimated.add(key);
+      return true;
+    }
     if (!this.hasRoomForListed) return false;
     this.force(key, owed).mayBeSent = true;
     return true;
@@ -117,6 +126,7 @@ export class Backlog {
 
   /** Queues a key regardless of the bound, for a caller that waits for it. */
   force(key: string, owed: Owed = NOTHING, isUrgent = false): Entry {
+    if (owed !== NOTHING && this.has(key)) this.#estimated.add(key);
     const waiting = this.#waiting(key);
     const entry = (waiting ?? this.#failed.get(key) ?? new Entry(key)).add(owed);
     if (waiting !== undefined && !isUrgent) return entry;
@@ -141,16 +151,18 @@ export class Backlog {
 
   finish(entry: Entry, { remaining, failure }: KeyResult, nowMs: number): void {
     this.#active.delete(entry.key);
+    const waiting = this.#waiting(entry.key);
+    if (waiting === undefined) this.#estimated.delete(entry.key);
     if (remaining?.count === 0 && failure === undefined) return;
     const owed = remaining ?? entry;
-    const waiting = this.#waiting(entry.key);
     const next = waiting ?? new Entry(entry.key);
     next.add(owed);
     next.mayBeSent = true;
     next.failures = entry.failures + (failure === undefined ? 0 : 1);
     next.retryMs = nowMs + Math.min(RETRY_FIRST_MS * 2 ** entry.failures, RETRY_MAX_MS);
     if (waiting !== undefined) return;
-    if (failure !== undefined && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);
+    next.isRepeated = failure === undefined;
+    if ((failure !== undefined || entry.isRepeated) && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);
     else if (failure?.isRejection === true) this.parked.add(owed);
     else this.#queueOf(next).set(next.key, next);
   }
@@ -164,6 +176,16 @@ export class Backlog {
   releaseOne(): void {
     const entry = [...this.#failed.values()].find(({ bytes }) => bytes < LARGE_BYTES);
     if (entry !== undefined) this.force(entry.key);
+  }
+
+  /** Replaces the amounts of some estimated keys with what the drives say. */
+  async recount(read: (key: string) => Promise<Owed>): Promise<void> {
+    for (const key of [...this.#estimated].filter((one) => !this.#active.has(one)).slice(0, RECOUNTED_MAX)) {
+      this.#estimated.delete(key);
+      const { count, bytes, sinceMs } = await read(key);
+      const entry = this.#active.has(key) ? undefined : (this.#waiting(key) ?? this.#failed.get(key));
+      if (entry !== undefined) Object.assign(entry, { count, bytes, sinceMs });
+    }
   }
 
   /** Ends the wait of all callers: the target is offline. */

@@ -2,7 +2,7 @@
  * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
  * while anything is sent; a version that changed meanwhile stays pending.
  */
-import { isStorageError, type Clock } from '../../base/index.js';
+import { isStorageError, StorageError, type Clock } from '../../base/index.js';
 import {
   afterDeletion,
   awaitsDeletion,
@@ -177,6 +177,7 @@ export class KeySync {
       key,
       version,
       object,
+      confirm: () => this.#confirm(version),
       isFirstAttempt: !mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs,
     };
     if (!this.#isPlain) return syncReplica(task);
@@ -184,6 +185,12 @@ export class KeySync {
     this.#hasAppended ||= outcome.wasSent;
     this.#claimed.add(outcome.versionId ?? '');
     return outcome;
+  }
+
+  async #confirm({ versionId, modTimeNs }: Version): Promise<void> {
+    const versions = await this.options.store.records.ofKey(this.options.bucket, this.request.key);
+    if (!versions.some(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs))
+      throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
   }
 
   /** Returns false where the target still lacks something of the version. */

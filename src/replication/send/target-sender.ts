@@ -4,6 +4,7 @@ import type { Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
 import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { reasonOf } from '../errors.js';
+import { owedVersions, totalOf } from '../owed.js';
 import type { Amount, TargetStatus } from '../status.js';
 import { checkVersioning } from '../target-checks.js';
 import { targetName, targetUrl, type RemoteTarget } from '../targets.js';
@@ -278,6 +279,14 @@ export class TargetSender {
     const idleMs = (this.target.healthCheckDuration ?? 0) / 1e6 || CHECK_IDLE_MS;
     const intervalMs = this.#isSuspect || isStalled || !this.#health.isOnline ? 0 : idleMs;
     if (nowMs - this.#health.checkedMs >= Math.max(intervalMs, CHECK_SOON_MS)) await this.#check(signal);
+    // While the target is online, each attempt corrects the amounts. A key that cannot be read keeps its estimate.
+    if (!this.#health.isOnline) await this.#backlog.recount((key) => this.#owedOf(key)).catch(() => undefined);
+  }
+
+  async #owedOf(key: string): Promise<Owed> {
+    const { store, bucket } = this.options;
+    const versions = await store.records.ofKey(bucket, key);
+    return totalOf(owedVersions(await store.bucketSettings(bucket), { key, versions }, this.target.arn));
   }
 
   async #check(stopped: AbortSignal): Promise<void> {

@@ -6,7 +6,7 @@ import type { Destination, Outcome } from '../transfer/destination.js';
 import { inspectVersion, type Found } from '../transfer/inspect.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
-import { differences, updatePlainCopy, updateReplica } from '../transfer/send-metadata.js';
+import { differences, updateByS3Requests, updateReplica } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
 export interface VersionTask {
@@ -18,6 +18,11 @@ export interface VersionTask {
   readonly object: OutgoingObject | undefined;
   /** No earlier attempt can have reached the target. */
   readonly isFirstAttempt: boolean;
+  /**
+   * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
+   * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
+   */
+  readonly confirm: () => Promise<void>;
 }
 
 const KEPT: Outcome = { wasSent: false, versionId: undefined };
@@ -29,12 +34,14 @@ export async function syncReplica({
   version,
   object,
   isFirstAttempt,
+  confirm,
 }: VersionTask): Promise<Outcome> {
   if (isPurged(version.metaSys)) {
     await deleteVersion(destination, key, version.versionId);
     return KEPT;
   }
-  if (object === undefined) return version.kind === 'object' ? KEPT : sendDeleteMarker(destination, key, version);
+  if (object === undefined)
+    return version.kind === 'object' ? KEPT : sendDeleteMarker(destination, key, version, confirm);
   const hasChanges = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
   const isNull = version.versionId === NULL_VERSION_ID;
   const found = isFirstAttempt && !hasChanges && !isNull ? 'absent' : await inspectIfAllowed(destination, object);
@@ -45,6 +52,7 @@ export async function syncReplica({
   const isThere =
     head === undefined ? found === 'sealed' && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
   if (!isThere) {
+    if (object.length === 0) await confirm();
     const outcome = await sendObject(destination, object);
     if (outcome.wasSent) return outcome;
   }
@@ -93,7 +101,7 @@ export async function syncPlainCopy(task: VersionTask, { claimed, isSuperseded }
   }
   const versionId = isSuperseded ? undefined : await existingCopy(task, known, claimed);
   if (versionId !== undefined) {
-    if (object !== undefined) await updatePlainCopy(destination, object, versionId);
+    if (object !== undefined) await updateByS3Requests(destination, object, versionId);
     return { wasSent: false, versionId };
   }
   let outcome = KEPT;

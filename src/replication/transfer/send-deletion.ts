@@ -4,8 +4,13 @@ import { nsToRfc3339, type DeleteMarker } from '../../format/index.js';
 import { exchange, protocolHeaders, type Destination, type Outcome } from './destination.js';
 import { inspectVersion } from './inspect.js';
 
-/** Throws S3Error, ConnectionError. */
-export async function sendDeleteMarker(destination: Destination, key: string, marker: DeleteMarker): Promise<Outcome> {
+/** Throws S3Error, ConnectionError. @param confirm called after the destination was found to lack it; throws to stop */
+export async function sendDeleteMarker(
+  destination: Destination,
+  key: string,
+  marker: DeleteMarker,
+  confirm?: () => Promise<void>,
+): Promise<Outcome> {
   if (destination.protocol === 'plain') {
     const headers = await exchange(destination, key, { method: 'DELETE', attempts: 1 });
     return { wasSent: true, versionId: headers['x-amz-version-id']?.toString() };
@@ -13,6 +18,7 @@ export async function sendDeleteMarker(destination: Destination, key: string, ma
   // On MinIO the same request removes a marker that exists, so it is never sent without looking first.
   const { versionId } = marker;
   if ((await inspectVersion(destination, key, versionId)) === 'marker') return { wasSent: false, versionId };
+  await confirm?.();
   const headers = {
     ...protocolHeaders(destination),
     'x-minio-source-deletemarker': 'true',

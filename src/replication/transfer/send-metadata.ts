@@ -2,6 +2,7 @@
 import {
   legalHoldDocument,
   lockOf,
+  REPLICATED_PROPERTIES,
   retentionDocument,
   retentionTime,
   taggingDocument,
@@ -48,9 +49,13 @@ export async function updateReplica(
   head: ObjectHead | undefined,
 ): Promise<void> {
   const { version } = object;
+  const isMts = head?.headers['server']?.toString().startsWith('mts') === true;
+  // MinIO rewrites such a replica for a copy onto itself: unencrypted, or with SSE-KMS but without tags and lock.
+  if (!isMts && (object.encryption === 'SSE-S3' || object.encryption === 'SSE-KMS'))
+    return updateByS3Requests(destination, object, version.versionId, head);
   const lock = lockOf(version.metaUser);
   const held = (['retention', 'legalHold'] as const).filter((property) => lock[property] !== undefined);
-  const mayLoseLock = held.length > 0 && head?.headers['server']?.toString().startsWith('mts') !== true;
+  const mayLoseLock = held.length > 0 && !isMts;
   const different = head === undefined ? [] : differences(version, head);
   await copyOntoItself(destination, object, mayLoseLock ? held.filter((one) => !different.includes(one)) : []);
   if (!mayLoseLock || head === undefined) return;
@@ -87,20 +92,28 @@ async function copyOntoItself(
   await exchange(destination, object.key, { method: 'PUT', query: { versionId }, headers });
 }
 
-/** The same with ordinary S3 requests, for the properties that were changed after the version was written. */
-export async function updatePlainCopy(
+/** The same with ordinary S3 requests. Without `head`, for the properties that changed after the version was written. */
+export async function updateByS3Requests(
   destination: Destination,
-  { key, version }: Pick<OutgoingObject, 'key' | 'version'>,
+  { key, version }: OutgoingObject,
   versionId: string,
+  head?: ObjectHead,
 ): Promise<void> {
-  const put = async (resource: string, document: string): Promise<void> => {
+  const put = async (resource: string, document: string, more?: Headers): Promise<void> => {
     const body = Buffer.from(document);
-    const request = { query: { [resource]: '', versionId }, body, headers: md5Header(body) };
+    const origin = { ...protocolHeaders(destination), 'x-amz-replication-status': undefined };
+    const request = { query: { [resource]: '', versionId }, body, headers: { ...origin, ...more, ...md5Header(body) } };
     await exchange(destination, key, { method: 'PUT', ...request });
   };
-  const { retention, legalHold } = lockOf(version.metaUser);
-  if (wasChanged(version, 'tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
-  if (wasChanged(version, 'legalHold') && legalHold) await put('legal-hold', legalHoldDocument(legalHold));
-  if (wasChanged(version, 'retention') && (retention === undefined || retention.untilMs > Date.now()))
-    await put('retention', retention === undefined ? '<Retention></Retention>' : retentionDocument(retention));
+  const changed =
+    head === undefined ? REPLICATED_PROPERTIES.filter((one) => wasChanged(version, one)) : differences(version, head);
+  const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
+  if (changed.includes('tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
+  if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));
+  if (!changed.includes('retention') || (retention !== undefined && retention.untilMs <= Date.now())) return;
+  // Only a client that bypassed governance can have shortened it here.
+  const untilMs = retentionTime(head?.headers['x-amz-object-lock-retain-until-date']?.toString() ?? '') ?? 0;
+  const isShortened = retention === undefined || retention.untilMs < untilMs;
+  const document = retention === undefined ? '<Retention></Retention>' : retentionDocument(retention);
+  await put('retention', document, isShortened ? { 'x-amz-bypass-governance-retention': 'true' } : {});
 }
