@@ -10,16 +10,17 @@ function statusOf(scrape: Scrape): Promise<ReplicationStatus> {
   return status;
 }
 
-async function ofBuckets<T extends { readonly bucket: string }>(scrape: Scrape, all: readonly T[]): Promise<T[]> {
-  const names = new Set(all.length === 0 ? [] : await scrape.buckets());
-  return all.filter(({ bucket }) => names.has(bucket));
+async function targetsOf(scrape: Scrape): Promise<TargetStatus[]> {
+  const { targets } = await statusOf(scrape);
+  const names = new Set(targets.length === 0 ? [] : await scrape.buckets());
+  return targets.filter(({ bucket }) => names.has(bucket));
 }
 
 const BUCKET_LABELS: Labels<{ readonly bucket: string }> = { ...CLUSTER_LABEL, bucket: ({ bucket }) => bucket };
 const TARGET_LABELS: Labels<TargetStatus> = { ...BUCKET_LABELS, targetArn: ({ arn }) => arn };
 const PATH = '/bucket/replication';
 
-const eachTarget = metricGroup(async (scrape) => ofBuckets(scrape, (await statusOf(scrape)).targets));
+const eachTarget = metricGroup(targetsOf);
 
 const transfers = eachTarget({
   v2: { endpoints: ['bucket'], prefix: 'minio_bucket_replication_', labels: TARGET_LABELS },
@@ -56,7 +57,12 @@ const backlog = eachTarget({
   ],
 });
 
-const requests = metricGroup(async (scrape) => ofBuckets(scrape, (await statusOf(scrape)).buckets))({
+/** Of every bucket, as in MinIO: any of them can be a target. */
+const requests = metricGroup(async (scrape): Promise<BucketCounts[]> => {
+  const counted = new Map((await statusOf(scrape)).buckets.map((counts) => [counts.bucket, counts]));
+  const nothing = { received: { count: 0, bytes: 0 }, proxied: {} };
+  return ((await scrape.buckets()) ?? []).map((bucket) => counted.get(bucket) ?? { bucket, ...nothing });
+})({
   v2: { endpoints: ['bucket'], prefix: 'minio_bucket_replication_', labels: BUCKET_LABELS },
   v3: { path: PATH, labels: BUCKET_LABELS },
   metrics: [
