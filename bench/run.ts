@@ -2,6 +2,7 @@
  * `npm run bench [SECTION ...]`: the kernels, the throughput table, healing and the command line, each beside what bounds it, in one run.
  * Figures swing with the machine: read the ratios. MTS_BENCH_SECONDS sets how long each load runs (5).
  */
+import { run as benchDecommission } from './decommission.js';
 import { run as benchEncrypted } from './encrypted.js';
 import { run as benchEvents } from './events.js';
 import { run as benchHeal, type HealRate } from './heal.js';
@@ -59,6 +60,7 @@ if (sections.includes('server')) {
   console.log(`peak memory of the server: ${peakMb} MB`);
 }
 if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
+if (wants('decommission')) await benchDecommission();
 if (wants('select')) await benchSelect();
 if (wants('replication')) await benchReplication(durationMs);
 if (wants('reactions')) {

@@ -11,7 +11,7 @@ import type { Jobs } from '../jobs/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Query, RequestDetails } from '../s3/index.js';
 import type { Sites } from '../sites/index.js';
-import type { Healing, ObjectStore } from '../store/index.js';
+import type { Healing, ObjectStore, Pools } from '../store/index.js';
 import type { ClusterTiers } from '../tiers/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { Diagnostics } from './diagnostics/diagnostics.js';
@@ -58,6 +58,7 @@ export interface AdminContext {
   readonly tiers: ClusterTiers;
   readonly batch: BatchTools;
   readonly jobs: Jobs;
+  readonly pools: Pools;
   readonly authority: Authority;
   /** What is known of users, groups, policies and access keys, and how it changes. */
   readonly changes: Changes;

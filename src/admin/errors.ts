@@ -3,6 +3,7 @@ import { isStorageError } from '../base/index.js';
 import { JobError } from '../jobs/index.js';
 import { toS3Error } from '../s3/index.js';
 import { SiteError } from '../sites/index.js';
+import { PoolError } from '../store/index.js';
 
 export const ADMIN_ERRORS = {
   XMinioAdminVersionMismatch: { status: 426, message: 'This admin call is not supported by the server.' },
@@ -41,6 +42,9 @@ export const ADMIN_ERRORS = {
   XMinioNoSuchMetrics: { status: 404, message: 'No metrics exist at this path; /minio/metrics/v3?list lists them.' },
   XMinioAdminNoSuchAccessKey: { status: 404, message: 'The specified access key does not exist.' },
   XMinioAdminNoSuchQuarantineItem: { status: 404, message: 'No quarantine entry with this ID exists.' },
+  XMinioDecommissionNotAllowed: { status: 400, message: 'The state of the pools prevents the operation.' },
+  XMinioAdminRebalanceAlreadyStarted: { status: 409, message: 'A rebalance is already running.' },
+  XMinioAdminRebalanceNotStarted: { status: 404, message: 'No rebalance has been started.' },
   XMinioAdminNoSuchJob: { status: 404, message: 'No job with this ID exists.' },
   XMinioAdminJobConflict: { status: 409, message: 'The state of this job, or another job, prevents the operation.' },
 } as const;
@@ -67,6 +71,12 @@ const JOB_ERRORS = {
   'job-invalid': 'XMinioAdminInvalidArgument',
 } as const satisfies Record<JobError['code'], AdminErrorCode>;
 
+const POOL_ERRORS = {
+  'not-allowed': 'XMinioDecommissionNotAllowed',
+  'rebalance-running': 'XMinioAdminRebalanceAlreadyStarted',
+  'rebalance-not-started': 'XMinioAdminRebalanceNotStarted',
+} as const satisfies Partial<Record<PoolError['code'], AdminErrorCode>>;
+
 /** The error response for any failure. */
 export function describeError(error: unknown): {
   readonly code: string;
@@ -76,6 +86,10 @@ export function describeError(error: unknown): {
   if (error instanceof AdminError || error instanceof SiteError)
     return { code: error.code, status: error.status, text: error.message };
   if (error instanceof JobError) return describeError(new AdminError(JOB_ERRORS[error.code], error.message));
+  if (error instanceof PoolError) {
+    if (error.code === 'single-pool') return { code: 'NotImplemented', status: 501, text: error.message };
+    return describeError(new AdminError(POOL_ERRORS[error.code], error.message));
+  }
   const s3 = toS3Error(error);
   // A storage error's own sentence says more to an operator than S3's.
   return { code: s3.code, status: s3.status, text: isStorageError(error) ? error.message : s3.message };

@@ -61,6 +61,7 @@ import {
   listBatchJobs,
   startBatchJob,
 } from './calls/batch.js';
+import { POOL_CALLS } from './calls/pools.js';
 import { getBucketQuota, setBucketQuota } from './calls/quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
@@ -353,6 +354,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['ReplicationDiff'],
     call: verifyReplication,
   },
+  ...POOL_CALLS,
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },

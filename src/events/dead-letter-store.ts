@@ -4,6 +4,7 @@ import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { Log } from '../base/index.js';
+import { QueueHome } from './queue-home.js';
 import { reasonOf } from './receiver.js';
 
 const FILE_NAME = /^(\d{15}-[0-9a-f]{8})\.json$/;
@@ -31,18 +32,27 @@ export class DeadLetterStore {
   private constructor(
     private readonly folder: string | undefined,
     private readonly limit: number,
+    private readonly home: QueueHome,
   ) {}
 
   /**
    * @param parent where the store's directory is created with the first event; undefined keeps events in memory
    * @param target `primary:webhook`
    */
-  static async open(parent: string | undefined, target: string, limit: number, log: Log): Promise<DeadLetterStore> {
-    if (parent === undefined) return new DeadLetterStore(undefined, Math.min(limit, IN_MEMORY_MAX));
+  static async open(
+    parent: string | undefined,
+    target: string,
+    limit: number,
+    log: Log,
+    home = new QueueHome(),
+  ): Promise<DeadLetterStore> {
+    if (parent === undefined) return new DeadLetterStore(undefined, Math.min(limit, IN_MEMORY_MAX), home);
     const folder = join(parent, `mts-dead-letters-${target.replace(':', '-')}`);
-    const store = new DeadLetterStore(folder, limit);
+    const store = new DeadLetterStore(folder, limit, home);
     try {
-      store.#ids = (await readdir(folder)).flatMap((name) => FILE_NAME.exec(name)?.[1] ?? []).sort();
+      store.#ids = (await home.read(folder, (place) => readdir(place)))
+        .flatMap((name) => FILE_NAME.exec(name)?.[1] ?? [])
+        .sort();
       store.#lastMs = Number.parseInt(store.#ids.at(-1) ?? '0', 10);
     } catch (error) {
       if (!isMissing(error))
@@ -65,7 +75,7 @@ export class DeadLetterStore {
     this.#lastMs = Math.max(this.#lastMs + 1, Math.floor(letter.rejectedMs));
     const id = `${String(this.#lastMs).padStart(15, '0')}-${randomBytes(4).toString('hex')}`;
     if (this.folder === undefined) this.#inMemory.set(id, letter);
-    else await this.#write(this.folder, id, letter);
+    else await this.home.write(this.folder, (place) => this.#write(place, id, letter));
     this.#ids.splice(this.#ids.findLastIndex((other) => other < id) + 1, 0, id);
     const evicted = this.#ids.splice(0, Math.max(0, this.#ids.length - this.limit));
     // A file that cannot be deleted is evicted again after the next start.
@@ -83,7 +93,8 @@ export class DeadLetterStore {
     };
     if (this.folder === undefined) return this.#inMemory.get(id) ?? damaged;
     try {
-      const stored = Object(JSON.parse(await readFile(fileOf(this.folder, id), 'utf8'))) as Record<string, unknown>;
+      const text = await this.home.read(fileOf(this.folder, id), (place) => readFile(place, 'utf8'));
+      const stored = Object(JSON.parse(text)) as Record<string, unknown>;
       const { path, record, reason, rejectedMs } = stored;
       const isValid = typeof path === 'string' && typeof record === 'string' && typeof reason === 'string';
       return isValid && typeof rejectedMs === 'number' ? { path, record, reason, rejectedMs } : damaged;
@@ -132,7 +143,7 @@ export class DeadLetterStore {
 
   async #delete(id: string): Promise<void> {
     if (this.folder === undefined) this.#inMemory.delete(id);
-    else await rm(fileOf(this.folder, id), { force: true });
+    else await this.home.remove(fileOf(this.folder, id), (place) => rm(place, { force: true }));
   }
 }
 

@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
+import { QueueHome } from './queue-home.js';
+
 /** These use a third less CPU time than those of fs/promises. */
 const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
 
@@ -53,6 +55,7 @@ export class EventQueue<E extends QueueRecord> {
     /** Throws for what is no record. */
     private readonly readRecord: (text: string) => E,
     private readonly onUnkept: (error: unknown) => void,
+    private readonly home: QueueHome,
   ) {}
 
   /** With what an earlier process left. @param onUnkept hears why an event is in memory only */
@@ -61,12 +64,13 @@ export class EventQueue<E extends QueueRecord> {
     limit: number,
     readRecord: (text: string) => E,
     onUnkept: (error: unknown) => void,
+    home = new QueueHome(),
   ): Promise<EventQueue<E>> {
-    const queue = new EventQueue(folder, limit, readRecord, onUnkept);
+    const queue = new EventQueue(folder, limit, readRecord, onUnkept, home);
     if (folder !== undefined) {
       try {
-        await mkdir(folder, { recursive: true });
-        const left = await eventsIn(folder);
+        await home.write(folder, (place) => mkdir(place, { recursive: true }));
+        const left = await home.read(folder, eventsIn);
         queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve(true) }));
         queue.#kept = left.length;
         queue.#lastMs = (left.at(-1)?.ms ?? 0) + 1;
@@ -99,7 +103,7 @@ export class EventQueue<E extends QueueRecord> {
 
   async #write(path: string, text: string): Promise<boolean> {
     try {
-      await writeFile(path, text);
+      await this.home.write(path, (place) => writeFile(place, text));
       this.#isFailing = false;
       return true;
     } catch (error) {
@@ -138,7 +142,7 @@ export class EventQueue<E extends QueueRecord> {
     if (event !== undefined || this.folder === undefined) return event;
     for (;;) {
       try {
-        return this.parse(await readFile(join(this.folder, name), 'utf8'));
+        return this.parse(await this.home.read(join(this.folder, name), (place) => readFile(place, 'utf8')));
       } catch (error) {
         if (!TRANSIENT.includes((error as NodeJS.ErrnoException).code)) return undefined;
       }
@@ -158,7 +162,8 @@ export class EventQueue<E extends QueueRecord> {
   /** Call when the event was delivered or dead-lettered. */
   async remove({ name, written }: QueuedEvent<E>): Promise<void> {
     await written;
-    if (this.folder !== undefined) await unlink(join(this.folder, name)).catch(() => undefined);
+    if (this.folder !== undefined)
+      await this.home.remove(join(this.folder, name), (place) => unlink(place).catch(() => undefined));
     this.#kept--;
   }
 }

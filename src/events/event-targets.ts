@@ -7,6 +7,7 @@ import { DeadLetterStore } from './dead-letter-store.js';
 import type { DeadLetterSource } from './dead-letters.js';
 import { Delivery, type DeliveryState } from './delivery.js';
 import { EventQueue } from './event-queue.js';
+import type { QueueHome } from './queue-home.js';
 import { limited, reasonOf } from './receiver.js';
 import { readSentEvent, sentEvent, type EventRecord, type SentEvent } from './record.js';
 import type { TargetKind } from './target.js';
@@ -18,6 +19,8 @@ const WAITING_MAX = 100_000;
 interface Options {
   /** Where queues go whose targets name no folder; undefined: nowhere. */
   readonly folder: string | undefined;
+  /** Lets `folder` move to another drive. */
+  readonly home?: QueueHome;
   readonly authorities: readonly string[];
   readonly clock: Clock;
   readonly log: Log;
@@ -78,7 +81,7 @@ async function openDelivery(
   kind: TargetKind,
   target: string,
   settings: Settings,
-  { folder, authorities, clock, log }: Options,
+  { folder, home, authorities, clock, log }: Options,
 ): Promise<Delivery<SentEvent>> {
   const name = nameOf(kind, target);
   const parent = settings.text(`${kind.subsystem}.queue_dir`, target) || folder;
@@ -92,8 +95,9 @@ async function openDelivery(
       log.error(`cannot write to the queue of target ${name}; its events do not survive a restart`, {
         reason: reasonOf(error),
       }),
+    home,
   );
-  const deadLetters = await DeadLetterStore.open(parent, name, limit, log);
+  const deadLetters = await DeadLetterStore.open(parent, name, limit, log, home);
   return new Delivery(name, queue, deadLetters, () => kind.open(settings, target, authorities), { clock, log });
 }
 

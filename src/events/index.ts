@@ -4,6 +4,7 @@
  */
 export { EventDispatcher } from './event-dispatcher.js';
 export { auditRecord } from './request-record.js';
+export { QueueHome, moveQueueFiles } from './queue-home.js';
 export { LogTargets } from './record-targets.js';
 export { EventTargets, targetNames, tryTarget } from './event-targets.js';
 export {

@@ -6,6 +6,7 @@ import { settingNamed, subsystemNamed, type SettingName, type Settings } from '.
 import { DeadLetterStore } from './dead-letter-store.js';
 import type { DeadLetterSource } from './dead-letters.js';
 import { Delivery, type DeliveryState } from './delivery.js';
+import type { QueueHome } from './queue-home.js';
 import { EventQueue, type QueueRecord } from './event-queue.js';
 import { reasonOf, type Receiver } from './receiver.js';
 import { openTopic } from './targets/kafka.js';
@@ -36,6 +37,8 @@ const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; 
 interface Options {
   /** For the dead letters of targets without `queue_dir`; undefined keeps them in memory. */
   readonly folder: string | undefined;
+  /** Lets `folder` move to another drive. */
+  readonly home?: QueueHome;
   readonly deploymentId: string;
   readonly authorities: readonly string[];
   readonly clock: Clock;
@@ -136,7 +139,7 @@ export class LogTargets {
           reason: reasonOf(error),
         }),
     );
-    const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log);
+    const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log, this.options.home);
     return new Delivery(name, queue, deadLetters, () => open(own, this.options), this.options);
   }
 }

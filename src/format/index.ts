@@ -51,7 +51,24 @@ export {
   uploadStartNs,
 } from './object-path.js';
 export { decodePartMeta, encodePartMeta, type PartMeta } from './part-meta.js';
-export { decodePoolBin, encodePoolBin, isDecommissioning, type PoolState } from './pool-bin.js';
+export {
+  decodePoolBin,
+  decommissionRecord,
+  encodeDecommission,
+  encodePoolBin,
+  isDecommissioning,
+  NO_DECOMMISSION,
+  type DecommissionRecord,
+  type PoolState,
+} from './pool-bin.js';
+export {
+  decodeRebalanceBin,
+  encodeRebalanceBin,
+  IDLE_POOL,
+  rebalancingPools,
+  type PoolRebalance,
+  type Rebalance,
+} from './rebalance-bin.js';
 export { decodeUploadsJson, type OldUpload } from './uploads-json.js';
 export {
   decodeUsageJson,

@@ -92,15 +92,103 @@ function decodePool(reader: MsgpackReader): PoolState {
 }
 
 function decodeDecommission(encoded: Uint8Array): Decommission {
+  const { startedNs, isComplete, isFailed, isCanceled } = decommissionRecord({ encoded });
+  return { startedNs, isComplete, isFailed, isCanceled, encoded };
+}
+
+/** All members of a pool's `dec` map. Sizes are usable bytes, without parity. */
+export interface DecommissionRecord extends Omit<Decommission, 'encoded'> {
+  readonly startFreeBytes: number;
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  /** MinIO walks only these when it resumes. `.minio.sys/config` stands for that prefix. */
+  readonly queuedBuckets: readonly string[];
+  readonly doneBuckets: readonly string[];
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly key: string;
+  readonly movedVersions: number;
+  readonly failedVersions: number;
+  readonly movedBytes: number;
+  readonly failedBytes: number;
+}
+
+export const NO_DECOMMISSION: DecommissionRecord = {
+  startedNs: ZERO_TIME_NS,
+  startFreeBytes: 0,
+  totalBytes: 0,
+  freeBytes: 0,
+  isComplete: false,
+  isFailed: false,
+  isCanceled: false,
+  queuedBuckets: [],
+  doneBuckets: [],
+  bucket: '',
+  prefix: '',
+  key: '',
+  movedVersions: 0,
+  failedVersions: 0,
+  movedBytes: 0,
+  failedBytes: 0,
+};
+
+/** Throws metadata-corrupt. */
+export function decommissionRecord({ encoded }: Pick<Decommission, 'encoded'>): DecommissionRecord {
   const reader = new MsgpackReader(encoded);
-  const state = { startedNs: ZERO_TIME_NS, isComplete: false, isFailed: false, isCanceled: false };
+  const record = { ...NO_DECOMMISSION };
   eachMember(reader, (name) => {
-    if (name === 'st') state.startedNs = reader.time();
-    else if (name === 'cmp') state.isComplete = reader.bool();
-    else if (name === 'fl') state.isFailed = reader.bool();
-    else if (name === 'cnl') state.isCanceled = reader.bool();
+    if (name === 'st') record.startedNs = reader.time();
+    else if (name === 'ss') record.startFreeBytes = reader.int();
+    else if (name === 'ts') record.totalBytes = reader.int();
+    else if (name === 'cs') record.freeBytes = reader.int();
+    else if (name === 'cmp') record.isComplete = reader.bool();
+    else if (name === 'fl') record.isFailed = reader.bool();
+    else if (name === 'cnl') record.isCanceled = reader.bool();
+    else if (name === 'bkts') record.queuedBuckets = readTexts(reader);
+    else if (name === 'dbkts') record.doneBuckets = readTexts(reader);
+    else if (name === 'bkt') record.bucket = reader.text();
+    else if (name === 'pfx') record.prefix = reader.text();
+    else if (name === 'obj') record.key = reader.text();
+    else if (name === 'id') record.movedVersions = reader.int();
+    else if (name === 'idf') record.failedVersions = reader.int();
+    else if (name === 'bd') record.movedBytes = reader.int();
+    else if (name === 'bf') record.failedBytes = reader.int();
     else return false;
     return true;
   });
-  return { ...state, encoded };
+  return record;
+}
+
+export function encodeDecommission(record: DecommissionRecord): Decommission {
+  const writer = new MsgpackWriter(512);
+  const member = (name: string): MsgpackWriter => (writer.text(name), writer);
+  writer.mapLength(16);
+  member('st').time(record.startedNs);
+  member('ss').int(record.startFreeBytes);
+  member('ts').int(record.totalBytes);
+  member('cs').int(record.freeBytes);
+  member('cmp').bool(record.isComplete);
+  member('fl').bool(record.isFailed);
+  member('cnl').bool(record.isCanceled);
+  writeTexts(member('bkts'), record.queuedBuckets);
+  writeTexts(member('dbkts'), record.doneBuckets);
+  member('bkt').text(record.bucket);
+  member('pfx').text(record.prefix);
+  member('obj').text(record.key);
+  member('id').int(record.movedVersions);
+  member('idf').int(record.failedVersions);
+  member('bd').int(record.movedBytes);
+  member('bf').int(record.failedBytes);
+  return decodeDecommission(writer.toBytes());
+}
+
+export function readTexts(reader: MsgpackReader): string[] {
+  const texts: string[] = [];
+  for (let left = reader.takeNil() ? 0 : reader.arrayLength(); left > 0; left--) texts.push(reader.text());
+  return texts;
+}
+
+export function writeTexts(writer: MsgpackWriter, texts: readonly string[]): void {
+  writer.arrayLength(texts.length);
+  for (const text of texts) writer.text(text);
 }

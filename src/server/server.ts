@@ -7,6 +7,7 @@ import { SystemClock, Tracer, systemRandom, type Log } from '../base/index.js';
 import {
   ListedLocker,
   LocalLocker,
+  type ClusterLayout,
   type Deployment,
   type DriveStatus,
   type OpenedDeployment,
@@ -34,7 +35,7 @@ import { RequestRouter } from './endpoints/request-router.js';
 import { openS3, type S3Settings } from './endpoints/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
 import { NodeDrives } from './node/drives.js';
-import { NodeEventTargets, queueFolder } from './node/event-targets.js';
+import { NodeEventTargets } from './node/event-targets.js';
 import { keysOf } from './node/identities.js';
 import { openNodeSettings } from './node/node-settings.js';
 import { ServedSettings } from './node/served-settings.js';
@@ -47,6 +48,7 @@ import { openNodeKms } from './node/kms.js';
 import { pacing } from './node/pacing.js';
 import { isFirst, ownFolders, readLayout } from './node/layout.js';
 import { Peers } from './node/peers.js';
+import { NodePools } from './node/pools.js';
 import { openReplication, startReplication } from './node/replication.js';
 import { openStore, type StoreOptions } from './node/store.js';
 import { openTiers } from './node/tiers.js';
@@ -199,14 +201,12 @@ async function openServices(
   /** Open before anything expires. */
   const later: { events?: EventDispatcher; replication?: Replication; sites?: Sites } = {};
   const dayMs = lifecycleDayMs(environment, log);
-  const { store, tiers, announceBucket } = await openSharedStore({
+  const node = { layout, peers, workers, locker, isReadOnly };
+  const { store, tiers, pools, announceBucket } = await openSharedStore({
     ...tools,
+    ...node,
     fsDrive,
-    isReadOnly,
     opened,
-    locker,
-    peers,
-    workers,
     services,
     ...lifecycleListeners(later, kms),
     onRecorded: async (change) => later.replication?.recorded(change),
@@ -216,7 +216,7 @@ async function openServices(
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
   const documents = new SystemDocuments(store, keysOf(s3, kms));
-  const own = { ...tools, documents, served, peers, workers, locker, isReadOnly, deploymentId: deployment.id };
+  const own = { ...tools, ...node, documents, served, deploymentId: deployment.id };
   const settings = await openNodeSettings({ ...own, oldConfig: config.oldConfig });
   const eventTargets = new NodeEventTargets();
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
@@ -231,10 +231,10 @@ async function openServices(
   const sites = (later.sites = identities.sites);
   services.defer(close);
   await served.loadedSoon();
-  const folder = queueFolder(isReadOnly ? undefined : ownFolders(layout)[0]);
-  const targets = await eventTargets.open(served.atStart, { ...tools, folder });
+  const queues = await pools.openQueues();
+  const targets = await eventTargets.open(served.atStart, { ...tools, ...queues });
   services.defer(() => targets.close());
-  const records = sendLogs({ ...s3, ...tools, served, folder, deploymentId: deployment.id, node: self });
+  const records = sendLogs({ ...s3, ...tools, served, ...queues, deploymentId: deployment.id, node: self });
   services.defer(() => records.close());
 
   const { asked, ...control } = serviceRequests();
@@ -268,6 +268,7 @@ async function openServices(
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
     startReplication(replication, services);
     startJobs(store, services, tiers, endpoints);
+    pools.start(services);
   }
   return {
     asked,
@@ -292,8 +293,9 @@ function serviceRequests(): Pick<OpenServer, 'asked'> & Record<'onRestart' | 'on
 
 interface SharedStoreOptions extends Omit<
   StoreOptions,
-  'deployment' | 'announceBucket' | 'announceDrives' | 'cluster' | 'tiers'
+  'deployment' | 'announceBucket' | 'announceDrives' | 'announcePools' | 'cluster' | 'tiers'
 > {
+  readonly layout: ClusterLayout;
   readonly kms: Kms | undefined;
   readonly authorities: readonly string[];
   readonly opened: OpenedDeployment;
@@ -306,6 +308,7 @@ interface SharedStoreOptions extends Omit<
 async function openSharedStore({ opened, peers, workers, services, ...options }: SharedStoreOptions): Promise<{
   readonly store: Store;
   readonly tiers: RemoteTiers;
+  readonly pools: NodePools;
   /** Resolves when all other processes that answer know that a bucket changed. */
   readonly announceBucket: (bucket: string) => Promise<void>;
 }> {
@@ -313,14 +316,17 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
     await Promise.all([peers?.tell('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
   };
   const tiers = openTiers(() => store, { ...options, services });
+  const pools = new NodePools({ ...options, peers, workers });
   const store: Store = openStore({
     ...options,
     tiers,
     deployment: opened.deployment,
     announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
     announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
+    announcePools: pools.announce,
     cluster: peers && { node: peers.self, announce: (what) => peers.tell(`${what}.changed`, undefined) },
   });
+  pools.follow(store.pools);
   peers?.server.handle('jobs.changed', () => store.jobs.wake());
   peers?.server.handle('scanner.changed', () => store.healing.wakeScanner());
   services.defer(async () => {
@@ -332,7 +338,7 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
     store.forgetBucket(bucket);
     await workers?.forgetBucket(bucket);
   });
-  return { store, tiers, announceBucket };
+  return { store, tiers, pools, announceBucket };
 }
 
 interface Doors extends Omit<

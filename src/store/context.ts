@@ -9,6 +9,7 @@ import {
   type LockHandle,
   type LockMode,
   type Locker,
+  type Pool,
 } from '../cluster/index.js';
 import type { DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
@@ -29,8 +30,20 @@ export interface HealNotices {
   healNow?(set: ErasureSet, volume: string, path: string): Promise<void>;
 }
 
-/** MinIO is emptying a pool, and will move what is written there meanwhile; or it has, and what is written there is lost with the drives. */
-export type DecommissionState = 'emptying' | 'emptied';
+/** `emptying`: a decommission is running or has failed. `emptied`: it is complete, and the drives will be removed. */
+export type LeavingState = 'rebalancing' | 'emptying' | 'emptied';
+/** By pool index. */
+export type LeavingPools = ReadonlyMap<number, LeavingState>;
+
+/** The pools that objects can be moving out of right now. */
+export function movingPools(leaving: LeavingPools): number[] {
+  return [...leaving].flatMap(([index, state]) => (state === 'emptied' ? [] : [index]));
+}
+
+/** True for a pool in which no acknowledged write may remain. */
+export function isClosedPool(leaving: LeavingPools, poolIndex: number): boolean {
+  return leaving.has(poolIndex) && leaving.get(poolIndex) !== 'rebalancing';
+}
 
 export interface StoreContext {
   readonly deployment: Deployment;
@@ -45,8 +58,8 @@ export interface StoreContext {
   readonly dataLatency: Latency;
   readonly notices: HealNotices;
   readonly lockTime: LockTime;
-  /** Indexes of the pools that take nothing new: their drives will be taken away. */
-  readonly leavingPools: () => Promise<ReadonlyMap<number, DecommissionState>>;
+  /** The pools that take no new objects. */
+  readonly leavingPools: () => Promise<LeavingPools>;
   /** How long a day lasts in the rules of buckets, where it is none. */
   readonly lifecycleDayMs?: number | undefined;
   /** undefined where what is on a tier cannot be read. */
@@ -135,16 +148,50 @@ export async function locate(
   };
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
-  const results = await Promise.allSettled(pools.map((pool) => look(setFor(pool, ref.path))));
+  const { results, moving } = await lookInPools(context, (pool) => look(setFor(pool, ref.path)));
   let newest: FoundVersion | undefined;
   for (const result of results) {
     if (result.status !== 'fulfilled' || result.value === undefined) continue;
     if (newest === undefined || result.value.version.modTimeNs > newest.version.modTimeNs) newest = result.value;
   }
-  if (newest !== undefined) return newest;
   const failure = results.find((result) => result.status === 'rejected');
-  if (failure !== undefined) throw failure.reason;
-  return undefined;
+  // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
+  const isInDoubt =
+    newest === undefined ||
+    moving.includes(newest.set.poolIndex) ||
+    (moving.length > 0 && options.isForChange === true);
+  if (failure !== undefined && isInDoubt) throw failure.reason;
+  return newest;
+}
+
+/**
+ * The result of each pool, in their order. Pools that objects are moving out of are read first: a version that is gone
+ * from there is in its destination by then.
+ */
+async function lookInPools<T>(
+  context: StoreContext,
+  look: (pool: Pool) => Promise<T>,
+): Promise<{ readonly results: readonly PromiseSettledResult<T>[]; readonly moving: readonly number[] }> {
+  const { pools } = context.deployment;
+  for (;;) {
+    const leaving = await context.leavingPools();
+    const moving = movingPools(leaving);
+    const first = pools.map((pool) => (moving.includes(pool.index) ? look(pool) : undefined));
+    if (moving.length > 0) await Promise.allSettled(first.filter((looking) => looking !== undefined));
+    const results = await Promise.allSettled(pools.map((pool, index) => first[index] ?? look(pool)));
+    if (movingPools(await context.leavingPools()).every((index) => moving.includes(index))) return { results, moving };
+  }
+}
+
+/**
+ * The time of a new version. While objects move, the versions of a key can be in several pools, and a transaction sees
+ * only those of its own set. The caller holds the key's lock.
+ */
+export async function nextModTime(context: StoreContext, { bucket, key, path }: ObjectRef): Promise<bigint> {
+  const nowNs = context.clock.nextModTimeNs();
+  if (context.deployment.pools.length === 1 || movingPools(await context.leavingPools()).length === 0) return nowNs;
+  const latestNs = (await locate(context, { bucket, key, path }, { inline: false }))?.version.modTimeNs;
+  return latestNs === undefined || latestNs < nowNs ? nowNs : latestNs + 1n;
 }
 
 /** As locate; throws object-not-found or version-not-found. */
@@ -185,12 +232,29 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const { bucket, key, path } = ref;
   const found = await locate(context, { bucket, key, path }, { inline: false });
   const leaving = await context.leavingPools();
-  if (found !== undefined && leaving.get(found.set.poolIndex) !== 'emptied') return found.set;
-  // What servers keep for themselves they look for in the first pool first.
+  if (found !== undefined && !isClosedPool(leaving, found.set.poolIndex)) return found.set;
+  // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
   if (first !== undefined && bucket === SYSTEM_VOLUME) return setFor(first, path);
+  return setWithSpace(context, ref, size);
+}
+
+/**
+ * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full.
+ *
+ * @param move for a move out of the pool `except`: the first of the `preferred` pools that has space is chosen
+ */
+export async function setWithSpace(
+  context: StoreContext,
+  { bucket, key, path }: ObjectRef,
+  size: number | undefined,
+  move?: { readonly preferred: readonly number[]; readonly except: number },
+): Promise<ErasureSet> {
+  const { pools } = context.deployment;
+  const leaving = await context.leavingPools();
+  const open = pools.filter(({ index }) => !leaving.has(index) && index !== move?.except);
   const spaces = await Promise.all(
-    pools.map(async (pool) => {
+    open.map(async (pool) => {
       const set = setFor(pool, path);
       const infos = set.drives.map((drive) =>
         outcomeOf<DriveInfo | undefined>(drive?.info() ?? Promise.resolve(undefined)),
@@ -199,14 +263,21 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
         set.drives[slot] !== undefined && !context.lanes.isOverdue(set.drives[slot]);
       const outcomes = await gather(infos, Math.ceil(set.size / 2), { ...SHORT_GRACE, isWaitedFor });
       const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
-      return { index: pool.index, setCount: pool.sets.length, drives, isSuspended: leaving.has(pool.index) };
+      return { index: pool.index, setCount: pool.sets.length, drives, isSuspended: false };
     }),
   );
-  const index = choosePool(spaces, size, context.random.fraction());
-  const chosen = pools.find((pool) => pool.index === index);
-  if (chosen === undefined)
-    throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
-  return setFor(chosen, path);
+  const preferred = (move?.preferred ?? []).map((index) => spaces.filter((space) => space.index === index));
+  for (const candidates of [...preferred, spaces]) {
+    const index = choosePool(candidates, size, context.random.fraction());
+    const chosen = pools.find((pool) => pool.index === index);
+    if (chosen !== undefined) return withCurrentDrives(setFor(chosen, path));
+  }
+  const isOffline = spaces.some(
+    ({ drives }) => drives.filter((drive) => drive !== undefined).length < drives.length / 2,
+  );
+  if (isOffline && move !== undefined)
+    throw new StorageError('write-quorum', `Too few drives of the other pools are online for ${bucket}/${key}`);
+  throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
 }
 
 /** The set of each pool that may hold a key, with its drives of now. */

@@ -8,6 +8,7 @@
  *     multipart/  multipart uploads
  *     transfer/   copies of a version with all of its metadata and its stored bytes
  *     replication/  the replication state of versions, written with each change
+ *     pools/      the pool list, decommission and rebalance
  *     heal/       healing of missing and corrupted shards
  *     scan/       the scanner and its visitors
  *     tier/       transitions, restores and the deletion of remote data
@@ -21,7 +22,8 @@ export { isBucketName, isNewBucketName } from './buckets/bucket-name.js';
 export * from './heal/types.js';
 export { FsStore } from './fs/fs-store.js';
 export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js';
-export { readPoolList } from './pool-list.js';
+export { readPoolList } from './pools/pool-list.js';
+export { PoolError, type PoolMoves, type Pools, type PoolStatus } from './pools/types.js';
 export { readOnlyStore } from './read-only.js';
 export type { RecoveryReport } from './write/recovery.js';
 export { createStore, type Expired, type Store, type StoreOptions } from './store.js';

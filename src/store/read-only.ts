@@ -1,6 +1,7 @@
 /** A store that answers reads and refuses whatever would change something, saying why and what to do instead. */
 import { StorageError } from '../base/index.js';
 import { readOnlyJobs, type Jobs } from '../jobs/index.js';
+import type { PoolMoves } from './pools/types.js';
 import type { Store } from './store.js';
 
 /** What changes something, or would. */
@@ -33,17 +34,25 @@ type Changes = Pick<
 /** `why` completes the refusal, e.g. "the server was started with --read-only; ...". */
 export function readOnlyStore(store: Store, why: string): Store {
   const changes = refusedChanges(why, store.jobs);
+  const refuse = refusal(why);
+  const refused = {
+    startDecommission: refuse,
+    cancelDecommission: refuse,
+    startRebalance: refuse,
+    stopRebalance: refuse,
+  };
+  const moves = async (): Promise<PoolMoves> => ({ ...(await store.pools.moves()), ...refused, adopt: refuse });
   return {
     ...store,
     ...changes,
+    pools: { ...store.pools, moves },
     records: { ...store.records, update: (...change) => changes.records.update(...change) },
   };
 }
 
 /** Every change, refused with `store-read-only`; what a server does by itself does nothing. */
 export function refusedChanges(why: string, jobs?: Jobs): Changes {
-  const refuse = (): Promise<never> =>
-    Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`));
+  const refuse = refusal(why);
   return {
     // An FS drive has no versions.
     records: {
@@ -79,4 +88,8 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
     rememberPools: () => Promise.resolve(),
     expireUploads: () => Promise.resolve(0),
   };
+}
+
+function refusal(why: string): () => Promise<never> {
+  return () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`));
 }

@@ -1,5 +1,5 @@
 /** When records on different drives are of the same version. */
-import { entryIdentity, type XlVersionEntry } from '../format/index.js';
+import { compareHeaders, entryIdentity, type XlVersionEntry } from '../format/index.js';
 
 /**
  * Two drives hold the same version where these agree; signatures of old releases, and where a change of metadata missed a drive, may differ all
@@ -23,6 +23,16 @@ export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
 /** True where two drives list the same versions: header by header, in order. */
 export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersionEntry[]): boolean {
   return a.length === b.length && a.every((entry, i) => b[i] !== undefined && sameHeader(entry, b[i]));
+}
+
+/** A key's versions in several pools, newest first. Of two copies, reads use the newer, or the earlier pool's. */
+export function unitedVersions(byPool: readonly (readonly XlVersionEntry[])[]): XlVersionEntry[] {
+  const byId = new Map<string, XlVersionEntry>();
+  for (const entry of byPool.flat()) {
+    const known = byId.get(entry.header.versionId);
+    if (known === undefined || entry.header.modTimeNs > known.header.modTimeNs) byId.set(entry.header.versionId, entry);
+  }
+  return [...byId.values()].sort((a, b) => compareHeaders(a.header, b.header));
 }
 
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {

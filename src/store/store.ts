@@ -17,11 +17,14 @@ import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import { reportingUnreadable } from './heal/unreadable-objects.js';
 import type { Healing } from './heal/types.js';
 import { listObjects, listObjectVersions } from './list/list.js';
-import { partsAfter } from './multipart/resume.js';
+import { listParts } from './multipart/list-parts.js';
 import { expireUploads, listUploads } from './multipart/list-uploads.js';
 import { completedUpload, findUpload } from './multipart/upload.js';
 import { LockTime } from './lock-time.js';
-import { decommissioningPools, rememberPools } from './pool-list.js';
+import { openPools } from './pools/open-pools.js';
+import { rememberPools } from './pools/pool-list.js';
+import { PoolStates } from './pools/pool-states.js';
+import type { Pools } from './pools/types.js';
 import { openObject, statObject } from './read/get.js';
 import { Latency } from './read/latency.js';
 import type { RecorderOptions } from './replication/change-recorder.js';
@@ -50,6 +53,8 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */
   readonly announceDrives?: () => Promise<void>;
+  /** Makes the other processes reload the state of the pools. False if one of them did not confirm it. */
+  readonly announcePools?: (() => Promise<boolean>) | undefined;
   /** Timers of the background's work; the process's own where it is left out. */
   readonly schedule?: Schedule;
   /** Who heals what operations notice; the store itself where it is left out. */
@@ -88,6 +93,7 @@ export interface Store extends ObjectStore {
   rememberPools(): Promise<void>;
   readonly healing: Healing;
   readonly jobs: Jobs;
+  readonly pools: Pools;
   readonly tiering: Tiering;
   /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
   keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
@@ -112,7 +118,8 @@ export function createStore(options: StoreOptions): Store {
   const { deployment, clock, schedule = scheduleByTimers } = options;
   const activity = new Activity(clock);
   const notices = new DamageNotices();
-  const context = contextOf(options, notices);
+  const poolStates = new PoolStates((): StoreContext => context);
+  const context = contextOf(options, notices, poolStates);
   const objects = systemObjects(context);
   const exclusively = <T>(bucket: string, work: () => Promise<T>): Promise<T> =>
     withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
@@ -188,9 +195,13 @@ export function createStore(options: StoreOptions): Store {
 
     list: reportingUnreadable(context, async (bucket, list) => {
       const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
-      return listObjects(deployment, bucket, { ...list, mayHoldDeleteMarkers });
+      return poolStates.listing((readFirst) =>
+        listObjects(deployment, bucket, { ...list, mayHoldDeleteMarkers, readFirst }),
+      );
     }),
-    listVersions: reading((bucket, list) => listObjectVersions(deployment, bucket, list)),
+    listVersions: reading((bucket, list) =>
+      poolStates.listing((readFirst) => listObjectVersions(deployment, bucket, { ...list, readFirst })),
+    ),
 
     createUpload: admission.createUpload,
     putPart: activity.reading(admission.putPart),
@@ -201,6 +212,7 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
+    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, listBuckets: () => buckets.list() }),
     records: versionRecords(context),
     addScanHook: (hook) => void hooks.push(hook),
     async recover(options) {
@@ -230,27 +242,23 @@ function uploadReads(
 ): Pick<Store, 'uploadInfo' | 'listParts' | 'listUploads' | 'completedUpload'> {
   return {
     uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,
-    async listParts(bucket, key, uploadId, page = { after: 0, limit: Infinity }) {
-      const upload = await findUpload(context, bucket, key, uploadId);
-      return { upload: upload.info, parts: await partsAfter(context, upload, page) };
-    },
+    listParts: (...request) => listParts(context, ...request),
     listUploads: (bucket, list) => listUploads(context, bucket, list),
     completedUpload: (bucket, key, uploadId) => completedUpload(context, bucket, key, uploadId),
   };
 }
 
-function contextOf(options: StoreOptions, notices: HealNotices): StoreContext {
-  const context: StoreContext = {
+function contextOf(options: StoreOptions, notices: HealNotices, poolStates: PoolStates): StoreContext {
+  return {
     ...options,
     lanes: new DriveLanes(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     notices: options.notices ?? notices,
     lockTime: new LockTime(options.clock),
-    leavingPools: decommissioningPools(() => context),
+    leavingPools: () => poolStates.current(),
     lifecycleDayMs: options.lifecycleDayMs,
   };
-  return context;
 }
 
 /** True where keys may have nothing but delete markers, or the free versions of objects that a rule moved to a tier. */

@@ -87,6 +87,7 @@ export {
   siteResyncArguments,
 } from './replication/command.js';
 export const loadReplicationView = () => import('./replication/index.js');
+export { PoolsCommand, dryRunFlag, poolArguments } from './admin/pools-command.js';
 export { quarantineTable } from './admin/quarantine.js';
 export type { CommandTable } from './cli/arguments.js';
 export { expected, type Expected } from './cli/completion.js';

@@ -11,7 +11,7 @@ const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 const MC_ON_ALL = ['od'];
 const MC_ON_MINIO = [
   ...['batch'],
-  ...['cluster bucket', 'config', 'decom', 'decommission', 'rebalance', 'top'].map((word) => `admin ${word}`),
+  ...['cluster bucket', 'config', 'top'].map((word) => `admin ${word}`),
 ];
 
 /** Names that mc gave up. */

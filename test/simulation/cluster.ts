@@ -7,7 +7,9 @@ import { EPOCH_MS, Life, type World } from './world.js';
 
 export interface ClusterShape {
   readonly nodes: number;
+  /** In each pool. */
   readonly drivesPerNode: number;
+  readonly pools?: number;
 }
 
 export class Cluster {
@@ -15,7 +17,10 @@ export class Cluster {
   readonly network: Network;
   /** Names of nodes, `n1:9000`. */
   readonly names: readonly string[];
-  readonly args: readonly string[];
+  /** The drive arguments of each pool. */
+  readonly args: readonly (readonly string[])[];
+  /** `paths`, by pool. */
+  readonly poolPaths: readonly (readonly string[])[];
   /** Folders that disks are mounted at. */
   readonly paths: readonly string[];
   readonly processes = new Map<string, NodeProcess>();
@@ -33,11 +38,20 @@ export class Cluster {
     this.network = new Network(world);
     this.names = Array.from({ length: shape.nodes }, (_, index) => `n${index + 1}:${PORT}`);
     const nowMs = (): number => EPOCH_MS + world.nowMs;
-    this.paths = this.names.flatMap((name) =>
-      Array.from({ length: shape.drivesPerNode }, (_, index) => `${MOUNTS}${name.split(':')[0]}/d${index + 1}`),
+    const { drivesPerNode, pools = 1 } = shape;
+    this.poolPaths = Array.from({ length: pools }, (_, pool) =>
+      this.names.flatMap((name) =>
+        Array.from(
+          { length: drivesPerNode },
+          (_, i) => `${MOUNTS}${name.split(':')[0]}/d${pool * drivesPerNode + i + 1}`,
+        ),
+      ),
     );
+    this.paths = this.poolPaths.flat();
     for (const path of this.paths) this.files.mount(new Disk(path, nowMs));
-    this.args = this.paths.map((path) => (shape.nodes === 1 ? path : `http://${path.split('/')[2]}:${PORT}${path}`));
+    this.args = this.poolPaths.map((paths) =>
+      paths.map((path) => (shape.nodes === 1 ? path : `http://${path.split('/')[2]}:${PORT}${path}`)),
+    );
   }
 
   get disks(): readonly Disk[] {

@@ -4,6 +4,7 @@
  */
 import { damageFile } from './rot.js';
 import type { Cluster } from './cluster.js';
+import type { Decommission } from './decommission.js';
 import type { Disk, DiskFault } from './disk.js';
 
 const KINDS = [
@@ -24,11 +25,11 @@ const KINDS = [
   'rot',
   'stop',
 ] as const;
-type FaultKind = (typeof KINDS)[number];
+type FaultKind = (typeof KINDS)[number] | 'decommission';
 
 export class Faults {
   readonly counts = new Map<FaultKind, number>();
-  readonly #weights: Record<FaultKind, number>;
+  readonly #weights: Record<(typeof KINDS)[number], number>;
   /** The drive that may lose data. */
   readonly victim: Disk;
   #isOver = false;
@@ -36,18 +37,24 @@ export class Faults {
   constructor(
     readonly cluster: Cluster,
     private readonly meanPauseMs: number,
+    /** Only with two pools. */
+    readonly decommission?: Decommission,
   ) {
     const { chance } = cluster.world;
     this.victim = chance.pick(cluster.disks);
     // Each seed has its own mixture.
     this.#weights = Object.fromEntries(KINDS.map((kind) => [kind, chance.is(0.4) ? 0 : chance.fraction()])) as Record<
-      FaultKind,
+      (typeof KINDS)[number],
       number
     >;
   }
 
   start(untilMs: number): void {
     this.#plan(untilMs);
+    if (this.decommission === undefined) return;
+    const { world } = this.cluster;
+    const delayMs = world.chance.between(0.2, 0.8) * (untilMs - world.nowMs);
+    world.schedule(delayMs, 'a decommission', () => this.#strike('decommission'), 'nobody');
   }
 
   /** Everything is well again from now on. */
@@ -157,7 +164,8 @@ export class Faults {
       }
       case 'swap': {
         // Two disks are pulled out, perhaps of different machines, and each is put into the other's bay. Somebody may notice.
-        const [one, other] = [chance.pick(cluster.paths), chance.pick(cluster.paths)];
+        const one = chance.pick(cluster.paths);
+        const other = chance.pick(cluster.poolPaths.find((paths) => paths.includes(one))!);
         cluster.files.swap(one, other);
         if (chance.is(0.7)) later(downMs, () => cluster.files.swap(one, other));
         break;
@@ -172,6 +180,9 @@ export class Faults {
         this.victim.wipe();
         break;
       }
+      case 'decommission':
+        void this.decommission?.start();
+        break;
       case 'rot':
         for (let bits = chance.integer(1, 4); bits > 0; bits--) damageFile(this.victim, chance);
         break;

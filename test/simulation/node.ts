@@ -86,10 +86,15 @@ export class NodeProcess {
     };
     const clock = new SimulatedClock(world, chance.between(-300, 300));
     const log = this.#log();
-    const layout = await parseDriveArguments(args, {
-      listen: { host, port: PORT },
-      hosts: { addressesOf: (name) => Promise.resolve([name]), isOwnAddress: (address) => address === host },
-    });
+    const hosts = {
+      addressesOf: (name: string) => Promise.resolve([name]),
+      isOwnAddress: (address: string) => address === host,
+    };
+    // Each node has mount points of its own, which the ellipses of several pools cannot express.
+    const layouts = await Promise.all(
+      args.map((pool) => parseDriveArguments(pool, { listen: { host, port: PORT }, hosts })),
+    );
+    const layout = { ...layouts[0]!, pools: layouts.flatMap(({ pools }) => pools) };
     const isAlone = layout.nodes.length === 0;
     const self = isAlone ? this.name : layout.nodes.find(({ isThisNode }) => isThisNode)!.name;
     const service = new SimulatedService(this.life, random.uuid());
@@ -126,12 +131,14 @@ export class NodeProcess {
       ...(!isAlone && {
         announceBucket: (bucket: string) => this.#tell('bucket.changed', bucket),
         announceDrives: () => this.#tell('drives.changed', undefined),
+        announcePools: () => this.#announcePools(),
       }),
     });
     if (!isAlone) {
       service.handle('bucket.changed', ({ payload }) => {
         if (typeof payload === 'string') store.forgetBucket(payload);
       });
+      service.handle('pools.changed', () => store.pools.refresh());
       service.handle('drives.changed', () => this.opened?.checkDrives());
       for (const peer of this.#peers.values())
         peer.onChange(({ kind }) => kind === 'connected' && void this.opened?.checkDrives());
@@ -143,6 +150,7 @@ export class NodeProcess {
     }
     await store.recover();
     store.healing.start();
+    if (layout.pools.length > 1) store.jobs.open();
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
     this.store = store;
     world.note('serves');
@@ -160,6 +168,7 @@ export class NodeProcess {
       () => {
         const close = async (): Promise<void> => {
           await this.#stopHousekeeping?.();
+          await store.jobs.close();
           await store.healing.close();
           await store.idle();
           this.locks?.close();
@@ -246,6 +255,11 @@ export class NodeProcess {
   async #tell(what: 'bucket.changed' | 'drives.changed', payload: unknown): Promise<void> {
     const connected = [...this.#peers.values()].filter(({ state }) => state.kind === 'connected');
     await Promise.allSettled(connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: 1000 })));
+  }
+
+  async #announcePools(): Promise<boolean> {
+    const calls = [...this.#peers.values()].map((peer) => peer.call('pools.changed', undefined, { deadlineMs: 5000 }));
+    return (await Promise.allSettled(calls)).every(({ status }) => status === 'fulfilled');
   }
 
   #log(): Log {

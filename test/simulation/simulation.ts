@@ -1,6 +1,8 @@
 /** One life of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
+import { loadPoolJobs } from '../../src/store/pools/open-pools.js';
 import { Clients, type BucketUnderTest } from './clients.js';
 import { Cluster, type ClusterShape } from './cluster.js';
+import { Decommission } from './decommission.js';
 import { Faults } from './faults.js';
 import { inhabit } from './globals.js';
 import { History } from './history.js';
@@ -30,14 +32,18 @@ const BUCKETS: readonly BucketUnderTest[] = [
   { name: 'plain', keepsOlder: false },
   { name: 'versioned', keepsOlder: true },
 ];
+/** Every seed that is a multiple of this has two pools, and decommissions one of them. */
+const DECOMMISSION_EVERY = 10;
 const KEYS = ['a', 'a/b', 'c'] as const;
 const START_LIMIT_MS = 120_000;
 const HEAL_LIMIT_MS = 240_000;
 
 export async function simulate(seed: number, options: { readonly linesMax?: number } = {}): Promise<Outcome> {
+  // Loading a module takes real time.
+  await loadPoolJobs();
   const world = new World(seed, options.linesMax);
   const { chance } = world;
-  const shape = chance.pick(SHAPES);
+  const shape = { ...chance.pick(SHAPES), pools: seed % DECOMMISSION_EVERY === 0 ? 2 : 1 };
   const cluster = new Cluster(world, shape);
   const leave = inhabit(world, cluster.files);
   const stray: string[] = [];
@@ -47,7 +53,11 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   const findings: string[] = [];
   const history = new History();
   const clients = new Clients(cluster, history, BUCKETS);
-  const faults = new Faults(cluster, chance.between(150, 1500));
+  const faults = new Faults(
+    cluster,
+    chance.between(150, 1500),
+    shape.pools > 1 ? new Decommission(cluster, clients) : undefined,
+  );
   try {
     findings.push(...(await live(cluster, clients, faults)));
     findings.push(...clients.wrongs, ...history.contradictions());
@@ -143,7 +153,6 @@ function emptyDoubledDisks(cluster: Cluster): void {
 async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Promise<string[]> {
   const { world } = cluster;
   const found: string[] = [];
-  const endMs = world.nowMs + HEAL_LIMIT_MS;
   // Everything is found again by each node, as soon as its drives are known to be back.
   await clients.sleep(7500);
   for (const process of cluster.serving) {
@@ -156,6 +165,8 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
         found.push(`${bucket.name} cannot be read or listed through ${process.life.name} after the faults`);
     }
   }
+  found.push(...((await faults.decommission?.finish()) ?? []));
+  const endMs = world.nowMs + HEAL_LIMIT_MS - 7500;
   // What drives missed and what is left half done is seen to by itself.
   let left: string[] = ['not looked'];
   while (left.length > 0 && world.nowMs < endMs) {
@@ -206,14 +217,13 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
   }
   for (const [key, values] of seen)
     if (values.size > 1) found.push(`nodes see different objects ${key} after the heal: ${[...values].join(', ')}`);
-  found.push(
-    ...inspect({
-      disks: cluster.disks,
-      contents: clients.contents,
-      buckets: BUCKETS,
-      keys: KEYS,
-      victim: faults.victim,
-    }),
-  );
+  for (const [pool, paths] of cluster.poolPaths.entries()) {
+    const disks = cluster.disks.filter(({ path }) => paths.includes(path));
+    found.push(...inspect({ disks, contents: clients.contents, buckets: BUCKETS, keys: KEYS, victim: faults.victim }));
+    for (const disk of pool === faults.decommission?.pool ? disks : [])
+      for (const [path] of disk.files())
+        if (path.endsWith('/xl.meta') && !path.startsWith('/.minio.sys/'))
+          found.push(`${disk.path}${path} is still in the decommissioned pool`);
+  }
   return found;
 }

@@ -4,3 +4,4 @@ export type * from './job-types.js';
 export { JobsClient } from './jobs.js';
 export type * from './types.js';
 export { Diagnostics } from './diagnostics.js';
+export { PoolsClient, poolPhase, type MovePlan, type PoolInfo, type RebalanceInfo } from './pools.js';

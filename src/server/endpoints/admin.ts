@@ -144,6 +144,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       tiers: clusterTiers(options),
       batch: { ...options, deployment: opened.deployment },
       jobs: store.jobs,
+      pools: store.pools,
       authority: options.authority,
       changes: options.changes,
       adoptRoot: options.adoptRoot,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import type { Clock, Log } from '../../base/index.js';
 import type { Settings } from '../../config/index.js';
-import { EventTargets, type EventRecord } from '../../events/index.js';
+import { EventTargets, type EventRecord, type QueueHome } from '../../events/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 
 /** The directory for the queues and dead letters of targets without `queue_dir`. */
@@ -13,6 +13,7 @@ export const queueFolder = (drive: string | undefined): string | undefined =>
 interface Options {
   /** undefined on a read-only server. */
   readonly folder: string | undefined;
+  readonly home: QueueHome;
   readonly authorities: readonly string[];
   readonly clock: Clock;
   readonly log: Log;

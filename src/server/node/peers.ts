@@ -166,6 +166,14 @@ export class Peers {
     );
   }
 
+  /** Tells all nodes. True if each of them is connected and responds with true. */
+  async confirm(what: 'pools.changed'): Promise<boolean> {
+    const ask = async (peer: Peer): Promise<boolean> =>
+      peer.state.kind === 'connected' &&
+      (await peer.call(what, undefined, { deadlineMs: SETTLE_MS }).catch(() => false)) === true;
+    return (await Promise.all(this.all.map(ask))).every(Boolean);
+  }
+
   /** Gives up locks, then connections. */
   async close(): Promise<void> {
     this.#locks?.close();

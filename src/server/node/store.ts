@@ -14,7 +14,10 @@ import {
 } from '../../store/index.js';
 import { convertHint } from './fs-drive.js';
 
-export interface StoreOptions extends Pick<Parameters<typeof createStore>[0], 'cluster' | 'isBusy' | 'speeds'> {
+export interface StoreOptions extends Pick<
+  Parameters<typeof createStore>[0],
+  'announcePools' | 'cluster' | 'isBusy' | 'speeds'
+> {
   /** undefined where the drives have erasure coding. */
   readonly fsDrive: FsDrive | undefined;
   readonly isReadOnly: boolean;
@@ -46,6 +49,7 @@ export function openStore(options: StoreOptions): Store {
     clock,
     random,
     log,
+    announcePools: options.announcePools,
     ...(announceBucket && { announceBucket }),
     ...(announceDrives && { announceDrives }),
     ...(isReadOnly && { schedule: never }),

@@ -1,13 +1,14 @@
 /** Gives the programs that administrators named a record of each request, and the server's log. */
 import { logEntry, type RecentLog } from '../../admin/index.js';
 import type { Clock, Tracer } from '../../base/index.js';
-import { LogTargets } from '../../events/index.js';
+import { LogTargets, type QueueHome } from '../../events/index.js';
 import type { ServedSettings } from '../node/served-settings.js';
 
 interface Options {
   readonly served: ServedSettings;
   /** For dead letters; undefined on a read-only server. */
   readonly folder: string | undefined;
+  readonly home: QueueHome;
   readonly authorities: readonly string[];
   readonly deploymentId: string;
   /** `host:port` of this node. */

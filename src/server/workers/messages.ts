@@ -48,6 +48,8 @@ export interface WorkerCalls {
   forgetBucket(bucket: string): void;
   /** Documents of identities that changed. */
   learnIdentities(paths: readonly string[]): Promise<void>;
+  /** Reloads which pools objects are being moved out of. */
+  refreshPools(): Promise<void>;
   /** Reads the settings on the drives again. */
   refreshSettings(): Promise<void>;
   /** S3 requests wait while it is true. */

@@ -191,6 +191,10 @@ export class RequestWorker implements WorkerCalls {
     await this.#identities?.identities.learn(paths);
   }
 
+  async refreshPools(): Promise<void> {
+    await this.#store?.pools.refresh();
+  }
+
   async refreshSettings(): Promise<void> {
     await this.#served?.refresh();
   }

@@ -101,6 +101,20 @@ export class RequestWorkers implements Listener {
     return this.#tellAll('learnIdentities', paths);
   }
 
+  /** True if every worker has reloaded the state of the pools. */
+  async refreshPools(): Promise<boolean> {
+    const confirmations = [...this.#links.values()].map((link) =>
+      Promise.race([
+        link.ask('refreshPools').then(
+          () => true,
+          () => false,
+        ),
+        pause(ANSWER_MS, undefined),
+      ]),
+    );
+    return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
+  }
+
   /** Resolves when those that answer serve by the settings that are on the drives now. */
   refreshSettings(): Promise<void> {
     return this.#tellAll('refreshSettings');

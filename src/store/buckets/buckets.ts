@@ -7,7 +7,7 @@ import { StorageError, isStorageError } from '../../base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import type { StoreContext } from '../context.js';
+import { movingPools, type StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import { checkNewBucketName, isBucketName } from './bucket-name.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
@@ -200,8 +200,9 @@ export class Buckets {
 }
 
 /** True where no object version is left in the bucket. */
-async function isEmpty({ deployment }: StoreContext, bucket: string): Promise<boolean> {
-  const page = await listObjectVersions(deployment, bucket, { prefix: '', delimiter: '', after: '', limit: 1 });
+async function isEmpty({ deployment, leavingPools }: StoreContext, bucket: string): Promise<boolean> {
+  const first = { prefix: '', delimiter: '', after: '', limit: 1 };
+  const page = await listObjectVersions(deployment, bucket, { ...first, readFirst: movingPools(await leavingPools()) });
   return page.versions.length === 0;
 }
 

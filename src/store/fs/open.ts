@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { StorageError, pause } from '../../base/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeFormatJson, type FormatJson } from '../../format/index.js';
+import { PoolError } from '../pools/types.js';
 import { refusedChanges } from '../read-only.js';
 import type { Store } from '../store.js';
 import { FsStore } from './fs-store.js';
@@ -65,6 +66,11 @@ export function openFsStore(root: string, why: string): Store {
         ),
       ),
     healing: NO_HEALING,
+    pools: {
+      leaving: () => Promise.resolve(new Map()),
+      refresh: () => Promise.resolve(),
+      moves: () => Promise.reject(new PoolError('single-pool', 'A drive without erasure coding has no pools')),
+    },
     forgetBucket: () => undefined,
     reported: { changed: () => undefined, damaged: () => undefined },
     idle: () => Promise.resolve(),

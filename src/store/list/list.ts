@@ -4,16 +4,10 @@
  */
 import { compareKeys, keyAfter, keyAfterPrefix } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
-import {
-  compareHeaders,
-  decodeVersion,
-  isBrief,
-  isHidden,
-  readBrief,
-  type Version,
-  type XlVersionEntry,
-} from '../../format/index.js';
+import { decodeVersion, isBrief, isHidden, readBrief, type Version, type XlVersionEntry } from '../../format/index.js';
+import { unitedVersions } from '../same-version.js';
 import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, VersionListing } from '../types.js';
+import { orderedListing, type Listing } from './ordered-listing.js';
 import { SetListing, type SetEntry } from './set-listing.js';
 
 /** Entries passed over below one rolled-up prefix before the walk is reopened behind it: reopening costs a descent on each drive. */
@@ -22,8 +16,17 @@ const SKIP_MAX = 256;
 /** Of a page of many keys, no set has much more than its share. */
 const UNEVEN_SHARE = 1.2;
 
+/** Bounds for the entries that are read at a time from the pools that objects are moving out of. */
+const WINDOW_MIN = 64;
+const WINDOW_MAX = 1001;
+
+interface PoolOrder {
+  /** Indexes of the pools that objects are moving out of. */
+  readonly readFirst?: readonly number[];
+}
+
 /** All sets' listings merged by key. */
-class DeploymentListing {
+class DeploymentListing implements Listing {
   readonly #listings: { readonly listing: SetListing; entry: SetEntry | undefined; isFresh: boolean }[];
 
   constructor(
@@ -80,13 +83,8 @@ class DeploymentListing {
   }
 }
 
-/** A key that two pools hold has the versions of both; of a version that both hold, the newer one. */
 function unite(a: SetEntry, b: SetEntry): SetEntry {
-  const byId = new Map<string, XlVersionEntry>();
-  for (const entry of [...a.versions, ...b.versions].sort((x, y) => compareHeaders(x.header, y.header))) {
-    if (!byId.has(entry.header.versionId)) byId.set(entry.header.versionId, entry);
-  }
-  return { ...a, versions: [...byId.values()] };
+  return { ...a, versions: unitedVersions([a.versions, b.versions]) };
 }
 
 /** What a page meets, in order: a key with its versions, or a rolled-up prefix. */
@@ -100,20 +98,34 @@ type ListStep =
 async function walkPage(
   deployment: Deployment,
   bucket: string,
-  options: Pick<ListOptions, 'prefix' | 'delimiter' | 'limit'> & {
-    readonly from: string;
-    readonly mustLookBelow: boolean;
-    readonly isBrief: boolean;
-  },
+  options: Pick<ListOptions, 'prefix' | 'delimiter' | 'limit'> &
+    PoolOrder & {
+      readonly from: string;
+      readonly mustLookBelow: boolean;
+      readonly isBrief: boolean;
+    },
   isVisible: (entry: SetEntry) => boolean,
   take: (step: ListStep) => boolean,
 ): Promise<boolean> {
   const { prefix, delimiter, limit, isBrief } = options;
   // Drives roll up at `/` themselves, without opening what lies below, unless it may be all delete markers.
   const recursive = delimiter !== '/' || options.mustLookBelow;
+  const { readFirst = [] } = options;
+  const open = (pools: Deployment['pools'], from: string): Listing =>
+    new DeploymentListing({ ...deployment, pools }, bucket, { prefix, from, recursive, isBrief }, limit + 1);
+  const poolsWhere = (isSource: boolean): Deployment['pools'] =>
+    deployment.pools.filter(({ index }) => readFirst.includes(index) === isSource);
+  const ordered = (from: string): Listing =>
+    orderedListing({
+      from,
+      windowSize: Math.min(Math.max(limit + 1, WINDOW_MIN), WINDOW_MAX),
+      openSources: (start) => open(poolsWhere(true), start),
+      openOthers: (start) => open(poolsWhere(false), start),
+      unite,
+    });
   let from = skipRolledUp(options.from, prefix, delimiter);
   for (;;) {
-    const listing = new DeploymentListing(deployment, bucket, { prefix, from, recursive, isBrief }, limit + 1);
+    const listing = readFirst.length === 0 ? open(deployment.pools, from) : ordered(from);
     try {
       let rolledUp: string | undefined;
       let skipped = 0;
@@ -159,7 +171,7 @@ function latestOf(entry: SetEntry): XlVersionEntry | undefined {
 export async function listObjects(
   deployment: Deployment,
   bucket: string,
-  options: ListOptions & ObjectSinks & { readonly mayHoldDeleteMarkers: boolean },
+  options: ListOptions & ObjectSinks & PoolOrder & { readonly mayHoldDeleteMarkers: boolean },
 ): Promise<ObjectListing> {
   const objects: ObjectInfo[] = [];
   const prefixes: string[] = [];
@@ -205,7 +217,7 @@ export async function listObjects(
 export async function listObjectVersions(
   deployment: Deployment,
   bucket: string,
-  options: ListOptions & { readonly afterVersionId?: string },
+  options: ListOptions & PoolOrder & { readonly afterVersionId?: string },
 ): Promise<VersionListing> {
   const versions: VersionInfo[] = [];
   const prefixes: string[] = [];

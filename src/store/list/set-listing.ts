@@ -280,7 +280,7 @@ export class SetListing {
 }
 
 /** A key and a prefix of the same name are different entries; the key comes first. */
-function compareEntries(a: WalkEntry, b: WalkEntry): number {
+export function compareEntries(a: WalkEntry, b: WalkEntry): number {
   return compareKeys(a.key, b.key) || Number(a.isPrefix) - Number(b.isPrefix);
 }
 

@@ -1,7 +1,7 @@
 /** AbortMultipartUpload. */
 import { withLock, type StoreContext } from '../context.js';
 import { findSuccessor, isOldUpload } from './resume.js';
-import { findUpload, removeUpload, uploadLock, type Upload } from './upload.js';
+import { findUpload, removeUpload, removeUploadAndCopies, uploadLock, type Upload } from './upload.js';
 
 /** Throws upload-not-found, write-quorum. */
 export async function abortUpload(context: StoreContext, bucket: string, key: string, uploadId: string): Promise<void> {
@@ -15,5 +15,5 @@ export async function abortUpload(context: StoreContext, bucket: string, key: st
 export async function removeWhole(context: StoreContext, upload: Upload): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
   if (successor !== undefined) await withLock(context, uploadLock(successor), () => removeUpload(context, successor));
-  await removeUpload(context, upload);
+  await removeUploadAndCopies(context, upload);
 }

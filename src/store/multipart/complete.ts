@@ -3,7 +3,7 @@ import { PART_SIZE_MIN, StorageError, withLimit } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
-import { checkPrecondition, lockName, withLock, type StoreContext } from '../context.js';
+import { checkPrecondition, lockName, nextModTime, withLock, type StoreContext } from '../context.js';
 import { refuseReplacing } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
@@ -23,7 +23,15 @@ import {
   type ReadVersioning,
 } from './resume.js';
 import { readParts, type AgreedPart } from './part-metas.js';
-import { UPLOAD_TARGET_KEY, findUpload, notFound, removeUpload, uploadLock, type Upload } from './upload.js';
+import {
+  UPLOAD_TARGET_KEY,
+  findUpload,
+  notFound,
+  removeUpload,
+  removeUploadAndCopies,
+  uploadLock,
+  type Upload,
+} from './upload.js';
 
 /** Metadata that only unfinished uploads have (which checksums the parts carry). */
 const UPLOAD_ONLY_META = new Set(['x-minio-multipart-checksum', 'x-minio-multipart-checksum-type']);
@@ -222,7 +230,7 @@ async function commit(
   if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
   const versionId = await versionIdOf(context, upload, options);
   await refuseReplacing(context, ref, versionId);
-  const modTimeNs = options.origin?.modTimeNs ?? context.clock.nextModTimeNs();
+  const modTimeNs = options.origin?.modTimeNs ?? (await nextModTime(context, ref));
   let version = { ...finalVersion(upload, chosen, verdict, modTimeNs), versionId };
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
@@ -267,7 +275,7 @@ async function commit(
       },
       context.log,
     );
-  const copy = { ref, set, lock, versionId };
+  const copy = { ref, set, lock, versionId, staysInPool: true };
   await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
   return { ...version, key, isLatest: true };
 }
@@ -319,7 +327,7 @@ async function tidy(context: StoreContext, upload: Upload, chosen: readonly Agre
     ...LONG_GRACE,
     isWaitedFor: (slot) => set.drives[slot]?.state === 'online',
   });
-  const removed = await outcomeOf(removeUpload(context, upload));
+  const removed = await outcomeOf(removeUploadAndCopies(context, upload));
   if (!removed.ok)
     context.log.warn('a completed upload could not be removed; it will be removed when it expires', {
       bucket: ref.bucket,

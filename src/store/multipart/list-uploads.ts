@@ -18,12 +18,11 @@ import {
   uploadsFolder,
   type ObjectVersion,
 } from '../../format/index.js';
-import { withLock, type StoreContext } from '../context.js';
+import { movingPools, withLock, type StoreContext } from '../context.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { absenceQuorumOf, versionsOfError, type Outcome } from '../quorum.js';
-import { findVersion } from '../read/read-version.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
-import { UPLOAD_TARGET_KEY, removeUpload, successorName, uploadInfoOf } from './upload.js';
+import { findUploadIn, removeUpload, successorName, targetOf, uploadInfoOf } from './upload.js';
 
 /** Uploads looked up at once. */
 const LOOKUPS_MAX = 64;
@@ -34,6 +33,8 @@ interface FoundUpload {
   readonly name: string;
   /** undefined where no quorum of drives has it: the rest of a write or removal that failed. */
   readonly version: ObjectVersion | undefined;
+  /** True if too few drives responded to tell. */
+  readonly isUnreadable: boolean;
 }
 
 /**
@@ -110,7 +111,8 @@ export async function expireUploads(
     return settings.ok && uploadDueMs(settings.value?.rules ?? [], key, startedMs, context.lifecycleDayMs) <= nowMs;
   };
   let count = 0;
-  for await (const { set, folder, name, version } of allUploads(context)) {
+  for await (const { set, folder, name, version, isUnreadable } of allUploads(context)) {
+    if (isUnreadable) continue;
     // What a server of long ago left is for its owner to give up.
     if (version?.dataDir === LEGACY_DATA_DIR) continue;
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
@@ -132,21 +134,26 @@ export async function expireUploads(
   return count;
 }
 
-/** Every upload of every set. */
+/** Every upload of every set. Pools that uploads are moving out of come first, so that none is missed. */
 async function* allUploads(context: StoreContext): AsyncGenerator<FoundUpload> {
-  for (const set of allSets(context.deployment)) {
-    for (const keyName of await foldersIn(context, set, MULTIPART_FOLDER)) {
-      if (!isUploadsFolderName(keyName)) {
-        yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${keyName}/`);
-        continue;
-      }
-      const names = await foldersIn(context, set, `${MULTIPART_FOLDER}/${keyName}`);
-      for (let start = 0; start < names.length; start += LOOKUPS_MAX) {
-        const some = names.slice(start, start + LOOKUPS_MAX);
-        yield* (
-          await Promise.all(some.map((name) => lookUp(context, set, `${MULTIPART_FOLDER}/${keyName}/${name}`, name)))
-        ).flat();
-      }
+  const moving = movingPools(await context.leavingPools());
+  const rank = ({ poolIndex }: ErasureSet): number => (moving.includes(poolIndex) ? 0 : 1);
+  for (const set of allSets(context.deployment).sort((a, b) => rank(a) - rank(b))) yield* uploadsOfSet(context, set);
+}
+
+/** Throws read-quorum. */
+export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): AsyncGenerator<FoundUpload> {
+  for (const keyName of await foldersIn(context, set, MULTIPART_FOLDER)) {
+    if (!isUploadsFolderName(keyName)) {
+      yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${keyName}/`);
+      continue;
+    }
+    const names = await foldersIn(context, set, `${MULTIPART_FOLDER}/${keyName}`);
+    for (let start = 0; start < names.length; start += LOOKUPS_MAX) {
+      const some = names.slice(start, start + LOOKUPS_MAX);
+      yield* await Promise.all(
+        some.map((name) => lookUp(context, set, `${MULTIPART_FOLDER}/${keyName}/${name}`, name)),
+      );
     }
   }
 }
@@ -159,26 +166,17 @@ async function* oldUploads(context: StoreContext, set: ErasureSet, prefix: strin
       keys.push(...batch.map(({ key }) => key));
     return keys;
   });
-  for (const folder of folders) yield* await lookUp(context, set, folder, folder.slice(folder.lastIndexOf('/') + 1));
+  for (const folder of folders) yield await lookUp(context, set, folder, folder.slice(folder.lastIndexOf('/') + 1));
 }
 
-async function lookUp(context: StoreContext, set: ErasureSet, folder: string, name: string): Promise<FoundUpload[]> {
-  const query = {
-    set,
-    bucket: SYSTEM_VOLUME,
-    key: folder,
-    versionId: undefined,
-    volume: SYSTEM_VOLUME,
-    path: folder,
-    inline: false,
-  };
-  const found = await outcomeOf(findVersion(query, context.metaLatency));
-  if (!found.ok) return [];
-  return [{ set, folder, name, version: found.value?.version.kind === 'object' ? found.value.version : undefined }];
+async function lookUp(context: StoreContext, set: ErasureSet, folder: string, name: string): Promise<FoundUpload> {
+  const ref = { bucket: SYSTEM_VOLUME, key: folder, path: folder };
+  const found = await outcomeOf(findUploadIn(context, { ref, set, folder }));
+  return { set, folder, name, version: found.ok ? found.value : undefined, isUnreadable: !found.ok };
 }
 
 /** Names of the folders in a folder of `.minio.sys`. */
-function foldersIn(context: StoreContext, set: ErasureSet, folder: string): Promise<string[]> {
+export function foldersIn(context: StoreContext, set: ErasureSet, folder: string): Promise<string[]> {
   return onAnyDrive(context, set, async (drive) =>
     (await drive.listDir(SYSTEM_VOLUME, folder)).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : [])),
   );
@@ -206,12 +204,6 @@ async function onAnyDrive(
       );
     return [...new Set(told.flat())].sort();
   });
-}
-
-/** Bucket and key that the upload is for, where it says so. */
-function targetOf(version: ObjectVersion | undefined): string | undefined {
-  const target = version?.metaSys.get(UPLOAD_TARGET_KEY);
-  return target && Buffer.from(target).toString();
 }
 
 /** The key in this bucket that the upload is for; undefined where it is for another bucket or cannot be known. */

@@ -11,7 +11,6 @@ import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
   decodeUploadId,
-  encodeUploadId,
   encodeVersion,
   isUuid,
   oldUploadsFolder,
@@ -21,7 +20,7 @@ import {
   withShardIndex,
   type ObjectVersion,
 } from '../../format/index.js';
-import { locate, objectRef, setForWrite, setsOf, type ObjectRef, type StoreContext } from '../context.js';
+import { locate, movingPools, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { objectInfo } from '../object-info.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
@@ -30,7 +29,7 @@ import { shapeFor, storageClassMeta } from '../write/shape.js';
 import { runTransaction, type DriveChange } from '../write/transaction.js';
 import type { ObjectInfo, ObjectStore, UploadInfo } from '../types.js';
 
-type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };
+export type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };
 
 /** Internal metadata of an upload that says what it is for: the folder's name hides it. Not part of the object. */
 export const UPLOAD_TARGET_KEY = 'x-minio-internal-mts-upload';
@@ -63,26 +62,6 @@ export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersi
   };
 }
 
-/** Throws write-quorum, storage-full, and what the checks of names throw. */
-export async function createUpload(
-  context: StoreContext,
-  bucket: string,
-  key: string,
-  options: CreateOptions,
-): Promise<UploadInfo> {
-  const ref = objectRef(bucket, key);
-  const set = await setForWrite(context, ref, undefined);
-  // One UUID for both: the object's data dir will tell which upload it came of.
-  const dataDir = context.random.uuid();
-  const name = uploadName(dataDir, context.clock.nextModTimeNs());
-  const version = await beginUpload(
-    context,
-    { ref, set, folder: `${uploadsFolder(bucket, ref.path)}/${name}`, dataDir },
-    options,
-  );
-  return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);
-}
-
 /** Writes the record of an upload; gives it. Throws write-quorum, storage-full. */
 export async function beginUpload(
   context: StoreContext,
@@ -103,8 +82,18 @@ export async function beginUpload(
     metaUser: new Map([...options.metaUser, ...storageClassMeta(options.storageClass)]),
     metaSys: new Map([...metaSys, ...(options.metaSys ?? []), [UPLOAD_TARGET_KEY, Buffer.from(`${bucket}/${key}`)]]),
   };
+  await writeUploadRecord(context, { ref, set, folder, version });
+  return version;
+}
+
+/** Throws write-quorum, storage-full. */
+export async function writeUploadRecord(
+  context: StoreContext,
+  { ref: { bucket, key }, set, folder, version }: Omit<Upload, 'info'>,
+): Promise<void> {
+  const { erasure } = version;
   const entry = encodeVersion(version, { shardIndex: 1 });
-  // Real servers keep an empty inline entry with an upload.
+  // MinIO keeps an empty inline entry with an upload.
   const changes = erasure.distribution.map((index): DriveChange => ({
     kind: 'put',
     entry: withShardIndex(entry, index),
@@ -117,7 +106,12 @@ export async function beginUpload(
     { ...request, changes: () => changes, quorum, what: `Starting an upload of ${key}` },
     context.log,
   );
-  return version;
+}
+
+/** `bucket/key` of an upload, if its record has it. */
+export function targetOf(version: ObjectVersion | undefined): string | undefined {
+  const target = version?.metaSys.get(UPLOAD_TARGET_KEY);
+  return target && Buffer.from(target).toString();
 }
 
 /** Name of the upload that goes on for one of a release before 2021, whose record does not keep when it began: it says 0. */
@@ -134,27 +128,64 @@ export async function findUpload(
 ): Promise<Upload> {
   const ref = objectRef(bucket, key);
   const name = decodeUploadId(uploadId)?.name;
-  const failures: unknown[] = [];
+  const folders = name === undefined ? [] : foldersOf(ref, name);
+  const upload = await findInPools(context, ref, folders, uploadId);
+  if (upload === undefined) throw notFound(ref, uploadId);
+  return upload;
+}
+
+/** If a move was interrupted, two pools have the upload; the earlier pool counts. Throws read-quorum. */
+async function findInPools(
+  context: StoreContext,
+  ref: ObjectRef,
+  folders: readonly string[],
+  uploadId: string,
+): Promise<Upload | undefined> {
   const leaving = await context.leavingPools();
-  // What is completed in a pool that was emptied would go with its drives.
+  // An object that is completed in a decommissioned pool would be lost with its drives.
   const sets = setsOf(context, ref).filter(({ poolIndex }) => leaving.get(poolIndex) !== 'emptied');
-  for (const folder of name === undefined ? [] : foldersOf(ref, name)) {
-    for (const set of sets) {
-      const found = await outcomeOf(
-        findVersion(
-          { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false },
-          context.metaLatency,
-        ),
-      );
-      if (!found.ok) failures.push(found.error);
-      else if (found.value?.version.kind === 'object') {
-        const { version } = found.value;
-        return { ref, set, folder, version, info: uploadInfoOf(key, uploadId, version) };
+  for (let isRepeated = false; ; isRepeated = true) {
+    const failures: unknown[] = [];
+    for (const folder of folders) {
+      for (const set of sets) {
+        const found = await outcomeOf(findUploadIn(context, { ref, set, folder }));
+        if (!found.ok) failures.push(found.error);
+        else if (found.value !== undefined)
+          return { ref, set, folder, version: found.value, info: uploadInfoOf(ref.key, uploadId, found.value) };
       }
     }
+    // It may have moved to a pool that was read before its source.
+    if (!isRepeated && movingPools(await context.leavingPools()).length > 0) continue;
+    if (failures.length > 0) throw failures[0];
+    return undefined;
   }
-  if (failures.length > 0) throw failures[0];
-  throw notFound(ref, uploadId);
+}
+
+/** The record of an upload in one set. Throws read-quorum. */
+export async function findUploadIn(
+  context: StoreContext,
+  { ref: { bucket, key }, set, folder }: Pick<Upload, 'ref' | 'set' | 'folder'>,
+): Promise<ObjectVersion | undefined> {
+  const query = { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false };
+  const version = (await findVersion(query, context.metaLatency))?.version;
+  return version?.kind === 'object' ? version : undefined;
+}
+
+/** The upload in its new pool, if it has moved since it was looked up. The caller holds its lock. */
+export async function movedUpload(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
+  if (context.deployment.pools.length === 1) return undefined;
+  const { ref, folder, info, set, version } = upload;
+  const current = await findInPools(context, ref, [folder], info.uploadId);
+  const isSame =
+    current?.set.poolIndex === set.poolIndex && current.version.erasure.dataShards === version.erasure.dataShards;
+  return isSame ? undefined : current;
+}
+
+/** Removes an upload and the copy that an interrupted move left. The caller holds its lock. Throws write-quorum. */
+export async function removeUploadAndCopies(context: StoreContext, upload: Upload): Promise<void> {
+  const others = setsOf(context, upload.ref).filter(({ poolIndex }) => poolIndex !== upload.set.poolIndex);
+  await Promise.all(others.map((set) => outcomeOf(removeUpload(context, { ...upload, set }))));
+  await removeUpload(context, upload);
 }
 
 /**

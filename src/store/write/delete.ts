@@ -96,6 +96,7 @@ async function removeVersion(
   { mayBypass, recorder, isLocal = false }: VersionedDelete,
 ): Promise<DeleteResult> {
   let found: FoundVersion | undefined;
+  const cleared = new Set<number>();
   for (;;) {
     const next = await locate(context, ref, { inline: false });
     refuseLocked(context, ref, next, mayBypass);
@@ -103,13 +104,14 @@ async function removeVersion(
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
-      await writeOnlyCopy(context, { ref, set: next.asked, lock, versionId }, () =>
+      await writeOnlyCopy(context, { ref, set: next.asked, lock, versionId, staysInPool: true }, () =>
         replaceWithMarker(context, ref, next.asked, outcome, lock),
       );
       break;
     }
-    // Pools may each hold one; a version below the quorum is taken along where it lies.
-    const sets = next === undefined ? (found === undefined ? setsOf(context, ref) : []) : [next.asked];
+    // Several pools can have a copy. One below the quorum goes too: recovery could complete an interrupted move.
+    const sets = next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.asked];
+    for (const { poolIndex } of sets) cleared.add(poolIndex);
     for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
     if (next === undefined || context.deployment.pools.length === 1) break;
   }

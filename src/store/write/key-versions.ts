@@ -1,13 +1,11 @@
 /** The complete history of a key, for deletions that depend on its other versions. */
-import { compareHeaders, type XlVersionEntry } from '../../format/index.js';
+import type { XlVersionEntry } from '../../format/index.js';
 import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { agreedVersions } from '../read/merge-versions.js';
+import { unitedVersions } from '../same-version.js';
 
 /** The versions that a quorum of drives holds, of all pools, newest first. Throws read-quorum if any pool lacks one. */
 export async function keyVersions(context: StoreContext, ref: ObjectRef): Promise<readonly XlVersionEntry[]> {
   const byPool = await Promise.all(setsOf(context, ref).map((set) => agreedVersions(set, ref.bucket, ref.key)));
-  const byId = new Map<string, XlVersionEntry>();
-  for (const entry of byPool.flat().sort((a, b) => compareHeaders(a.header, b.header)))
-    if (!byId.has(entry.header.versionId)) byId.set(entry.header.versionId, entry);
-  return [...byId.values()];
+  return unitedVersions(byPool);
 }

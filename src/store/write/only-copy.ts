@@ -1,13 +1,15 @@
 /**
- * One copy of a version. MinIO writes over an object in any pool and leaves the older copy where it was; and where it stops while it empties or
- * balances pools, two hold the same version. The newest is read, but when MinIO next moves the older one it writes it over the newest.
+ * Keeps one copy of a version, in a pool that stays. MinIO overwrites an object in any pool and leaves the older copy
+ * behind, and an interrupted move leaves two equal copies. Reads return the newest, but MinIO's next move would write
+ * the older one over it.
  */
 import { isStorageError } from '../../base/index.js';
 import type { ErasureSet, LockHandle } from '../../cluster/index.js';
 import { sharesTierData, type Version } from '../../format/index.js';
-import { setsOf, type ObjectRef, type StoreContext } from '../context.js';
+import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
+import { moveWritten } from '../transfer/move-key.js';
 import { removeFrom } from './remove-from.js';
 
 export interface Copy {
@@ -19,17 +21,32 @@ export interface Copy {
   readonly lock: LockHandle;
   /** The record that is written, if it can refer to data on a tier. */
   readonly record?: Version;
+  /** True if a decommission is certain to find this version: it was in the pool before, as a version or an upload. */
+  readonly staysInPool?: boolean;
 }
 
 /** Writes a version, and removes what other pools have under its id. Throws what `write` throws. */
 export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write: () => Promise<T>): Promise<T> {
   const { ref, versionId, lock, record } = copy;
-  if (versionId === undefined || context.deployment.pools.length === 1) return write();
-  const looking = otherCopies(context, copy, versionId);
+  if (context.deployment.pools.length === 1) return write();
+  const looking = versionId === undefined ? [] : otherCopies(context, copy, versionId);
   const written = await write();
-  for (const { asked: set, version } of await looking) {
+  const leaving = await context.leavingPools();
+  // A decommission began while this write was in progress, and may have passed the key already.
+  if (copy.staysInPool !== true && isClosedPool(leaving, copy.set.poolIndex)) {
+    await moveWritten(context, copy, versionId);
+    return written;
+  }
+  if (versionId === undefined) return written;
+  const copies = await looking;
+  const isChangeInSource = copy.staysInPool === true && leaving.has(copy.set.poolIndex);
+  for (const set of setsOf(context, ref)) {
+    const other = copies.find(({ asked }) => asked.poolIndex === set.poolIndex)?.version;
+    // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
+    const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
+    if (!mayHaveCopy) continue;
     try {
-      const keepsTierData = record !== undefined && sharesTierData(record, version);
+      const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
     } catch (error) {
       if (!isStorageError(error)) throw error;

@@ -13,6 +13,7 @@ import { BodyReader } from './body-reader.js';
 import {
   checkPrecondition,
   lockName,
+  nextModTime,
   objectRef,
   setForWrite,
   withLock,
@@ -143,10 +144,14 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
       throw new StorageError('aborted', `The client disconnected while uploading ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
     if (options.origin?.versionId !== undefined) await refuseReplacing(context, ref, options.origin.versionId);
-    const isNew =
-      options.origin?.versionId === undefined && (await currentVersioning(options.versioning)) === 'enabled';
+    const versioning = await currentVersioning(options.versioning);
+    const isNew = options.origin?.versionId === undefined && versioning === 'enabled';
     const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);
-    let version = newVersion(put, written, versionId);
+    // An overwrite removes the other copies, so only a bucket with versions needs the time of the other pools.
+    const modTimeNs =
+      options.origin?.modTimeNs ??
+      (versioning === 'unversioned' ? context.clock.nextModTimeNs() : await nextModTime(context, ref));
+    let version = newVersion(put, written, { versionId, modTimeNs });
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
@@ -193,13 +198,17 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   return withLock(context, lockName(ref), work, options.signal);
 }
 
-function newVersion(put: Put, written: Written, versionId: string): ObjectVersion {
-  const { context, shape, options } = put;
+function newVersion(
+  put: Put,
+  written: Written,
+  { versionId, modTimeNs }: Pick<ObjectVersion, 'versionId' | 'modTimeNs'>,
+): ObjectVersion {
+  const { shape, options } = put;
   const { size, dataDir, verdict, inline } = written;
   return {
     kind: 'object',
     versionId,
-    modTimeNs: options.origin?.modTimeNs ?? context.clock.nextModTimeNs(),
+    modTimeNs,
     size,
     dataDir,
     erasure: shape.erasure,

@@ -48,7 +48,8 @@ export async function rewriteVersion(
   const { bucket, key } = ref;
   const { dataShards, parityShards } = current.erasure;
   const changes = driveChanges(found, current, version, key);
-  await writeOnlyCopy(context, { ref, set: found.set, lock, versionId: version.versionId, record: version }, () =>
+  const copy = { ref, set: found.set, lock, versionId: version.versionId, record: version, staysInPool: true };
+  await writeOnlyCopy(context, copy, () =>
     runTransaction(
       context.lanes,
       {

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { completeUpload } from '../../../src/store/multipart/complete.js';
 import { putPart } from '../../../src/store/multipart/put-part.js';
-import { createUpload } from '../../../src/store/multipart/upload.js';
+import { createUpload } from '../../../src/store/multipart/create.js';
 import type { PartInfo } from '../../../src/store/types.js';
 import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
 import { healingOf, notes, until, wanting } from './healing-life.js';

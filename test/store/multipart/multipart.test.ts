@@ -11,7 +11,8 @@ import { abortUpload } from '../../../src/store/multipart/abort.js';
 import { expireUploads, listUploads } from '../../../src/store/multipart/list-uploads.js';
 import { agreeOnPart, readParts, type AgreedPart } from '../../../src/store/multipart/part-metas.js';
 import { putPart } from '../../../src/store/multipart/put-part.js';
-import { completedUpload, createUpload, findUpload } from '../../../src/store/multipart/upload.js';
+import { createUpload } from '../../../src/store/multipart/create.js';
+import { completedUpload, findUpload } from '../../../src/store/multipart/upload.js';
 import type { PartInfo, UploadInfo } from '../../../src/store/types.js';
 import { BUCKET, Life, body, content, judgeByMd5, litter, md5 } from '../life.js';
 

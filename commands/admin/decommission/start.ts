@@ -1,0 +1,31 @@
+import { EXIT_HELP, PoolsCommand, dryRunFlag, poolArguments } from '../../../src/view/index.js';
+
+export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDecommissionStart> {
+  static override hiddenAliases = ['admin:decom:start'];
+  static override summary = 'Decommission a pool: move all of its data to the other pools.';
+  static override description =
+    'The pool takes no new objects from then on, and clients can keep reading and writing. Separate several pools with ' +
+    `commas. With --dry-run, the command fails if the data would not fit. ${EXIT_HELP}`;
+  static override args = poolArguments;
+  static override flags = dryRunFlag;
+  static override examples = [
+    {
+      description: 'Check whether the data of a pool fits into the others.',
+      command: "<%= config.bin %> admin decommission start --dry-run local '/mnt/old{1...4}'",
+    },
+    {
+      description: 'Decommission a pool.',
+      command: "<%= config.bin %> admin decommission start local '/mnt/old{1...4}'",
+    },
+  ];
+
+  async run(): Promise<void> {
+    const [alias = '', pool = ''] = await this.given(2, 2);
+    if (this.flags['dry-run'])
+      return this.sayPlan(
+        await this.pools(alias, 'Unable to plan the decommission.', (it) => it.planDecommission(pool)),
+      );
+    await this.pools(alias, 'Unable to start the decommission.', (client) => client.startDecommission(pool));
+    this.say({ status: 'success', pool }, `Decommission started successfully for \`${pool}\`.`);
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * The directory of the queues and dead letters of targets without `queue_dir`. It can move to another drive while they
+ * are in use. Callers name files by their path below the original directory; other paths are left as they are.
+ */
+import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
+import { dirname, join, sep } from 'node:path';
+
+export class QueueHome {
+  /** Where files can be, in the order in which they move. New files go into the last. */
+  #roots: readonly string[];
+  readonly #writes = new Set<Promise<unknown>>();
+  #moving: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly original?: string) {
+    this.#roots = original === undefined ? [] : [original];
+  }
+
+  /** The places that a file can be in, in the order in which to try them. */
+  placesOf(path: string): string[] {
+    const { original } = this;
+    if (original === undefined || !path.startsWith(original + sep)) return [path];
+    return this.#roots.map((root) => root + path.slice(original.length));
+  }
+
+  write<T>(path: string, write: (place: string) => Promise<T>): Promise<T> {
+    const writing = write(this.placesOf(path).at(-1) ?? path);
+    this.#writes.add(writing);
+    return writing.finally(() => this.#writes.delete(writing));
+  }
+
+  /** Throws ENOENT if the file is in none of its places. */
+  async read<T>(path: string, read: (place: string) => Promise<T>): Promise<T> {
+    for (let index = 0; ; index++) {
+      const place = this.placesOf(path)[index] ?? path;
+      try {
+        return await read(place);
+      } catch (error) {
+        const places = this.placesOf(path);
+        if (!isMissing(error) || places.at(-1) === place) throw error;
+        index = places.indexOf(place);
+      }
+    }
+  }
+
+  async remove(path: string, remove: (place: string) => Promise<void>): Promise<void> {
+    for (const place of this.placesOf(path)) await remove(place);
+  }
+
+  /** Continues in another directory and moves all files there. After an error, they stay usable where they are. */
+  moveTo(root: string): Promise<void> {
+    const moved = this.#moving.then(async () => {
+      const current = this.#roots.at(-1);
+      if (current !== root) {
+        for (const { name } of await entriesOf(current, true)) await mkdir(join(root, name), { recursive: true });
+        this.#roots = [...this.#roots.filter((other) => other !== root), root];
+        await Promise.allSettled(this.#writes);
+      }
+      for (const former of this.#roots.slice(0, -1)) await moveQueueFiles(former, root);
+      this.#roots = [root];
+    });
+    this.#moving = moved.catch(() => undefined);
+    return moved;
+  }
+}
+
+/** Moves the files of every queue below `from`. Each is durable below `to` before it is deleted. */
+export async function moveQueueFiles(from: string, to: string): Promise<void> {
+  for (const queue of await entriesOf(from, true)) {
+    const [source, target] = [join(from, queue.name), join(to, queue.name)];
+    const names = (await entriesOf(source, false)).map(({ name }) => name);
+    if (names.length === 0) continue;
+    await mkdir(target, { recursive: true });
+    for (const name of names) {
+      const isCopied = await copyFile(join(source, name), join(target, name)).then(() => true, ifMissing);
+      if (isCopied === true) await flush(join(target, name)).catch(ifMissing);
+    }
+    for (const directory of [target, to, dirname(to)]) await flush(directory);
+    // An event that was delivered meanwhile must not come back.
+    for (const name of names)
+      if ((await unlink(join(source, name)).then(() => true, ifMissing)) !== true)
+        await unlink(join(target, name)).catch(ifMissing);
+  }
+}
+
+async function entriesOf(directory: string | undefined, areDirectories: boolean): Promise<{ name: string }[]> {
+  const entries = directory === undefined ? [] : await readdir(directory, { withFileTypes: true }).catch(ifMissing);
+  return (entries ?? []).filter((entry) => entry.isDirectory() === areDirectories);
+}
+
+async function flush(path: string): Promise<void> {
+  const handle = await open(path, 'r');
+  await handle.sync().finally(() => handle.close());
+}
+
+const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
+
+function ifMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error;
+  return undefined;
+}

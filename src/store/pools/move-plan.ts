@@ -1,0 +1,197 @@
+/** How much a decommission or a rebalance would move, and whether the other pools have space for it. */
+import { isStorageError } from '../../base/index.js';
+import type { ErasureSet, Pool } from '../../cluster/index.js';
+import { decodeVersion, type XlVersionEntry } from '../../format/index.js';
+import type { LeavingPools } from '../context.js';
+import { uploadsOfSet } from '../multipart/list-uploads.js';
+import { readParts } from '../multipart/part-metas.js';
+import { uploadInfoOf } from '../multipart/upload.js';
+import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';
+import { storedBytes } from '../transfer/move-key.js';
+import { keysToMove, rangesToMove } from './pool-contents.js';
+import type { MoveContext } from './set-drain.js';
+import type { MovePlan, PoolCapacity } from './types.js';
+
+/** Placement leaves this share of each drive free. */
+const RESERVED_SHARE = 0.01;
+/** A directory and an xl.meta take at least one block each, on every drive of a set. */
+const KEY_OVERHEAD_BYTES = 2 * 4096;
+/** A pool whose share of free space is this close to the average is balanced. */
+const BALANCED_WITHIN = 0.01;
+
+export async function capacityOf({ sets }: Pool): Promise<PoolCapacity> {
+  const measured = await Promise.all(sets.map(measureSet));
+  const sum = (field: 'totalBytes' | 'freeBytes'): number =>
+    Math.round(measured.reduce((bytes, set) => bytes + (set?.[field] ?? 0), 0));
+  const { size = 1, defaultParity = 0 } = sets[0] ?? {};
+  return {
+    totalBytes: sum('totalBytes'),
+    freeBytes: sum('freeBytes'),
+    dataShare: (size - defaultParity) / size,
+    isKnown: !measured.includes(undefined),
+  };
+}
+
+async function measureSet({
+  drives,
+  size,
+}: ErasureSet): Promise<Pick<PoolCapacity, 'totalBytes' | 'freeBytes'> | undefined> {
+  const asked = drives.map((drive) =>
+    outcomeOf(drive?.state === 'online' ? drive.info() : Promise.reject(offlineError(drive))),
+  );
+  const outcomes = await gather(asked, Math.ceil(size / 2), { ...SHORT_GRACE, isWaitedFor: () => true });
+  const infos = outcomes.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
+  if (infos.length === 0) return undefined;
+  const scale = size / infos.length;
+  return {
+    totalBytes: infos.reduce((sum, info) => sum + info.totalBytes, 0) * scale,
+    freeBytes: infos.reduce((sum, info) => sum + info.freeBytes, 0) * scale,
+  };
+}
+
+export function usable({ totalBytes, freeBytes, dataShare }: PoolCapacity): { totalBytes: number; freeBytes: number } {
+  return { totalBytes: Math.floor(totalBytes * dataShare), freeBytes: Math.floor(freeBytes * dataShare) };
+}
+
+interface Contents {
+  objects: number;
+  versions: number;
+  uploads: number;
+  bytes: number;
+}
+
+interface DecommissionPlanOptions {
+  /** How long objects are counted before the drives' usage is taken instead, given whether that usage would fit. */
+  readonly countingMs: (fitsByUsage: boolean) => number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The drives' usage is only an estimate, because other data can share their file systems. */
+export async function planDecommission(
+  context: MoveContext,
+  sources: readonly number[],
+  { countingMs, signal }: DecommissionPlanOptions,
+): Promise<MovePlan> {
+  const { pools } = context.deployment;
+  const [leaving, capacities] = await Promise.all([context.leavingPools(), Promise.all(pools.map(capacityOf))]);
+  const used = capacities.map(usable).map(({ totalBytes, freeBytes }) => totalBytes - freeBytes);
+  const planOf = (bytes: readonly number[], overheadBytes: number): MovePlan =>
+    summarize(context, { leaving, capacities, overheadBytes }, (index) =>
+      sources.includes(index) ? bytes[index] : undefined,
+    );
+  const estimate = planOf(used, 0);
+  const deadlineMs = context.clock.monotonicMs() + countingMs(estimate.fits);
+  const isOver = (): boolean => context.clock.monotonicMs() > deadlineMs || signal?.aborted === true;
+  const buckets = (await context.listBuckets()).map(({ name }) => name);
+  const contents = pools.map((): Contents => ({ objects: 0, versions: 0, uploads: 0, bytes: 0 }));
+  for (const [index, counts] of contents.entries())
+    for (const set of sources.includes(index) ? (pools[index]?.sets ?? []) : [])
+      if (!(await countSet(context, set, { buckets, counts, isOver }))) return estimate;
+  const sum = (field: keyof Contents): number => contents.reduce((total, counts) => total + counts[field], 0);
+  const others = pools.filter(({ index }) => !sources.includes(index)).flatMap(({ sets }) => sets);
+  const dataShards = Math.max(1, ...others.map(({ size, defaultParity }) => size - defaultParity));
+  return {
+    ...planOf(
+      contents.map(({ bytes }) => bytes),
+      (sum('objects') + sum('uploads')) * KEY_OVERHEAD_BYTES * dataShards,
+    ),
+    counted: { objects: sum('objects'), versions: sum('versions'), uploads: sum('uploads') },
+  };
+}
+
+/** False if the time ran out. */
+async function countSet(
+  context: MoveContext,
+  set: ErasureSet,
+  {
+    buckets,
+    counts,
+    isOver,
+  }: { readonly buckets: readonly string[]; counts: Contents; readonly isOver: () => boolean },
+): Promise<boolean> {
+  for await (const { versions } of keysToMove(set, await rangesToMove(context, set, buckets))) {
+    if (isOver()) return false;
+    counts.objects++;
+    counts.versions += versions.length;
+    counts.bytes += listedBytes(versions);
+  }
+  for await (const { version, folder, name } of uploadsOfSet(context, set)) {
+    if (isOver()) return false;
+    if (version === undefined) continue;
+    const ref = { bucket: '', key: folder, path: folder };
+    const parts = await outcomeOf(
+      readParts(context, { ref, set, folder, version, info: uploadInfoOf(folder, name, version) }),
+    );
+    counts.uploads++;
+    for (const { meta } of parts.ok ? parts.value.values() : []) counts.bytes += meta.size;
+  }
+  return true;
+}
+
+/** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
+export function listedBytes(versions: readonly XlVersionEntry[]): number {
+  let bytes = 0;
+  for (const entry of versions) {
+    try {
+      bytes += storedBytes(decodeVersion(entry));
+    } catch (error) {
+      if (!isStorageError(error, 'metadata-corrupt')) throw error;
+    }
+  }
+  return bytes;
+}
+
+export interface RebalanceGoal {
+  /** The share of free space in all pools that stay. */
+  readonly freeGoal: number;
+  readonly capacities: readonly PoolCapacity[];
+  /** By pool index: the raw bytes that have to leave it, or undefined. */
+  readonly excessBytes: readonly (number | undefined)[];
+  readonly plan: MovePlan;
+}
+
+export async function planRebalance(context: MoveContext): Promise<RebalanceGoal> {
+  const { pools } = context.deployment;
+  const [leaving, capacities] = await Promise.all([context.leavingPools(), Promise.all(pools.map(capacityOf))]);
+  const staying = capacities.filter((_, index) => !leaving.has(index));
+  const sum = (field: 'totalBytes' | 'freeBytes'): number => staying.reduce((bytes, pool) => bytes + pool[field], 0);
+  const freeGoal = sum('freeBytes') / Math.max(sum('totalBytes'), 1);
+  const excessBytes = capacities.map(({ totalBytes, freeBytes }, index) => {
+    const excess = totalBytes * freeGoal - freeBytes;
+    return leaving.has(index) || excess <= totalBytes * BALANCED_WITHIN ? undefined : Math.round(excess);
+  });
+  const plan = summarize(context, { leaving, capacities, overheadBytes: 0 }, (index) => {
+    const excess = excessBytes[index];
+    return excess === undefined ? undefined : Math.round(excess * (capacities[index]?.dataShare ?? 1));
+  });
+  return { freeGoal, capacities, excessBytes, plan };
+}
+
+/** @param moveBytesOf undefined for a pool that is not a source */
+function summarize(
+  { deployment }: MoveContext,
+  {
+    leaving,
+    capacities,
+    overheadBytes,
+  }: { leaving: LeavingPools; capacities: readonly PoolCapacity[]; overheadBytes: number },
+  moveBytesOf: (index: number) => number | undefined,
+): MovePlan {
+  const pools = capacities.map((capacity, id): MovePlan['pools'][number] => {
+    const moveBytes = moveBytesOf(id);
+    const role = moveBytes !== undefined ? 'source' : leaving.has(id) ? 'none' : 'destination';
+    return {
+      id,
+      cmdline: deployment.pools[id]?.commandLine ?? '',
+      role,
+      ...usable(capacity),
+      moveBytes: moveBytes ?? 0,
+    };
+  });
+  const bytes = pools.reduce((sum, { moveBytes }) => sum + moveBytes, 0);
+  const availableBytes = pools
+    .filter(({ role }) => role === 'destination')
+    .reduce((sum, pool) => sum + Math.max(0, Math.floor(pool.freeBytes - pool.totalBytes * RESERVED_SHARE)), 0);
+  const requiredBytes = bytes + overheadBytes;
+  return { pools, bytes, requiredBytes, availableBytes, fits: requiredBytes <= availableBytes };
+}

@@ -1,0 +1,30 @@
+/** Registers the jobs that move objects between pools. Their code is loaded when it is first needed. */
+import type * as PoolJobs from './pool-jobs.js';
+import type { PoolStates } from './pool-states.js';
+import type { MoveContext } from './set-drain.js';
+import type { Pools } from './types.js';
+
+let loaded: Promise<typeof PoolJobs> | undefined;
+
+export const loadPoolJobs = (): Promise<typeof PoolJobs> => (loaded ??= import('./pool-jobs.js'));
+
+export function openPools(
+  states: PoolStates,
+  services: Omit<MoveContext, 'announce' | 'adopting'> & {
+    readonly announcePools?: (() => Promise<boolean>) | undefined;
+  },
+): Pools {
+  const context: MoveContext = {
+    ...services,
+    adopting: new Set(),
+    announce: async () => (await Promise.all([services.announcePools?.() ?? true, states.refresh()]))[0],
+  };
+  const { jobs } = context;
+  jobs.register('decommission', async () => (await loadPoolJobs()).decommissionJob(context));
+  jobs.register('rebalance', async () => (await loadPoolJobs()).rebalanceJob(context));
+  return {
+    leaving: () => states.current(),
+    refresh: () => states.refresh(),
+    moves: async () => (await loadPoolJobs()).poolMoves(context),
+  };
+}

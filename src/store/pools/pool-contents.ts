@@ -1,0 +1,60 @@
+/** Everything in an erasure set that a decommission has to move. */
+import type { ErasureSet } from '../../cluster/index.js';
+import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../format/index.js';
+import type { StoreContext } from '../context.js';
+import { isListingCache } from '../heal/system-prefixes.js';
+import { keysOfSet, type SetKey } from '../list/set-keys.js';
+import type { WalkRange } from '../list/walk-set.js';
+import { foldersIn } from '../multipart/list-uploads.js';
+import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
+
+/** The files of event queues and dead letters, on one drive of each node. */
+export const QUEUES_FOLDER = 'mts/events';
+
+/** Directories below `.minio.sys` that belong to a drive or a pool, or that are moved in another way. */
+const NOT_WALKED = [
+  'tmp',
+  'tmp-old',
+  MULTIPART_FOLDER,
+  POOL_LIST_PATH,
+  REBALANCE_PATH,
+  QUEUES_FOLDER,
+  'mts/generation',
+  'mts/missed',
+  'mts/quarantine',
+  'mts/spare',
+];
+
+/** The buckets, and whatever the set has below `.minio.sys`. Throws read-quorum. */
+export async function rangesToMove(
+  context: StoreContext,
+  set: ErasureSet,
+  buckets: readonly string[],
+): Promise<WalkRange[]> {
+  const [top, own] = await Promise.all([foldersIn(context, set, ''), foldersIn(context, set, 'mts')]);
+  const prefixes = [...top.filter((name) => name !== 'mts'), ...own.map((name) => `mts/${name}`)];
+  return [
+    ...prefixes.filter((name) => !NOT_WALKED.includes(name)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
+    ...buckets.map((bucket) => ({ bucket })),
+  ];
+}
+
+/** False for the caches that MinIO keeps in each set and rebuilds by itself. */
+export function isToBeMoved(bucket: string, key: string): boolean {
+  if (bucket !== SYSTEM_VOLUME) return true;
+  if (isListingCache(bucket, key) || /^buckets\/(.*\/)?\.usage-cache\.bin(\.bkp)?$/.test(key)) return false;
+  return !NOT_WALKED.some((name) => key === name || key.startsWith(`${name}/`));
+}
+
+/** Every key that a drive of the set has. Throws read-quorum, aborted. */
+export async function* keysToMove(
+  set: ErasureSet,
+  ranges: readonly WalkRange[],
+  signal?: AbortSignal,
+): AsyncGenerator<SetKey & { readonly bucket: string }, void> {
+  for (const { bucket, prefix = '' } of ranges) {
+    const drives = set.drives.flatMap((drive) => (drive?.state === 'online' && !set.isHealing(drive) ? [drive] : []));
+    const options = { prefix, from: '', drives, drivesMin: Math.ceil(set.size / 2), signal };
+    for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
+  }
+}

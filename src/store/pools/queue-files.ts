@@ -1,0 +1,43 @@
+/**
+ * Event queues are plain files on one drive of each node. A node moves its own to another of its drives. What is left
+ * when a decommission ends belongs to a node that is offline or is being retired; it is copied to a drive that stays,
+ * whose node delivers it after its next start.
+ */
+import { isStorageError } from '../../base/index.js';
+import type { Pool } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../format/index.js';
+import { QUEUES_FOLDER } from './pool-contents.js';
+
+/** Throws what the drives throw. */
+export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[]): Promise<void> {
+  const online = (pools: readonly Pool[]): Drive[] =>
+    pools.flatMap(({ sets }) =>
+      sets.flatMap(({ drives }) => drives.flatMap((d) => (d?.state === 'online' ? [d] : []))),
+    );
+  const targets = online(to);
+  for (const source of online(from)) {
+    const target = targets.find((drive) => hostOf(drive) === hostOf(source)) ?? targets[0];
+    if (target !== undefined) await copyFolder(source, target, QUEUES_FOLDER);
+  }
+}
+
+async function copyFolder(source: Drive, target: Drive, folder: string): Promise<void> {
+  for (const name of (await source.listDir(SYSTEM_VOLUME, folder).catch(ifMissing)) ?? []) {
+    const path = `${folder}/${name.replace(/\/$/, '')}`;
+    if (name.endsWith('/')) await copyFolder(source, target, path);
+    else {
+      const bytes = await source.readFile(SYSTEM_VOLUME, path).catch(ifMissing);
+      if (bytes !== undefined) await target.writeFile(SYSTEM_VOLUME, path, bytes);
+    }
+  }
+}
+
+function hostOf({ endpoint }: Drive): string {
+  return /^https?:\/\/([^/]+)/.exec(endpoint)?.[1] ?? '';
+}
+
+function ifMissing(error: unknown): undefined {
+  if (!isStorageError(error, 'file-not-found')) throw error;
+  return undefined;
+}
