@@ -46,7 +46,7 @@ const layers = {
   view: [...base, 'hash', 'client', 'operations', 'offline', 'doctor'],
   tui: [...base, 'hash', 'client', 'operations', 'view'],
   doctor: [...base, 'zip', 'config', 'format', 'content', 'iam', 'client', 'operations', 'server', 'offline'],
-  offline: [...belowApis, 'client', 'operations'],
+  offline: [...belowApis, 'client', 'operations', 'replication'],
 };
 
 /** The console is built separately for browsers. It shares the code that computes cluster status. */

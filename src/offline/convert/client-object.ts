@@ -1,17 +1,17 @@
 /** A version as its client wrote it: what is stored encrypted or compressed goes to a server in the clear, where there are the keys. */
 import { clientEtag, Content, isTransformed } from '../../content/index.js';
-import { etagOf, requireOnDrives, type ObjectInfo } from '../../store/index.js';
+import { etagOf, exportVersion, requireOnDrives, type ObjectInfo, type VersionSource } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
 import type { SourceStore } from './open-drives.js';
 
 /** Of the client's bytes. */
-export interface ClientObject {
+interface ClientObject {
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
   readonly etag: string;
   /** False where the ETag is made of what only its server knew: no other bytes can have it, and it would say of these that they are wrong. */
   readonly isEtagKept: boolean;
-  read(start: number, length: number): AsyncGenerator<Uint8Array, void>;
+  readonly read: VersionSource['read'];
 }
 
 /** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt, and object-on-tier. */
@@ -23,15 +23,14 @@ export async function clientObject(
 ): Promise<ClientObject> {
   const { key } = version;
   requireOnDrives(version);
-  const stored = (range: { readonly start: number; readonly length: number }): AsyncGenerator<Uint8Array, void> =>
-    readStored(source, bucket, version, range);
+  const stored = exportVersion(source, bucket, version).read;
   if (!isTransformed(version))
     return {
       size: version.size,
       parts: version.parts,
       etag: etagOf(version),
       isEtagKept: true,
-      read: (start, length) => stored({ start, length }),
+      read: stored,
     };
   const name = { bucket, key };
   const keys = keysFor(version, name);
@@ -41,17 +40,6 @@ export async function clientObject(
     parts: content.parts,
     etag: await clientEtag(version, name, keys),
     isEtagKept: content.encryption === undefined || content.encryption === 'SSE-S3',
-    read: (start, length) => content.read(stored, { start, length }),
+    read: (range) => content.read(stored, range),
   };
-}
-
-async function* readStored(
-  source: SourceStore,
-  bucket: string,
-  { key, versionId }: ObjectInfo,
-  range: { readonly start: number; readonly length: number },
-): AsyncGenerator<Uint8Array, void> {
-  if (range.length === 0) return;
-  const opened = await source.open(bucket, key, { versionId });
-  yield* opened.read(range);
 }

@@ -1,5 +1,4 @@
 /** Versions brought to drives: with their ids, times, parts, metadata and etags as they were. */
-import { createHash } from 'node:crypto';
 import { isStorageError, StorageError } from '../../base/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
@@ -13,6 +12,7 @@ import {
   type VersionInfo,
   type VersionSource,
 } from '../../store/index.js';
+import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
 import type { ConvertTarget } from './target.js';
 
@@ -53,7 +53,8 @@ async function takeVersion(version: VersionInfo, { source, target, bucket }: Wor
     await target.importVersion(withEtagCheck(exported, source));
     return false;
   }
-  if ((await digestOf(exportVersion(target, bucket, found))) !== (await digestOf(exported)))
+  const all = { start: 0, length: version.size };
+  if ((await digestOf(exportVersion(target, bucket, found).read(all))) !== (await digestOf(exported.read(all))))
     throw new StorageError('checksum-mismatch', 'the data read back from the target does not match the data written');
   return true;
 }
@@ -84,12 +85,6 @@ function checkOf(version: ObjectInfo): EtagCheck {
     size: version.size,
     parts: version.parts,
   });
-}
-
-async function digestOf({ version, read }: VersionSource<ObjectInfo>): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of read({ start: 0, length: version.size })) hash.update(chunk);
-  return hash.digest('hex');
 }
 
 function sameObject(found: ObjectInfo, wanted: ObjectInfo): boolean {

@@ -4,16 +4,17 @@
  * come out the same, and every one is read back. What is there already is known by its bytes: nothing is noted at the target.
  */
 import type { BucketSettings } from '../../bucket/index.js';
-import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import { Readable } from 'node:stream';
 import { StorageError } from '../../base/index.js';
 import { isS3Error, type Marker, type ObjectHead, type S3, type VersionEntry } from '../../client/index.js';
 import type { RemotePlace } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
+import { loadTransfer } from '../../replication/index.js';
 import type { ObjectInfo, VersionInfo } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
-import { clientObject, type ClientObject } from './client-object.js';
+import { sendPlain } from '../content/send.js';
+import { clientObject } from './client-object.js';
+import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
 import { partSizes } from './part-sizes.js';
 import { copySettings, makeBucket } from './server-settings.js';
@@ -23,8 +24,6 @@ export interface ServerTarget extends ConvertTarget {
   /** It keeps ids, times and etags. */
   readonly isExact: boolean;
 }
-
-type Headers = Readonly<Record<string, string>>;
 
 const KEPT =
   /^(?:content-type|content-encoding|content-language|content-disposition|cache-control|expires|x-amz-meta-.*|x-amz-tagging|x-amz-storage-class)$/;
@@ -83,16 +82,7 @@ class NamedVersions implements KeyTarget {
     if (version.kind === 'delete-marker') {
       if (there === 'marker') return { isFound: true, differences: [] };
       if (there !== undefined) throw occupied(this.work);
-      await s3.delete(bucket, key, {
-        versionId,
-        signal,
-        headers: {
-          ...sourceTime(version),
-          'x-minio-source-deletemarker': 'true',
-          'x-minio-source-replication-request': 'true',
-          'x-amz-replication-status': 'REPLICA',
-        },
-      });
+      await (await loadTransfer()).sendDeleteMarker({ s3, bucket, protocol: 'replica', signal }, key, version);
       if ((await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing)) !== 'marker')
         throw new StorageError('checksum-mismatch', 'the server did not store the delete marker');
       return { isFound: false, differences: [] };
@@ -165,58 +155,20 @@ function markerOrMissing(error: unknown): 'marker' | undefined {
   throw error;
 }
 
-/** Sends it and reads it back; gives its id at the target. */
-async function writeChecked(
-  work: Work,
-  version: ObjectInfo,
-  versionId: string | undefined,
-): Promise<string | undefined> {
-  const object = await clientObject(work.source, work.bucket, version, work.keysFor);
+/** Sends it and reads it back; returns its ID at the target. */
+async function writeChecked(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<string | undefined> {
   const { s3, bucket, key, isExact, signal } = work;
-  const parts = await partSizes(object, object.etag, (start, length) => object.read(start, length));
-  const headers: Headers = {
-    ...keptHeaders(version),
-    ...(isExact && { ...sourceTime(version), ...(object.isEtagKept && { 'x-minio-source-etag': object.etag }) }),
-  };
-  const sizes = parts?.map(({ size }) => size) ?? [object.size];
-  const sent: string[] = [];
-  const body = (index: number): ReturnType<typeof bodyOf> =>
-    bodyOf(
-      object,
-      { index, start: sizes.slice(0, index).reduce((sum, size) => sum + size, 0), length: sizes[index] ?? 0 },
-      sent,
-    );
-  const options = { headers, versionId, signal };
-  const written =
-    parts === undefined
-      ? await s3.put(bucket, key, body(0), options)
-      : await sendParts(work, parts, body, options, isExact ? sourceTime(version) : {});
-  const id = versionId ?? written.versionId;
-  const back = await s3.get(bucket, key, { versionId: id, signal });
-  if ((await digestsOf(back.body, sizes)).join() !== sent.join())
+  const object = await clientObject(work.source, bucket, version, work.keysFor);
+  const { size, read } = object;
+  const parts = await partSizes(object, object.etag, (start, length) => read({ start, length }));
+  const sentId = await sendPlain(
+    { s3, bucket, protocol: isExact ? 'copy' : 'plain', signal },
+    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, read },
+  );
+  const id = work.settings.versioning === 'unversioned' ? undefined : (versionId ?? sentId);
+  if (!(await isSame(work, version, id)))
     throw new StorageError('checksum-mismatch', 'the data read back from the server does not match the data sent');
   return id;
-}
-
-async function sendParts(
-  { s3, bucket, key, signal }: Work,
-  parts: readonly { readonly number: number }[],
-  body: (index: number) => ReturnType<typeof bodyOf>,
-  options: { readonly headers: Headers; readonly versionId: string | undefined },
-  completion: Headers,
-): Promise<{ readonly versionId: string | undefined }> {
-  const uploadId = await s3.createUpload(bucket, key, { ...options, signal });
-  try {
-    const done = [];
-    for (const [index, { number }] of parts.entries()) {
-      const { etag } = await s3.uploadPart(bucket, key, uploadId, number, body(index), { signal });
-      done.push({ partNumber: number, etag });
-    }
-    return await s3.completeUpload(bucket, key, uploadId, done, { headers: completion, signal });
-  } catch (error) {
-    await s3.dropUpload(bucket, key, uploadId);
-    throw error;
-  }
 }
 
 /** Compares the bytes. */
@@ -228,11 +180,8 @@ async function isSame(work: Work, version: ObjectInfo, versionId: string | undef
     there.body.destroy();
     return false;
   }
-  const [own, theirs] = await Promise.all([
-    digestsOf(object.read(0, object.size), [object.size]),
-    digestsOf(there.body, [object.size]),
-  ]);
-  return own.join() === theirs.join();
+  const [own, theirs] = await Promise.all([digestOf(object.read({ start: 0, length: object.size })), digestOf(there.body)]);
+  return own === theirs;
 }
 
 async function differencesOf(
@@ -275,57 +224,4 @@ function keptHeaders({ metaUser }: ObjectInfo): Record<string, string> {
         (KEPT.test(name) && value !== '') || (LOCK.test(name) && (isHeld || name === 'x-amz-object-lock-legal-hold')),
     ),
   );
-}
-
-/** RFC 3339 with all nine digits. */
-function sourceTime({ modTimeNs }: VersionInfo): Headers {
-  const seconds = new Date(Number(modTimeNs / 1_000_000n)).toISOString().slice(0, 19);
-  return { 'x-minio-source-mtime': `${seconds}.${String(modTimeNs % 1_000_000_000n).padStart(9, '0')}Z` };
-}
-
-interface Span {
-  readonly index: number;
-  readonly start: number;
-  readonly length: number;
-}
-
-/** The bytes to send; once they were, `digests` has their SHA-256. */
-function bodyOf(
-  object: ClientObject,
-  { index, start, length }: Span,
-  digests: string[],
-): Uint8Array | { readonly sizeBytes: number; readonly open: () => Readable } {
-  if (length === 0) {
-    digests[index] = createHash('sha256').digest('hex');
-    return new Uint8Array(0);
-  }
-  const hashed = async function* (): AsyncGenerator<Buffer, void> {
-    const hash = createHash('sha256');
-    for await (const chunk of object.read(start, length)) {
-      hash.update(chunk);
-      yield Buffer.from(chunk);
-    }
-    digests[index] = hash.digest('hex');
-  };
-  return { sizeBytes: length, open: () => Readable.from(hashed(), { objectMode: false }) };
-}
-
-/** SHA-256 of each of the spans, one after another. */
-async function digestsOf(stream: AsyncIterable<Uint8Array>, sizes: readonly number[]): Promise<string[]> {
-  const digests: string[] = [];
-  let [hash, left] = [createHash('sha256'), sizes[0] ?? 0];
-  const turn = (): void => {
-    digests.push(hash.digest('hex'));
-    [hash, left] = [createHash('sha256'), sizes[digests.length] ?? Infinity];
-  };
-  for await (const chunk of stream) {
-    for (let at = 0; at < chunk.length;) {
-      const taken = Math.min(left, chunk.length - at);
-      hash.update(chunk.subarray(at, at + taken));
-      [at, left] = [at + taken, left - taken];
-      if (left === 0) turn();
-    }
-  }
-  if (digests.length < sizes.length) turn();
-  return digests;
 }

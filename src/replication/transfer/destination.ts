@@ -17,6 +17,8 @@ export interface Destination {
   readonly signal: AbortSignal;
   /** Called before each piece of a body is sent; the piece waits for the result. */
   readonly onBytes?: ((count: number) => Promise<void> | undefined) | undefined;
+  /** Retries a PUT as the client does by default, even if that can create a second version. */
+  readonly isRetried?: boolean | undefined;
   /** Sends small objects in pieces too, for an even rate. */
   readonly isThrottled?: boolean | undefined;
 }

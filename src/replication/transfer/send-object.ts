@@ -60,7 +60,7 @@ async function sendWhole({ destination, object, bodies, ownId }: Transfer): Prom
   if (checksum !== undefined && checksum.partCount === undefined && ownId !== undefined)
     headers[`x-amz-checksum-${checksum.algorithm.toLowerCase()}`] = base64(checksum.checksum);
   // Without its own ID, a repeated request would create a second version.
-  const attempts = ownId === undefined ? 1 : 2;
+  const attempts = destination.isRetried === true ? undefined : ownId === undefined ? 1 : 2;
   const request = { query: { versionId: ownId }, headers, body: await bodies.of(range), attempts };
   return (await exchange(destination, object.key, { method: 'PUT', ...request }))['x-amz-version-id']?.toString();
 }
