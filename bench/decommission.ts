@@ -43,7 +43,11 @@ async function concurrently(request: () => Promise<boolean>): Promise<void> {
 }
 
 /** Fills one pool, restarts the server with a second one, and measures. */
-async function withFilledPool<T>(load: Load, minio: string | undefined, measure: (it: Subject) => Promise<T>): Promise<T> {
+async function withFilledPool<T>(
+  load: Load,
+  minio: string | undefined,
+  measure: (it: Subject) => Promise<T>,
+): Promise<T> {
   const folder = mkdtempSync(join(process.env['MTS_BENCH_DIR'] ?? tmpdir(), 'mts-bench-decommission-'));
   const [source, destination] = [join(folder, 'old{1...4}'), join(folder, 'new{1...4}')];
   const serving = async <R>(drives: string[], work: (server: BenchServer, s3: S3) => Promise<R>): Promise<R> => {
@@ -63,7 +67,9 @@ async function withFilledPool<T>(load: Load, minio: string | undefined, measure:
       let next = 0;
       await concurrently(async () => next < load.count && Boolean(await s3.put('bench', `object-${next++}`, body)));
     });
-    return await serving([source, destination], (server, s3) => measure({ server, s3, source, pools: new PoolsClient(s3) }));
+    return await serving([source, destination], (server, s3) =>
+      measure({ server, s3, source, pools: new PoolsClient(s3) }),
+    );
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

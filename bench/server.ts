@@ -46,7 +46,12 @@ export class BenchServer {
   }
 
   /** @param minio path of a MinIO binary, to have it instead of this project's server */
-  static async start(folder: string, minio?: string, settings: NodeJS.ProcessEnv = {}, drives = [1, 2, 3, 4].map((n) => join(folder, `d${n}`))): Promise<BenchServer> {
+  static async start(
+    folder: string,
+    minio?: string,
+    settings: NodeJS.ProcessEnv = {},
+    drives = [1, 2, 3, 4].map((n) => join(folder, `d${n}`)),
+  ): Promise<BenchServer> {
     const port = await freePort();
     const program = minio === undefined ? [process.execPath, join(import.meta.dirname, '../bin/run.js')] : [minio];
     const [command = '', ...args] = [...program, 'server', '--quiet', '--address', `127.0.0.1:${port}`, ...drives];

@@ -9,10 +9,7 @@ const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 
 /** What mc does and mts does not yet, where mts's own servers answer it, and where only MinIO's do. */
 const MC_ON_ALL = ['od'];
-const MC_ON_MINIO = [
-  ...['batch'],
-  ...['cluster bucket', 'config', 'top'].map((word) => `admin ${word}`),
-];
+const MC_ON_MINIO = [...['batch'], ...['cluster bucket', 'config', 'top'].map((word) => `admin ${word}`)];
 
 /** Names that mc gave up. */
 const RENAMED: Readonly<Record<string, string>> = {

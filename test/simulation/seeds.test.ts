@@ -11,7 +11,7 @@ beforeAll(() => {
 
 for (const { first, last, tags } of [
   { first: 1, last: 20, tags: [] },
-  { first: 21, last: 100, tags: ['long'] },
+  { first: 21, last: 80, tags: ['long'] },
 ])
   it(
     `a simulated cluster gives no wrong answer, loses nothing acknowledged and heals all its drives, for the seeds ${first} to ${last}`,

@@ -156,7 +156,11 @@ function markerOrMissing(error: unknown): 'marker' | undefined {
 }
 
 /** Sends it and reads it back; returns its ID at the target. */
-async function writeChecked(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<string | undefined> {
+async function writeChecked(
+  work: Work,
+  version: ObjectInfo,
+  versionId: string | undefined,
+): Promise<string | undefined> {
   const { s3, bucket, key, isExact, signal } = work;
   const object = await clientObject(work.source, bucket, version, work.keysFor);
   const { size, read } = object;
@@ -180,7 +184,10 @@ async function isSame(work: Work, version: ObjectInfo, versionId: string | undef
     there.body.destroy();
     return false;
   }
-  const [own, theirs] = await Promise.all([digestOf(object.read({ start: 0, length: object.size })), digestOf(there.body)]);
+  const [own, theirs] = await Promise.all([
+    digestOf(object.read({ start: 0, length: object.size })),
+    digestOf(there.body),
+  ]);
   return own === theirs;
 }
 

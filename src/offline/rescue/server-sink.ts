@@ -46,7 +46,11 @@ async function makeBucket(s3: S3, bucket: string): Promise<void> {
   }
 }
 
-async function send(s3: S3, { bucket, key }: { readonly bucket: string; readonly key: string }, job: CopyJob): Promise<void> {
+async function send(
+  s3: S3,
+  { bucket, key }: { readonly bucket: string; readonly key: string },
+  job: CopyJob,
+): Promise<void> {
   const { version, size, parts } = job.read;
   const { signal = new AbortController().signal } = job;
   const isMultipart = etagOf(version).includes('-');

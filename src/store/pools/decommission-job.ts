@@ -170,7 +170,11 @@ function drainUploads(
         return [{ bucket: SYSTEM_VOLUME, key: folder, reason: error.message, error, bytes: 0 }];
       }
     });
-  return inOrder(uploadsOfSet(context, set), UPLOADS_AT_ONCE, ({ folder }) => task?.paced(() => move(folder)) ?? move(folder));
+  return inOrder(
+    uploadsOfSet(context, set),
+    UPLOADS_AT_ONCE,
+    ({ folder }) => task?.paced(() => move(folder)) ?? move(folder),
+  );
 }
 
 /** Tasks that ended before a cancellation, or before MinIO served the drives, prove nothing. Throws if anything stays. */
