@@ -28,9 +28,13 @@ export function countSocket(socket: Socket): void {
   if (socket.destroyed) return;
   open.add(socket);
   socket.once('close', () => {
-    open.delete(socket);
-    addBytes(totals, socket);
+    if (open.delete(socket)) addBytes(totals, socket);
   });
+}
+
+/** The byte counts belong to the handle, so they follow it to a new socket. */
+export function countMovedSocket(original: Socket, moved: Socket): void {
+  if (open.delete(original)) countSocket(moved);
 }
 
 export async function countDial<T extends { readonly socket: Socket }>(dialing: Promise<T>): Promise<T> {

@@ -5,6 +5,8 @@
 import { Socket, type OnReadOpts, type SocketConstructorOpts } from 'node:net';
 import { TLSSocket } from 'node:tls';
 
+import { countMovedSocket } from '../internode-traffic.js';
+
 interface Receiver {
   /** Memory for the next read. */
   space(): Buffer;
@@ -34,6 +36,7 @@ export function readInPlace(socket: Socket, receiver: Receiver): Socket {
   };
   original._handle = null;
   const moved = new Socket({ handle, onread } as SocketConstructorOpts);
+  countMovedSocket(socket, moved);
   socket.once('close', () => moved.destroy());
   moved.once('close', () => socket.destroy());
   return moved;
