@@ -280,7 +280,7 @@ export class SiteService {
     this.#missedPeer ||= peer === undefined;
     if (peer === undefined) return;
     try {
-      await healIdentities(context, state, peer);
+      if (!(await healIdentities(context, state, peer))) this.#missedPeer = true;
       // Until both sites agree on it, one of them refuses expiration rules.
       const agreed = peer.state.peers.some((one) => one['replicate-ilm-expiry']) && replicatesExpiry(state);
       await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);

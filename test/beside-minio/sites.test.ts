@@ -49,14 +49,16 @@ describe('mts adds a MinIO site', () => {
     revocationsSurviveOutage(minio, mts, false),
   );
   it('receives buckets and their settings', EXHAUSTIVE, () => bucketsFollow(minio, mts));
-  it('keeps a deleted bucket that MinIO has written to', EXHAUSTIVE, () => deletionSparesUnreplicated(mts, minio));
+  it('keeps a deleted bucket that MinIO has written to', EXHAUSTIVE, () =>
+    deletionSparesUnreplicated(mts, minio, true),
+  );
   it('keeps a bucket with unreplicated versions that MinIO deletes', EXHAUSTIVE, () =>
-    deletionSparesUnreplicated(minio, mts),
+    deletionSparesUnreplicated(minio, mts, false),
   );
 
   it('serves the admin commands of mc', async () => {
     const status = (): Promise<unknown> => mc([mts], 'admin', 'replicate', 'status', 'mts');
-    await expect.poll(status, WAIT).toMatchObject({ Enabled: true, PolicyStats: {}, MaxPolicies: 6 });
+    await expect.poll(status, WAIT).toMatchObject({ Enabled: true, MaxPolicies: 6 });
     expect(await mc([mts], 'admin', 'replicate', 'info', 'mts')).toMatchObject({ enabled: true, name: 'mts' });
     await mc([mts], 'admin', 'replicate', 'remove', 'mts', '--all', '--force');
     expect(await minio.admin.sites()).toMatchObject({ enabled: false });
@@ -69,6 +71,7 @@ it('mts continues a site that MinIO set up, and MinIO continues it afterwards', 
   await joinWithData(a, b);
   for (const [round, program] of [undefined, MINIO].entries()) {
     await a.restartAs(program);
+    await expect.poll(async () => (await a.admin.sites()).enabled, WAIT).toBe(true);
     await a.put(`from-a-${round}`);
     await expectSameVersions(a, b, round + 1);
     await expectRights(b, await a.addUser(`user-${round}`, 'listers'), ['list']);

@@ -153,21 +153,24 @@ export async function revocationsSurviveOutage(here: TestSite, there: TestSite, 
 }
 
 /** `here` deletes two buckets that `there` does not see deleted; `there` writes to one of them in the meantime. */
-export async function deletionSparesUnreplicated(here: TestSite, there: TestSite): Promise<void> {
+export async function deletionSparesUnreplicated(here: TestSite, there: TestSite, isMts: boolean): Promise<void> {
   const [kept, gone] = [`kept-by-${there.name}`, `gone-from-${here.name}`];
   for (const bucket of [kept, gone]) {
     await here.s3.createBucket(bucket);
-    await here.put('replicated', bucket);
-    await expectSameVersions(here, there, 1, bucket);
+    // MinIO refuses to force the deletion of a replicated bucket, so its buckets stay empty.
+    if (isMts) await here.put('replicated', bucket);
+    await expectSameVersions(here, there, isMts ? 1 : 0, bucket);
   }
   await there.server.end();
-  for (const bucket of [kept, gone]) await here.s3.deleteBucket(bucket, { force: true });
+  for (const bucket of [kept, gone]) await here.s3.deleteBucket(bucket, { force: isMts });
   await here.server.end();
   await there.server.start();
   await there.put('unreplicated', kept);
   await here.server.start();
   await expect.poll(() => there.buckets(), WAIT).not.toContain(gone);
-  await expect.poll(() => here.keys(kept), WAIT).toContain('unreplicated');
-  expect(await there.keys(kept)).toContain('unreplicated');
+  // A listing also makes MinIO retry what it failed to send.
+  await vi.waitFor(async () => {
+    for (const site of [there, here]) expect(await site.keys(kept), site.name).toContain('unreplicated');
+  }, WAIT);
   expect(await here.buckets()).not.toContain(gone);
 }

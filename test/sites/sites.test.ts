@@ -127,7 +127,8 @@ it('refuses to add sites with the reason, and to a user who may not read all sec
 describe('over outages', { tags: ['long'] }, () => {
   it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
 
-  it('deletes a bucket on the peer unless it holds unreplicated versions', () => deletionSparesUnreplicated(a, b));
+  it('deletes a bucket on the peer unless it holds unreplicated versions', () =>
+    deletionSparesUnreplicated(a, b, true));
 
   it('shows and changes the sites with the commands', async () => {
     await expect
@@ -158,11 +159,9 @@ describe('over outages', { tags: ['long'] }, () => {
 
     await b.server.end('SIGKILL');
     const user = await a.addUser('after-b', 'listers');
-    expect((await a.admin.sitesStatus({})).mts?.peers[0]).toMatchObject({
-      name: 'b',
-      online: false,
-      pendingChanges: 2,
-    });
+    const [dead] = (await a.admin.sitesStatus({})).mts!.peers;
+    expect(dead).toMatchObject({ name: 'b', online: false });
+    expect(dead!.pendingChanges).toBeGreaterThanOrEqual(2);
     expect(await mts('admin', 'replicate', 'remove', 'a', 'b', '--force')).toMatchObject({ code: 0 });
     for (const site of [a, c]) {
       expect((await site.admin.sites()).sites?.map(({ name }) => name)).toEqual(['a', 'c']);

@@ -136,6 +136,14 @@ describe('the screen of a cluster', () => {
     expect(textOf()).toContain('Background: 12 versions, 3.0MiB');
   });
 
+  it('shows the largest replication lag in the header', () => {
+    const state = dashboard({ columns: 120 });
+    const lag = { endpoint: 'http://m2:9000', buckets: 1, online: false, count: 3, bytes: 90, oldestAgeSeconds: 12 };
+    const cluster = { ...state.value.cluster!, replication: [{ ...lag, count: 0, oldestAgeSeconds: 0 }, lag] };
+    const [first] = linesOf({ ...state, value: { ...state.value, cluster } }).map(plainText);
+    expect(first).toContain('replication lag 12 seconds');
+  });
+
   it('says that a server is lost, why, and of when the rest is', () => {
     const lost = {
       ...dashboard({

@@ -90,7 +90,8 @@ function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIden
   };
 }
 
-export async function healIdentities(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
+/** False if the peer is not ready to be compared. */
+export async function healIdentities(context: SiteContext, state: SiteState, peer: Peer): Promise<boolean> {
   const { changes, outbox, known, clock, log, signal } = context;
   const { site, client, isMts } = peer;
   // Both are read before the peer's listing, which therefore covers everything in them.
@@ -99,6 +100,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   const own = [...ownIdentities(await changes.directory(), changes.root, startedMs)];
   const pending = await outbox.pendingTest(site, 'identities');
   const info = await client.info(site, IDENTITY_QUERY);
+  if (!hasLoadedIdentities(info)) return false;
   for (const identity of own) {
     signal.throwIfAborted();
     const { kind, name, atMs, content } = identity;
@@ -122,7 +124,14 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       log.warn(`comparing ${name} with site ${site.name} failed; retrying`, { kind, reason: reasonOf(error) });
     }
   }
+  return true;
 }
+
+const BUILT_IN_POLICIES = ['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly'];
+
+/** A MinIO that is still starting lists no policies or groups, which must not pass for their removal. */
+const hasLoadedIdentities = ({ Policies }: SiteInfo): boolean =>
+  BUILT_IN_POLICIES.filter((name) => Policies.has(name)).length > BUILT_IN_POLICIES.length / 2;
 
 /** Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds. */
 const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true' };
