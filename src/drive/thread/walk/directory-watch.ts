@@ -5,7 +5,6 @@
  */
 import { readFileSync, statfsSync, watch, type FSWatcher } from 'node:fs';
 import { basename } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /** `f_type` of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. */
 const LOCAL_FILE_SYSTEMS = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x01021994, 0x794c7630]);
@@ -23,6 +22,11 @@ interface WatchListener {
 const watches = new Set<DirectoryWatch>();
 let eventsInTurn = 0;
 let eventsInTurnMax: number | undefined;
+
+/** Through the global `setImmediate`, which the simulation replaces. */
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
 
 /** Resolves after a complete poll phase of the event loop, in which libuv empties the kernel's queue. */
 export async function drainEvents(): Promise<void> {

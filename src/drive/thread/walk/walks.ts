@@ -1,12 +1,10 @@
 /** Walks under way in the drive's thread, batch by batch, each made only when it is asked for. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
-
 import { assert } from '../../../base/index.js';
 import type { WalkOptions } from '../../drive.js';
 import { guarded } from '../../failures.js';
 import type { WalkBatch } from '../../messages.js';
 import type { DriveRoot } from '../files/root.js';
-import { drainEvents } from './directory-watch.js';
+import { drainEvents, nextTurn } from './directory-watch.js';
 import { FolderNames } from './folder-names.js';
 import { Walk } from './walk.js';
 
