@@ -1,0 +1,226 @@
+// @module-tag system
+/**
+ * Real Prometheus watches three nodes with the shipped configuration, at short intervals and without the rules' `for`
+ * delays. The tests run in order: each causes the condition of an alert that was not firing before.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+
+import { Admin } from '../../src/client/admin/admin.js';
+import { S3 } from '../../src/client/s3.js';
+import { API_KEY, KesServer } from '../doubles/kes-server.js';
+import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServiceProcess, type ServiceCommand } from '../e2e/service-process.js';
+import { one } from '../net/test-certificates.js';
+
+const POLL = { timeout: 100_000, interval: 250 };
+const shipped = (name: string): string => readFileSync(join(import.meta.dirname, '../../deploy', name), 'utf8');
+
+class Prometheus extends ServiceProcess {
+  protected readonly command: ServiceCommand = {
+    program: 'prometheus',
+    args: ['--config.file=quick.yml', '--storage.tsdb.path=data', `--web.listen-address=127.0.0.1:${this.port}`],
+  };
+
+  protected override async isUp(): Promise<boolean> {
+    return (await fetch(`http://127.0.0.1:${this.port}/-/ready`).catch(() => undefined))?.ok === true;
+  }
+
+  configure(target: string, token: string): void {
+    const config = shipped('prometheus.yml').replaceAll('localhost:9000', target);
+    const files = {
+      'mts.token': token,
+      'prometheus.yml': config,
+      'alerts.yml': shipped('alerts.yml'),
+      'quick.yml': config
+        .replace('scrape_interval: 30s', 'scrape_interval: 2s')
+        .replace('30s', '500ms')
+        .replace('- alerts', '- quick-alerts'),
+      'quick-alerts.yml': shipped('alerts.yml').replaceAll(/^ +for: .*\n/gm, ''),
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(this.folder, name), text);
+  }
+
+  async query(query: string): Promise<{ metric: Record<string, string>; value: [number, string] }[]> {
+    const response = await fetch(
+      `http://127.0.0.1:${this.port}/api/v1/query?${String(new URLSearchParams({ query }))}`,
+    );
+    const { data, error } = (await response.json()) as { data: { result: [] }; error?: string };
+    if (error !== undefined) throw new Error(`${query}: ${error}`);
+    return data.result;
+  }
+}
+
+const folder = temporaryFolder('monitoring');
+/** A file system of its own, whose size the tests control. */
+const drives = join(String(folder), 'drives');
+let nodes: ServerProcess[] = [];
+let kes: KesServer;
+let prometheus: Prometheus;
+let token: string;
+let webhookStatus = 200;
+const webhook = createServer((request, response) =>
+  request.resume().on('end', () => response.writeHead(webhookStatus).end()),
+);
+
+const url = (path: string): string => `${nodes[0]?.url}/${path}`;
+async function put(path: string, size: number, headers = {}): Promise<number> {
+  const response = await fetch(url(path), { method: 'PUT', body: Buffer.alloc(size, 1), headers });
+  await response.arrayBuffer();
+  return response.status;
+}
+
+beforeAll(async () => {
+  mkdirSync(drives);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4g,nr_inodes=1m', 'tmpfs', drives]);
+  kes = await KesServer.start();
+  writeFileSync(join(String(folder), 'ca.crt'), one.cert);
+  const webhookPort = await freePort();
+  await once(webhook.listen(webhookPort, '127.0.0.1'), 'listening');
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const layout = [0, 0, 1, 2].map((node, index) => `http://127.0.0.1:${ports[node]}${drives}/d${index}`);
+  const env = {
+    MINIO_CI_CD: 'on',
+    MINIO_SCANNER_SPEED: 'fastest',
+    MINIO_DEFAULT_BUCKETS: 'data:public,small:public',
+    MINIO_KMS_KES_ENDPOINT: kes.url,
+    MINIO_KMS_KES_API_KEY: API_KEY,
+    MINIO_KMS_KES_KEY_NAME: 'key',
+    MINIO_KMS_KES_CAPATH: join(String(folder), 'ca.crt'),
+    MINIO_NOTIFY_WEBHOOK_ENABLE_hook: 'on',
+    MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: `http://127.0.0.1:${webhookPort}/`,
+    MINIO_NOTIFY_WEBHOOK_QUEUE_LIMIT_hook: '3',
+  };
+  kes.keys.set('key', Buffer.alloc(32, 7));
+  nodes = await Promise.all(ports.map((port) => ServerProcess.start(layout, env, { port })));
+  const keys = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
+  token = new Admin(new S3({ name: 'x', url: url(''), ...keys, api: 's3v4', path: 'auto', source: '' })).metricsToken();
+  prometheus = new Prometheus('prometheus', await freePort());
+  prometheus.configure(`127.0.0.1:${ports[0]}`, token);
+  await prometheus.listen();
+  for (const bucket of ['data', 'small'])
+    await vi.waitUntil(async () => (await put(`${bucket}/first`, 1)) === 200, POLL);
+  await Promise.all([
+    nodes[0]?.mts('quota', 'set', 'srv/small', '--size', '1000'),
+    nodes[0]?.mts('event', 'add', 'srv/data', 'arn:minio:sqs::hook:webhook', '--event', 'put', '--prefix', 'events/'),
+  ]);
+});
+afterAll(async () => {
+  await Promise.all([prometheus, kes, ...nodes].map(async (service) => service[Symbol.asyncDispose]()));
+  webhook.close().closeAllConnections();
+  execFileSync('umount', ['-l', drives]);
+  folder[Symbol.dispose]();
+});
+
+const firing = async (): Promise<string[]> =>
+  (await prometheus.query('ALERTS{alertstate="firing"}')).map(({ metric }) => metric['alertname'] ?? '');
+
+const tested: string[] = [];
+
+/** @param repeated runs until the alerts fire */
+function fires(alerts: readonly string[], when: string, cause: () => unknown, repeated?: () => unknown): void {
+  tested.push(...alerts);
+  it(`${alerts.join(', ')}: ${when}`, async () => {
+    const active = async (): Promise<string[]> => {
+      const all = await firing();
+      return alerts.filter((alert) => all.includes(alert));
+    };
+    await expect.poll(active, POLL).toEqual([]);
+    await cause();
+    await expect.poll(async () => (await repeated?.(), active()), POLL).toEqual(alerts);
+  });
+}
+
+it('promtool accepts the configuration, the rules and every endpoint', async () => {
+  execFileSync('promtool', ['check', 'config', join(prometheus.folder, 'prometheus.yml')], { stdio: 'pipe' });
+  const v2 = ['cluster', 'node', 'bucket', 'resource'].map((name) => `v2/metrics/${name}`);
+  for (const path of [...v2, 'metrics/v3', 'metrics/v3/bucket/api/data']) {
+    const input = await (await fetch(url(`minio/${path}`), { headers: { authorization: `Bearer ${token}` } })).text();
+    const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
+    // 3 is for advice on naming, and the names are MinIO's.
+    expect([0, 3], stderr).toContain(status);
+    expect(input).toContain('# TYPE minio_');
+  }
+});
+
+it('a healthy cluster fills every panel of the dashboard and fires no alert', async () => {
+  const { panels } = JSON.parse(shipped('grafana-dashboard.json')) as { panels: { targets?: { expr: string }[] }[] };
+  const queries = panels
+    .flatMap(({ targets = [] }) => targets)
+    .map(({ expr }) => expr.replaceAll('$job', 'minio-job.*').replaceAll('$__rate_interval', '5m'));
+  const unfilled = async (): Promise<string[]> => {
+    await put('data/traffic', 10);
+    const results = await Promise.all(queries.map((query) => prometheus.query(query)));
+    return queries.filter((_, index) => !results[index]?.some(({ value }) => value[1] !== 'NaN'));
+  };
+  await expect.poll(unfilled, { ...POLL, interval: 1000 }).toEqual([]);
+  await expect.poll(firing, POLL).toEqual([]);
+  for (const name of ['minio_inter_node_traffic_sent_bytes', 'minio_inter_node_traffic_received_bytes'])
+    await expect.poll(() => prometheus.query(`${name} > 0`), POLL).toHaveLength(3);
+});
+
+fires(['MtsBucketQuotaNearlyReached'], 'a bucket is 95% full', () => put('small/large', 950));
+
+let eventCount = 0;
+const causeEvent = (): Promise<number> => put(`data/events/${eventCount++}`, 1);
+
+fires(['MtsDeadLetters'], 'the webhook rejects an event', () => ((webhookStatus = 400), causeEvent()));
+
+fires(
+  ['MtsTargetOffline', 'MtsEventsDropped'],
+  'the webhook is down until its queue overflows',
+  () => webhook.close().closeAllConnections(),
+  causeEvent,
+);
+
+fires(
+  ['MtsHealingFailed'],
+  'more shards are corrupted than parity can repair',
+  async () => {
+    await put('data/corrupted', 1024 * 1024);
+    const parts = (): string[] =>
+      ['d0', 'd1', 'd2', 'd3'].flatMap((drive) => {
+        const directory = join(drives, drive, 'data/corrupted');
+        const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+        return names.filter((name) => name.endsWith('part.1')).map((name) => join(directory, name));
+      });
+    await expect.poll(parts, POLL).toHaveLength(4);
+    for (const part of parts().slice(1)) writeFileSync(part, readFileSync(part).fill(0, 100, 200));
+  },
+  async () => {
+    await fetch(url('data/corrupted'))
+      .then((response) => response.arrayBuffer())
+      .catch(() => undefined);
+    // Keeps the failed reads below the threshold of MtsServerErrors.
+    await Promise.all(Array.from({ length: 40 }, () => fetch(url('data/first'), { method: 'HEAD' })));
+  },
+);
+
+fires(
+  ['MtsKmsOffline', 'MtsServerErrors'],
+  'encrypted uploads fail without the KMS',
+  () => kes.stop(),
+  () =>
+    Promise.all(Array.from({ length: 20 }, () => put('data/secret', 1, { 'x-amz-server-side-encryption': 'AES256' }))),
+);
+
+fires(['MtsDriveSpaceLow', 'MtsDriveInodesLow'], 'the file system is 95% full', () => {
+  execFileSync('fallocate', ['-l', '64m', join(drives, 'filler')]);
+  for (let index = 0; index < 4000; index++) writeFileSync(join(drives, `filler-${index}`), '');
+  const { blocks, bfree, bsize, files, ffree } = statfsSync(drives);
+  const [size, inodes] = [(blocks - bfree) * bsize, files - ffree].map((used) => Math.ceil(used / 0.95));
+  execFileSync('mount', ['-o', `remount,size=${size},nr_inodes=${inodes}`, drives]);
+});
+
+fires(['MtsNodeOffline', 'MtsDriveOffline', 'MtsNoDriveTolerance'], 'a node dies', () => nodes[2]?.end('SIGKILL'));
+fires(['MtsWriteQuorumLost'], 'a second node dies', () => nodes[1]?.end('SIGKILL'));
+fires(['MtsScrapeFailing'], 'the last node dies', () => nodes[0]?.end('SIGKILL'));
+
+it('every alert has a test', () => {
+  const alerts = [...shipped('alerts.yml').matchAll(/- alert: (\w+)/g)].map(([, name]) => name);
+  expect(tested.toSorted()).toEqual(alerts.toSorted());
+});
