@@ -59,8 +59,7 @@ export async function walkListing<V extends { readonly key: string }>(
   for (const [pass, prefix] of prefixes.entries()) {
     if (pass < firstPass) continue;
     const visited = inOrder(byKey(list(prefix, pass === firstPass ? after : '')), KEYS_AT_ONCE, async (listed) => {
-      await task.pace();
-      await visit(listed);
+      await task.paced(() => visit(listed));
       return listed.key;
     });
     for await (const key of visited) {

@@ -91,7 +91,7 @@ async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Prom
   }
   const object = await openRemote(pulling, entry, modTimeNs);
   if (object === undefined || !passesFilter(filter, object.version, startedMs)) return 'skipped';
-  if (keepsVersions || !(await hasSameObject(destination, object))) await sendObject(destination, object);
+  if (!(await hasSameObject(destination, object))) await sendObject(destination, object);
   return 'done';
 }
 

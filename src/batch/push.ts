@@ -45,8 +45,7 @@ async function send(run: Run<ReplicateDefinition>, destination: Destination, lis
     await starter.require(definition, key, info);
     const object = await openOutgoing(exportVersion(tools.store, bucket, info, task.signal), tools.kms);
     try {
-      if (definition.keepsVersions || !(await hasSameObject(destination, object)))
-        await sendObject(destination, object);
+      if (!(await hasSameObject(destination, object))) await sendObject(destination, object);
       return 'done';
     } catch (error) {
       // An object that was overwritten meanwhile is sent as it is now.

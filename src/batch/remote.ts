@@ -1,6 +1,7 @@
 /** The other server of a replicate job. */
 import { isS3Error, readText, S3 } from '../client/index.js';
-import type { Destination } from '../replication/index.js';
+import { NULL_VERSION_ID } from '../format/index.js';
+import type { Destination, OutgoingObject } from '../replication/index.js';
 import type { ReplicateDefinition } from './definition/definition.js';
 import { BatchError, type BatchTools } from './types.js';
 
@@ -55,14 +56,24 @@ export async function checkReplicate(tools: BatchTools, definition: ReplicateDef
     );
 }
 
-/** For a copy without its version ID: true if a repeated job would only add the same content again. */
+/**
+ * True if sending the object would only repeat an earlier copy. A server refuses a version that it has, but it may do so
+ * by closing the connection in the middle of the body.
+ */
 export async function hasSameObject(
-  { s3, bucket, key = '', signal }: Destination,
-  { etag, size }: { readonly etag: string; readonly size: number },
+  { s3, bucket, key = '', protocol, signal }: Destination,
+  { etag, size, version }: OutgoingObject,
 ): Promise<boolean> {
-  const head = await s3.head(bucket, key, { signal }).catch((error: unknown) => {
+  const versionId = protocol === 'plain' ? undefined : version.versionId;
+  // Without it, a server that replicates the bucket may answer for its target.
+  const headers = { 'x-minio-source-proxy-request': 'false' };
+  const head = await s3.head(bucket, key, { versionId, headers, signal }).catch((error: unknown) => {
     if (isS3Error(error) && error.status < 500) return undefined;
     throw error;
   });
-  return head?.etag === etag && head.sizeBytes === size;
+  if (head?.sizeBytes !== size) return false;
+  // Only the null version's ID is ever reused.
+  return (
+    (versionId !== undefined && versionId !== NULL_VERSION_ID && head.versionId === versionId) || head.etag === etag
+  );
 }

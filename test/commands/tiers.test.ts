@@ -209,6 +209,13 @@ describe('a transition', () => {
 describe('a restore', () => {
   it('makes a copy that is read without the tier', async () => {
     await tieredBucket('restore');
+    const listening = await s3.request({
+      method: 'GET',
+      bucket: 'restore',
+      query: { events: 's3:ObjectRestore:*', ping: '1' },
+    });
+    let events = '';
+    listening.body.on('data', (chunk: Buffer) => (events += chunk.toString())).on('error', () => undefined);
     const bytes = content(1_500_000);
     await s3.put('restore', 'a', bytes, { headers: { 'x-amz-tagging': 'a=b' } });
     await expect.poll(() => classes('restore'), SOON).toEqual(['RESTORE']);
@@ -219,6 +226,8 @@ describe('a restore', () => {
     expect(await restoreOf('restore', 'a')).toBe('ongoing-request="true"');
     hold.release();
     await expect.poll(() => restoreOf('restore', 'a'), SOON).toMatch(/"false", expiry-date=".* 00:00:00 GMT"$/);
+    await expect.poll(() => events, SOON).toMatch(/s3:ObjectRestore:Post.*s3:ObjectRestore:Completed/s);
+    listening.body.destroy();
     const first = await restoreOf('restore', 'a');
     expect(await restore('restore', 'a', '<Days>9</Days>')).toBe(200);
     expect(await restoreOf('restore', 'a')).not.toBe(first);
