@@ -244,7 +244,8 @@ describe('replicate', () => {
     const user = await userWith('copier', on('Allow', 's3:*', 'many*'));
     const yaml = job('replicate', { source: here('many'), target: there('many'), flags: { retry: { delay: '1ms' } } });
     const interrupted = async (interrupt: (id: string) => unknown): Promise<BatchStatus> => {
-      const hold = link.hold(({ method }) => method === 'PUT');
+      // Every key begins with a HEAD, also one that an earlier job has copied.
+      const hold = link.hold(({ method }) => method === 'HEAD');
       const { id } = await new BatchCalls(user).start(yaml);
       await expect.poll(hold.count, SOON).toBeGreaterThan(0);
       await interrupt(id);

@@ -16,7 +16,7 @@ export default class IlmTierRecall extends TierCommand<typeof IlmTierRecall> {
     const id = await tiers.recall(this.tierName(name)).catch(failWith('Unable to recall the remote tier.'));
     this.say(
       { status: 'success', tierName: name, id },
-      `Started job \`${id}\` to recall tier ${name}. Follow it with \`mts admin jobs ${target}\`.`,
+      `Started job \`${id}\` to recall tier ${name}. Follow it with \`mts admin jobs status ${target} ${id}\`.`,
     );
   }
 }
