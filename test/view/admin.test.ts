@@ -13,7 +13,7 @@ import {
   HealTally,
 } from '../../src/view/admin/heal.js';
 import { clusterState } from '../../src/operations/cluster/cluster-state.js';
-import { scrapeYaml } from '../../src/view/admin/prometheus.js';
+import { chooseMetrics, scrapeYaml } from '../../src/view/admin/prometheus.js';
 import { logText } from '../../src/view/admin/server-log.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
 import { loadPalette } from '../../src/view/output/terminal.js';
@@ -267,7 +267,7 @@ it('a log shows messages in a line and failures in a block', () => {
 });
 
 it('a scrape configuration names job, token and target', () => {
-  expect(scrapeYaml({ kind: 'node', url: new URL('https://s3.example.org'), token: 't' }).split('\n')).toEqual([
+  expect(scrapeYaml({ ...chooseMetrics('node', { 'api-version': 'v2' }), url: new URL('https://s3.example.org'), token: 't' }).split('\n')).toEqual([
     'scrape_configs:',
     '- job_name: minio-job-node',
     '  bearer_token: t',
