@@ -267,7 +267,13 @@ it('a log shows messages in a line and failures in a block', () => {
 });
 
 it('a scrape configuration names job, token and target', () => {
-  expect(scrapeYaml({ ...chooseMetrics('node', { 'api-version': 'v2' }), url: new URL('https://s3.example.org'), token: 't' }).split('\n')).toEqual([
+  expect(
+    scrapeYaml({
+      ...chooseMetrics('node', { 'api-version': 'v2' }),
+      url: new URL('https://s3.example.org'),
+      token: 't',
+    }).split('\n'),
+  ).toEqual([
     'scrape_configs:',
     '- job_name: minio-job-node',
     '  bearer_token: t',

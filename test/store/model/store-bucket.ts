@@ -11,11 +11,10 @@ import {
 } from '../../../src/bucket/index.js';
 import { allSets } from '../../../src/cluster/index.js';
 import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
-import { walkKeys } from '../../../src/store/scan/walk.js';
+import { keysOfSet } from '../../../src/store/list/set-keys.js';
 import type { Store } from '../../../src/store/index.js';
 import type { FreshDeployment } from '../deployment.js';
 import { body, content, contextOver, judgeByMd5 } from '../life.js';
-import { hurry } from '../heal/healing-life.js';
 import { below } from './rules.js';
 import type { Answer, ExpiringBucket, KeptVersion } from './real.js';
 
@@ -77,10 +76,8 @@ export class StoreBucket implements ExpiringBucket {
     const context = { ...contextOver(this.fresh.deployment), clock };
     const settings = { read: (name: string) => store.bucketSettings(name) };
     const expiry = (await expiryIn(context, settings, (...wanted) => store.delete(...wanted))(bucket, clock.now()))!;
-    const { signal } = new AbortController();
-    const walk = { volume: bucket, prefix, visitors: [expiry], look: () => Promise.resolve(undefined), signal };
     for (const set of allSets(this.fresh.deployment))
-      await walkKeys({ ...walk, set }, { clock, schedule: hurry, isBusy: () => false });
+      for await (const key of keysOfSet(set, bucket, { prefix, from: '' })) await expiry.visit(key);
     await expiry.end();
   }
 
