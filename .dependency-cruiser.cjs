@@ -98,7 +98,7 @@ module.exports = {
       name: 'commands-import-user-side',
       severity: 'error',
       from: { path: '^commands/', pathNot: '^commands/server\\.ts$' },
-      to: { path: '^src/[^/]+/', pathNot: '^src/(base|client|operations|view|tui|offline)/' },
+      to: { path: '^src/[^/]+/', pathNot: '^src/(base|client|operations|view|tui|offline|doctor)/' },
     },
     {
       name: 'only-the-server-command-starts-a-server',
