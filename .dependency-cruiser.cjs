@@ -49,11 +49,11 @@ const layers = {
   offline: [...belowApis, 'client', 'operations', 'replication'],
 };
 
-/** The console is built separately for browsers. It shares the code that computes cluster status. */
+/** The console is built separately for browsers. It shares the code for cluster status and anonymous access. */
 const pages = '^src/web/app/';
 
-/** Has no imports, so code that also runs in browsers can use it. */
-const adminTypes = '^src/client/admin/(job-)?types\\.ts$';
+/** These have no imports, so code that also runs in browsers can use them. */
+const portable = '^src/(client/admin/(job-)?types|base/wildcard)\\.ts$';
 
 const rules = Object.entries(layers).flatMap(([name, allowed]) => [
   {
@@ -68,7 +68,7 @@ const rules = Object.entries(layers).flatMap(([name, allowed]) => [
     comment: `other modules import src/${name} through its index`,
     severity: 'error',
     from: { path: '^(src|commands)/', pathNot: [`^src/${name}/`, pages] },
-    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, adminTypes] },
+    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, portable] },
   },
 ]);
 
@@ -92,7 +92,7 @@ module.exports = {
       name: 'pages-take-pure-modules',
       severity: 'error',
       from: { path: pages },
-      to: { path: '^src/', pathNot: [pages, '^src/operations/cluster/(cluster-state|prometheus)\\.ts$', adminTypes] },
+      to: { path: '^src/', pathNot: [pages, '^src/operations/(cluster/(cluster-state|prometheus)|buckets/anonymous)\\.ts$', portable] },
     },
     {
       name: 'commands-import-user-side',

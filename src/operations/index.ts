@@ -55,14 +55,13 @@ export {
   accessOf,
   accessRules,
   anonymousGrants,
-  getBucketPolicy,
-  putBucketPolicy,
   SETTABLE_ACCESS,
   withAccess,
   type Access,
   type BucketPolicy,
   type SettableAccess,
 } from './buckets/anonymous.js';
+export { getBucketPolicy, putBucketPolicy } from './buckets/policy.js';
 /** Rows of objects by SQL. */
 export const loadSelect = () => import('./objects/select.js');
 export type { SelectOptions } from './objects/select.js';

@@ -8,10 +8,11 @@ import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { WebAddress } from '../events/services/web-address.js';
-import { confirm, logIn, openBrowser, openConsole } from './browser.js';
+import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
+import { keys } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
 
-it('a rule sends the events of new objects to its target', async () => {
+it('a rule sends the events of new objects to its target, and targets are edited in a form', async () => {
   using folder = temporaryFolder('console-events');
   await using web = await WebAddress.start();
   const { endpoint = '', auth_token: token = '' } = web.settings;
@@ -48,4 +49,31 @@ it('a rule sends the events of new objects to its target', async () => {
   await confirm(page);
   await expect.poll(rules).not.toContain('ObjectCreated');
   expect(await rules()).toContain('s3:ObjectRemoved:*');
+
+  const targets = async (): Promise<string> => (await root.call('admin/get-config-kv?key=notify_webhook')).text();
+  const dialog = page.locator('dialog').first();
+  const edit = async (target: string): Promise<void> => {
+    await page.getByRole('button', { name: 'notify_webhook' }).click();
+    await dialog.getByLabel('Target', { exact: true }).selectOption({ label: target });
+  };
+  await page.goto(`${server.url}${ROOT}cluster/configuration`);
+  await edit('New target');
+  await keys.write(dialog.getByLabel('Name', { exact: true }), 'second');
+  await dialog.getByLabel('endpoint', { exact: true }).fill(endpoint);
+  await dialog.getByLabel('auth_token', { exact: true }).fill(token);
+  expect(await barriers(page)).toEqual([]);
+  await confirm(page, keys);
+  await dialog.waitFor({ state: 'detached' });
+  await edit('second');
+  await dialog.getByLabel('comment', { exact: true }).fill('two words');
+  await confirm(page);
+  await dialog.waitFor({ state: 'detached' });
+  // The secret is kept, so it is still left out.
+  expect(await targets()).toMatch(/^notify_webhook:second (?!.*auth_token).*comment="two words"/m);
+  await edit('second');
+  await dialog.getByRole('button', { name: 'Remove target' }).click();
+  await page.getByText('Remove 1 target?').waitFor();
+  await confirm(page);
+  await dialog.waitFor({ state: 'detached' });
+  expect(await targets()).not.toContain(':second');
 });

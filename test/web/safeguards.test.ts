@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
+import { keys } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
 
 let server: RunningServer;
@@ -290,6 +291,7 @@ describe('state is shown truthfully', () => {
   it.each([
     ['settings/vault', /\?(object-lock|tagging|lifecycle|policy|versioning|encryption|notification)$/, 404, 7],
     ['files/vault?object=a', /s3\/vault\/a$/, 500, 1],
+    ['', /admin\/info$/, 500, 1],
     ['cluster/healing', /admin\/mts\/quarantine|admin\/info$/, 500, 1],
   ])('for failed requests of %s, which never look like an empty result', async (view, url, status, count) => {
     await page.route(url, (route) => route.fulfill({ status }));
@@ -297,4 +299,27 @@ describe('state is shown truthfully', () => {
     await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), { timeout: 20_000 }).toBe(count);
     await page.unroute(url);
   });
+});
+
+it('deletes all versions of an object or folder, and of no key that only starts alike', async () => {
+  await put('s3/purged');
+  await setVersioning('purged', 'Enabled');
+  for (const key of ['a', 'a', 'ab', 'dir/x', 'dir/x', 'dir/y', 'dir2']) await put(`s3/purged/${key}`, 'data');
+  for (const key of ['a', 'dir/y']) await root.call(`s3/purged/${key}`, { method: 'DELETE' });
+  const remaining = async (): Promise<unknown> => (await get('s3/purged?versions')).match(/(?<=<Key>)[^<]+/g);
+  await open('files/purged?object=a');
+  await page.getByText(/<VersionId>([^<]+)/.exec(await get('s3/purged?versions'))![1]!).waitFor();
+  await click('Delete all versions');
+  await dialogSays('This deletes 3 versions');
+  await confirm(page);
+  await dialogCloses();
+  await open('files/purged');
+  await page.getByLabel(/^Select dir\/?$/).click();
+  await click('Delete');
+  await keys.press(dialog().getByLabel('Delete all versions'));
+  await dialogSays('This deletes 4 versions');
+  expect(await dialog().innerText()).not.toContain('can be restored');
+  await confirm(page, keys);
+  await dialogCloses();
+  expect(await remaining()).toEqual(['ab', 'dir2']);
 });

@@ -11,6 +11,8 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
   const directory = await room.changes.directory();
   const [reports, buckets] = await Promise.all([room.nodes.reports(), room.store.listBuckets()]);
   const usage = room.healing.usage();
+  // Lets the console flag public buckets without one request per bucket.
+  const withPolicies = request.query.get('mts-policies') === 'true';
   const shown = buckets.map(async ({ name, createdMs }) => {
     const access = {
       read: may('s3:ListBucket', name) || may('s3:GetBucketLocation', name),
@@ -30,6 +32,7 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
       prefixUsage: null,
       created: wireTime(createdMs),
       access,
+      ...(withPolicies && may('s3:GetBucketPolicy', name) && { mts: { policy: policyText(settings) } }),
     };
   });
   return {
@@ -48,6 +51,9 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
 function undefinedWhereGone(error: unknown): undefined {
   if (!isStorageError(error, 'bucket-not-found')) throw error;
 }
+
+const policyText = ({ documents }: BucketSettings): string =>
+  new TextDecoder().decode(documents.get('PolicyConfigJSON'));
 
 function detailsOf({ versioning, documents }: BucketSettings): object {
   const has = (name: 'ObjectLockConfigXML' | 'ReplicationConfigXML'): boolean => (documents.get(name)?.length ?? 0) > 0;

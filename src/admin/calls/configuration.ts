@@ -41,14 +41,16 @@ export function describeSettings(_room: AdminContext, { query }: AdminRequest): 
     throw new AdminError('XMinioConfigError', `${subsystem.name} has no setting "${key.slice(0, 100)}".`);
   const settings =
     asked === undefined ? [...subsystem.settings.filter(({ isFormer }) => isFormer !== true), COMMENT] : [asked];
-  const keysHelp = settings.map((setting) =>
-    help(
+  const keysHelp = settings.map((setting) => ({
+    ...help(
       query.has('env') ? (variablesOf(subsystem, setting)[0] ?? '') : setting.key,
       setting.type,
       describe(setting),
       setting.isRequired !== true,
     ),
-  );
+    // Tells the console that a key missing from get-config-kv is set, not at its default.
+    ...(setting.isSecret === true && { mtsSecret: true }),
+  }));
   return {
     json: {
       subSys: subsystem.name,

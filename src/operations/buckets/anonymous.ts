@@ -1,9 +1,8 @@
 /**
  * What a bucket lets everybody do, keys or not: its policy, as far as it says so in the words of mc. Statements of other
- * kinds are kept as they are.
+ * kinds are kept as they are. The web console also runs this code, so it must not depend on Node.js.
  */
-import { matchesWildcard } from '../../base/index.js';
-import { isS3Error, readText, type S3 } from '../../client/index.js';
+import { matchesWildcard } from '../../base/wildcard.js';
 
 export type Access = 'private' | 'download' | 'upload' | 'public' | 'custom';
 export type SettableAccess = Exclude<Access, 'custom'>;
@@ -33,28 +32,6 @@ const LIST = 's3:ListBucket';
 const LIST_UPLOADS = 's3:ListBucketMultipartUploads';
 const READ = ['s3:GetObject'];
 const WRITE = ['s3:AbortMultipartUpload', 's3:DeleteObject', 's3:ListMultipartUploadParts', 's3:PutObject'];
-
-/** The document; undefined where the bucket has none. */
-export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSignal): Promise<BucketPolicy | undefined> {
-  try {
-    const { body } = await s3.request({ method: 'GET', bucket, query: { policy: '' }, signal });
-    return JSON.parse(await readText(body)) as BucketPolicy;
-  } catch (error) {
-    if (isS3Error(error, 'NoSuchBucketPolicy')) return undefined;
-    throw error;
-  }
-}
-
-/** An empty text removes it. */
-export async function putBucketPolicy(s3: S3, bucket: string, document: string): Promise<void> {
-  const query = { policy: '' };
-  const { body } = await s3.request(
-    document === ''
-      ? { method: 'DELETE', bucket, query }
-      : { method: 'PUT', bucket, query, body: Buffer.from(document) },
-  );
-  body.resume();
-}
 
 /** What everybody may do with the keys that begin with `prefix`. */
 export function accessOf(policy: BucketPolicy | undefined, bucket: string, prefix: string): Access {

@@ -13,10 +13,12 @@ import { Icon } from '../ui/icon.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { listUserNames } from './calls.js';
+import { EditKeyPolicy, isInvalid, KeyPolicyField, type KeyPolicy } from './key-policy.js';
 
 interface Key {
   readonly accessKey: string;
   readonly accountStatus: 'on' | 'off';
+  readonly impliedPolicy: boolean;
   readonly name?: string;
   readonly expiration: string;
 }
@@ -31,6 +33,7 @@ export function Keys(): JSX.Element {
     return accounts ?? [];
   }, user);
   const [isMaking, setMaking] = useState(false);
+  const [edited, setEdited] = useState<string>();
   const remove = ({ accessKey }: Key): void =>
     confirmAction({
       title: t('Delete access key {name}?', { name: accessKey }),
@@ -83,10 +86,14 @@ export function Keys(): JSX.Element {
               <th scope="row" class="code wrap">
                 {key.accessKey}
                 {key.accountStatus === 'off' && <span class="badge">{t('Disabled')}</span>}
+                {!key.impliedPolicy && <span class="badge">{t('Restricted')}</span>}
               </th>
               <td class="wrap">{key.name ?? ''}</td>
               <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
               <td class="last">
+                <button type="button" class="quiet bare" aria-label={t('Policy of {name}', { name: key.accessKey })} title={t('Policy')} onClick={() => setEdited(key.accessKey)}>
+                  <Icon name="policy" />
+                </button>
                 <button
                   type="button"
                   class="quiet bare"
@@ -100,6 +107,7 @@ export function Keys(): JSX.Element {
           ))}
         </Table>
       )}
+      {edited !== undefined && <EditKeyPolicy accessKey={edited} onClose={() => { setEdited(undefined); void reload(); }} />}
       {isMaking && (
         <NewKey
           user={user === self ? undefined : user}
@@ -122,6 +130,7 @@ interface NewKeyProps {
 function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
   const [name, setName] = useState('');
   const [days, setDays] = useState('');
+  const [policy, setPolicy] = useState<KeyPolicy>(null);
   const [made, setMade] = useState<{ readonly accessKey: string; readonly secretKey: string }>();
   const { isBusy, error, run } = useAction();
   const make = (): void =>
@@ -131,7 +140,7 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
         'PUT',
         'add-service-account',
         {},
-        { targetUser: user, name: name === '' ? undefined : name, expiration },
+        { targetUser: user, name: name === '' ? undefined : name, expiration, policy: policy === null ? undefined : (JSON.parse(policy) as unknown) },
       );
       setMade((JSON.parse(answer) as { credentials: { accessKey: string; secretKey: string } }).credentials);
     });
@@ -163,6 +172,8 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
     <Dialog
       title={t('Create access key')}
       action={t('Create')}
+      isWide={policy !== null}
+      isBlocked={isInvalid(policy)}
       isBusy={isBusy}
       error={error}
       onSubmit={make}
@@ -184,6 +195,7 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
         hint={t('Leave empty for a key that never expires.')}
         more={{ min: '1' }}
       />
+      <KeyPolicyField value={policy} onChange={setPolicy} />
     </Dialog>
   );
 }

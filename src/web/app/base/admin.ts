@@ -36,14 +36,17 @@ export interface Bucket {
     readonly locking: boolean;
     readonly quota: { readonly quota?: number; readonly size?: number } | null;
   };
+  /** Present if it was requested and the user may read the policy, which is empty if the bucket has none. */
+  readonly mts?: { readonly policy: string };
 }
 
 /** In bytes; 0 if there is none. */
 export const quotaOf = ({ details }: Bucket): number => details.quota?.size || details.quota?.quota || 0;
 
 /** Those that the user may see. */
-export async function listBuckets(signal?: AbortSignal): Promise<readonly Bucket[]> {
-  const { Buckets } = await ask<{ Buckets: readonly Bucket[] | null }>('accountinfo', {}, signal);
+export async function listBuckets(signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> {
+  const query = withPolicies ? { 'mts-policies': 'true' } : {};
+  const { Buckets } = await ask<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
   return Buckets ?? [];
 }
 

@@ -11,6 +11,7 @@ import { t } from './text.js';
 const NOT_SET = new Set([
   'NoSuchBucketPolicy',
   'NoSuchLifecycleConfiguration',
+  'NoSuchObjectLockConfiguration',
   'NoSuchTagSet',
   'ObjectLockConfigurationNotFoundError',
   'ReplicationConfigurationNotFoundError',

@@ -28,7 +28,9 @@ export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: strin
       const value = await latest.current(controller.signal);
       if (!controller.signal.aborted) setState({ what, value });
     } catch (error) {
-      if (!controller.signal.aborted) setState((before) => ({ ...before, what, error: toError(error) }));
+      // A failed refresh keeps the last value, but never the value of another subject.
+      if (!controller.signal.aborted)
+ setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
     }
   }, [what]);
   useEffect(() => {

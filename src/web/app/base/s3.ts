@@ -96,6 +96,26 @@ export async function* keysBelow(
   }
 }
 
+/**
+ * All versions of an object, or of every object in a folder. Each page is yielded only after the next one was listed,
+ * so the caller may delete the version that serves as the marker.
+ */
+export async function* versionsIn(
+  bucket: string,
+  { key, isFolder }: { readonly key: string; readonly isFolder: boolean },
+  signal?: AbortSignal,
+): AsyncGenerator<readonly Version[]> {
+  let previous: readonly Version[] = [];
+  for (let next: Query | undefined = {}; next !== undefined;) {
+    const page: Page<Version> = await listVersions(bucket, { prefix: key, ...next }, signal);
+    yield previous;
+    previous = page.items.filter((version) => isFolder || version.key === key);
+    // Longer keys with the same prefix are listed after an object's own versions.
+    next = previous.length === page.items.length ? page.next : undefined;
+  }
+  yield previous;
+}
+
 export interface RemovalFailure {
   readonly key: string;
   readonly message: string;
@@ -104,10 +124,22 @@ export interface RemovalFailure {
 /** XML cannot hold these, not even as references. */
 const UNSPEAKABLE = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 
-/** Removes at most a thousand; gives those that stayed. */
-export async function removeObjects(bucket: string, keys: readonly string[]): Promise<RemovalFailure[]> {
-  for (const key of keys) if (UNSPEAKABLE.test(key)) await call(pathOf(bucket, key), { method: 'DELETE' });
-  const rows = keys.flatMap((key) => (UNSPEAKABLE.test(key) ? [] : [`<Object><Key>${escapeXml(key)}</Key></Object>`]));
+/** An object, or with `id` one of its versions. */
+export interface Removal {
+  readonly key: string;
+  readonly id?: string;
+}
+
+export const REMOVALS_MAX = 1000;
+
+/** Deletes at most `REMOVALS_MAX` items and returns the failures. */
+export async function removeObjects(bucket: string, items: readonly Removal[]): Promise<RemovalFailure[]> {
+  const rows: string[] = [];
+  for (const { key, id } of items) {
+    const version = id === undefined ? '' : `<VersionId>${escapeXml(id)}</VersionId>`;
+    if (UNSPEAKABLE.test(key)) await call(pathOf(bucket, key, { versionId: id }), { method: 'DELETE' });
+    else rows.push(`<Object><Key>${escapeXml(key)}</Key>${version}</Object>`);
+  }
   if (rows.length === 0) return [];
   const body = `<Delete><Quiet>true</Quiet>${rows.join('')}</Delete>`;
   // S3 takes no such list without a checksum, and browsers have none but over TLS.

@@ -6,6 +6,8 @@ import { confirmAction } from '../ui/confirm.js';
 import { Pending } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
 import { useSetting } from './parts.js';
+import { Prefixes } from './prefixes.js';
+import { Section } from './section.js';
 
 type Choice = 'none' | 'download' | 'upload' | 'public' | 'custom';
 
@@ -84,11 +86,32 @@ const choices = (): Readonly<Record<Choice, readonly [label: string, effect: str
   custom: [t('Custom policy'), t('The bucket policy determines access, including access without credentials.')],
 });
 
-export function Access({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
+/** Both sections edit the same policy. */
+export function AnonymousAccess({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
   const [loaded, save] = useSetting(bucket, 'policy', onChange);
+  const value = loaded.error === undefined ? loaded.value : undefined;
+  return (
+    <>
+      <Section title={t('Anonymous access')} about={t('The bucket policy controls what clients can do without credentials.')}>
+        {value === undefined ? <Pending of={loaded} /> : <Policy bucket={bucket} value={value} save={save} />}
+      </Section>
+      {value !== undefined && (
+        <Section title={t('Public prefixes')} about={t('Allow anonymous access to part of the bucket. This edits the bucket policy.')}>
+          <Prefixes bucket={bucket} policy={value} onChange={() => loaded.reload().then(onChange)} />
+        </Section>
+      )}
+    </>
+  );
+}
+
+interface PolicyProps {
+  readonly bucket: string;
+  readonly value: string;
+  readonly save: (next: string) => Promise<void>;
+}
+
+function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
   const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string }>({});
-  const { value } = loaded;
-  if (value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const current = choiceOf(bucket, value);
   const stored = value === '' ? '' : JSON.stringify(JSON.parse(value), null, 2);
   const { choice = current, text = stored || policyFor(bucket, 'download') } = draft;

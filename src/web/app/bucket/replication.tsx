@@ -51,14 +51,28 @@ function Rule({ rule, targets }: RuleProps): JSX.Element {
     [t('Prefix'), textIn(rule, 'Prefix')],
     ...tags.map((tag): Condition => [t('Tag'), `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`]),
   ];
+  const options = [
+    ['ExistingObjectReplication', t('Existing objects')],
+    ['DeleteMarkerReplication', t('Delete markers')],
+    ['DeleteReplication', t('Version deletions')],
+    ['ReplicaModifications', t('Replica metadata changes')],
+  ] as const;
+  const included = options.filter(([name]) => textIn(rule, `${name} > Status`) === 'Enabled').map(([, label]) => label);
+  const details = [
+    ['ID', textIn(rule, 'ID')],
+    [t('Priority'), textIn(rule, 'Priority')],
+    [t('Storage class'), textIn(rule, 'StorageClass')],
+  ].filter(([, value]) => value !== '');
   return (
     <li>
       <div>
         <Filter conditions={conditions} />
         {textIn(rule, 'Rule > Status') !== 'Enabled' && <span class="badge">{t('Disabled')}</span>}
         <p>{t('Replicate to {target}', { target: target ? `${target.endpoint}/${target.targetBucket}` : arn })}</p>
-        {target !== undefined && <p class="hint">{lagText({ ...target, ...target.backlog })}</p>}
+        {target !== undefined && <p>{lagText({ ...target, ...target.backlog })}</p>}
         {target?.lastError !== undefined && target.backlog.count > 0 && <p class="hint">{target.lastError.message}</p>}
+        <p class="hint">{t('Also replicates: {options}', { options: included.join(', ') || t('None') })}</p>
+        <p class="hint">{details.map((pair) => pair.join(': ')).join(' · ')}</p>
       </div>
     </li>
   );

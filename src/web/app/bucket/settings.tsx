@@ -1,5 +1,5 @@
 /** The bucket settings page. Each section is saved separately. */
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';
 import { call } from '../base/http.js';
@@ -14,10 +14,11 @@ import { Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { Tags } from '../ui/tags.js';
 import { Encryption, Quota, Retention, Versioning } from './parts.js';
-import { Access } from './access.js';
+import { AnonymousAccess } from './access.js';
 import { Events } from './events.js';
 import { Lifecycle } from './lifecycle.js';
 import { Replication } from './replication.js';
+import { Section } from './section.js';
 
 export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Element {
   const { value, error, reload } = useLoad(async (signal) => {
@@ -40,76 +41,55 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
       {value === undefined && error === undefined && <Waiting />}
       {value !== undefined && (
         <div class="settings">
-          <Part title={t('Versioning')} about={t('Keep previous versions of overwritten and deleted objects.')}>
+          <Section title={t('Versioning')} about={t('Keep previous versions of overwritten and deleted objects.')}>
             <Versioning bucket={value} onChange={changed} />
-          </Part>
+          </Section>
           {may('admin:SetBucketQuota') && (
-            <Part
+            <Section
               title={t('Quota')}
               about={t('The maximum size of the bucket. Uploads that would exceed it are rejected.')}
             >
               <Quota bucket={value} onChange={changed} />
-            </Part>
+            </Section>
           )}
-          <Part
-            title={t('Anonymous access')}
-            about={t('The bucket policy controls what clients can do without credentials.')}
-          >
-            <Access bucket={bucket} onChange={changed} />
-          </Part>
-          <Part title={t('Lifecycle rules')} about={t('Delete objects automatically when they reach a given age.')}>
+          <AnonymousAccess bucket={bucket} onChange={changed} />
+          <Section title={t('Lifecycle rules')} about={t('Delete objects, or transition them to a remote tier, at a given age.')}>
             <Lifecycle bucket={bucket} onChange={changed} />
-          </Part>
-          <Part
+          </Section>
+          <Section
             title={t('Event notifications')}
             about={t('Send object events to a webhook, message queue or database.')}
           >
             <Events bucket={bucket} onChange={changed} />
-          </Part>
-          <Part title={t('Bucket replication')} about={t('Copy new versions to a bucket on another server.')}>
+          </Section>
+          <Section title={t('Bucket replication')} about={t('Copy new versions to a bucket on another server.')}>
             <Replication bucket={bucket} />
-          </Part>
-          <Part
+          </Section>
+          <Section
             title={t('Encryption')}
             about={t('Apply server-side encryption to new objects by default. Requires a KMS.')}
           >
             <Encryption bucket={bucket} onChange={changed} />
-          </Part>
+          </Section>
           {value.details.locking && (
-            <Part
+            <Section
               title={t('Default retention')}
               about={t('Object Lock protects new object versions from deletion for this period.')}
             >
               <Retention bucket={bucket} onChange={changed} />
-            </Part>
+            </Section>
           )}
-          <Part title={t('Tags')} about={t('Key-value pairs for organizing buckets.')}>
+          <Section title={t('Tags')} about={t('Key-value pairs for organizing buckets.')}>
             <Tags path={pathOf(bucket, '', { tagging: '' })} />
-          </Part>
-          <Part title={t('Delete bucket')} about={t('Permanently delete the bucket and its contents.')}>
+          </Section>
+          <Section title={t('Delete bucket')} about={t('Permanently delete the bucket and its contents.')}>
             <RemoveBucket bucket={value} />
-          </Part>
+          </Section>
         </div>
       )}
     </Page>
   );
 }
-
-interface PartProps {
-  readonly title: string;
-  readonly about: string;
-  readonly children: ComponentChildren;
-}
-
-const Part = ({ title, about, children }: PartProps): JSX.Element => (
-  <section>
-    <div>
-      <h2>{title}</h2>
-      <p class="hint">{about}</p>
-    </div>
-    <div>{children}</div>
-  </section>
-);
 
 function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly bucket: Bucket }): JSX.Element {
   const [isAsking, setAsking] = useState(false);

@@ -51,19 +51,25 @@ function outcomeOf({ headers }: Response): string {
 const set = async (lines: readonly string[]): Promise<string> =>
   outcomeOf(await call(adminPath('set-config-kv'), { method: 'PUT', body: lines.join('\n') }));
 
-/** Sets some keys of a subsystem without targets. Returns the outcome. */
+/** Sets some keys of `subsystem` or `subsystem:target`. Returns the outcome. */
 export async function saveValues(
-  subsystem: string,
+  name: string,
   seen: Config,
   changes: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const before = valuesIn(seen.targets.get(subsystem));
-  const current = valuesIn((await readConfig(subsystem)).targets.get(subsystem));
+  // The quote would end the value, and the rest would set other keys.
+  const [ambiguous] = Object.entries(changes).find(([, value]) => /"\s/.test(value)) ?? [];
+  if (ambiguous !== undefined)
+    throw new Error(t('The value of {name} cannot contain a double quote followed by a space.', { name: ambiguous }));
+  const { targets } = await readConfig(name.split(':')[0] ?? '');
+  expectUnchanged(seen.targets.has(name), targets.has(name));
+  const before = valuesIn(seen.targets.get(name));
+  const current = valuesIn(targets.get(name));
   for (const key of Object.keys(changes)) expectUnchanged(before.get(key), current.get(key));
   // A line without `enable` switches the subsystem on.
   const enable = current.get('enable');
   const pairs = Object.entries({ ...(enable !== undefined && { enable }), ...changes });
-  return set([`${subsystem} ${pairs.map(([key, value]) => `${key}="${value}"`).join(' ')}`]);
+  return set([`${name} ${pairs.map(([key, value]) => `${key}="${value}"`).join(' ')}`]);
 }
 
 export const removedTargets = (seen: Config, wanted: Config['targets']): readonly string[] =>

@@ -1,14 +1,13 @@
 /** The editor of the server configuration. Environment variables override it and are shown read-only. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../base/admin.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
-import { TextField } from '../ui/field.js';
 import { Pending, Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
+import { helpFor, Overrides, Values, type Help } from './config-fields.js';
 import {
   readConfig,
   removedTargets,
@@ -18,22 +17,14 @@ import {
   valuesIn,
   type Config,
 } from './config-lines.js';
-
-interface Help {
-  readonly key: string;
-  readonly type: string;
-  readonly description: string;
-  readonly multipleTargets: boolean;
-}
-
-const helpFor = async (subsystem: string, signal: AbortSignal): Promise<readonly Help[]> =>
-  (await ask<{ keysHelp: readonly Help[] }>('help-config-kv', { subSys: subsystem }, signal)).keysHelp;
+import { NotificationTargets } from './notification-targets.js';
 
 export function Configuration(): JSX.Element {
   const { value, error, reload } = useLoad((signal) => helpFor('', signal), 'settings');
   const [edited, setEdited] = useState<Help>();
   if (value === undefined)
     return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
+  const Editor = edited?.key.startsWith('notify_') === true ? NotificationTargets : Edit;
   return (
     <>
       <Table columns={[t('Subsystem'), t('Description')]}>
@@ -48,7 +39,7 @@ export function Configuration(): JSX.Element {
           </tr>
         ))}
       </Table>
-      {edited !== undefined && <Edit subsystem={edited} onClose={() => setEdited(undefined)} />}
+      {edited !== undefined && <Editor subsystem={edited} onClose={() => setEdited(undefined)} />}
     </>
   );
 }
@@ -100,11 +91,7 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
     >
       <p class="hint">{description}</p>
       {config === undefined && <Pending of={loaded} />}
-      {config !== undefined && config.variables.length > 0 && (
-        <p class="hint">
-          {t('These environment variables override the values below:')} <code>{config.variables.join(', ')}</code>
-        </p>
-      )}
+      {config !== undefined && <Overrides config={config} />}
       {config !== undefined && multipleTargets && (
         <>
           <textarea
@@ -136,26 +123,3 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
     </Dialog>
   );
 }
-
-interface ValuesProps {
-  readonly help: readonly Help[];
-  readonly stored: ReadonlyMap<string, string>;
-  readonly changes: Readonly<Record<string, string>>;
-  readonly onChange: (changes: Readonly<Record<string, string>>) => void;
-}
-
-/** The server omits `enable=on` and secrets that are set. */
-const Values = ({ help, stored, changes, onChange }: ValuesProps): JSX.Element => (
-  <>
-    {help.map(({ key, type, description }) => (
-      <TextField
-        key={key}
-        label={key}
-        hint={description}
-        value={changes[key] ?? stored.get(key) ?? (key === 'enable' ? 'on' : '')}
-        onChange={(value) => onChange({ ...changes, [key]: value })}
-        more={{ placeholder: stored.has(key) || key in changes ? type : t('Set, but not shown') }}
-      />
-    ))}
-  </>
-);

@@ -15,10 +15,11 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
   const { value, error, reload } = now;
   if (value === undefined)
     return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
-  const { state } = value;
+  const { state, problem } = value;
   return (
     <>
       {error !== undefined && <Problem error={error} />}
+      {problem !== undefined && <Problem error={problem} />}
       <Verdict state={state} />
       <Troubles state={state} />
       {state.sets.map((set) => (
@@ -37,7 +38,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
 }
 
 function Verdict({ state }: { readonly state: ClusterState }): JSX.Element {
-  const { health, drivesOnline, drivesOffline, objects, usedByObjectsBytes = 0, rawTotalBytes, rawUsedBytes } = state;
+  const { health, drivesOnline, drivesOffline, objects, usedByObjectsBytes, rawTotalBytes, rawUsedBytes } = state;
   const { name, tone } = healthWords(health);
   const share = rawTotalBytes === 0 ? 0 : rawUsedBytes / rawTotalBytes;
   return (
@@ -59,7 +60,7 @@ function Verdict({ state }: { readonly state: ClusterState }): JSX.Element {
         </div>
         <div>
           <dt>{t('Object data')}</dt>
-          <dd>{size(usedByObjectsBytes)}</dd>
+          <dd>{usedByObjectsBytes === undefined ? '–' : size(usedByObjectsBytes)}</dd>
         </div>
         <div>
           <dt>{t('Capacity used')}</dt>
@@ -77,33 +78,48 @@ function Verdict({ state }: { readonly state: ClusterState }): JSX.Element {
   );
 }
 
-/** Each trouble with what mends it. */
+/** Each problem with its remedy. */
 function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | null {
   const drives = [...state.sets.flatMap((set) => set.drives), ...state.strays].filter(
     (drive) => drive.state !== 'online' || drive.isHindered || drive.missedChanges > 0,
   );
   const nodes = state.nodes.filter(({ state: word, reason }) => word !== 'online' || reason !== '');
-  if (drives.length + nodes.length === 0) return null;
+  const { unreadable = [], warnings = [] } = state;
+  if (drives.length + nodes.length + unreadable.length + warnings.length === 0) return null;
   return (
     <section>
       <h2>{t('Needs attention')}</h2>
       <ul class="troubles">
         {nodes.map((node) => (
-          <li key={node.endpoint} class="bad">
+          <li key={node.endpoint} class={node.state === 'online' ? 'warn' : 'bad'}>
             <Icon name="warning" />
             <div>
               <b>{node.endpoint}</b>
-              <p>
-                {node.state === 'offline'
-                  ? t('The server is unreachable. Check that it is running and that the network is up.')
-                  : t('The server is starting.')}
-              </p>
+              {node.state === 'offline' && <p>{t('The server is unreachable. Check that it is running and that the network is up.')}</p>}
+              {node.state === 'initializing' && <p>{t('The server is starting.')}</p>}
+              {node.isClockSkewed === true && <p>{t('The clocks of the servers differ.')}</p>}
               {node.reason !== '' && <p class="hint">{node.reason}</p>}
             </div>
           </li>
         ))}
         {drives.map((drive) => (
           <Trouble key={`${drive.pool}-${drive.set}-${drive.slot}-${drive.endpoint}`} drive={drive} />
+        ))}
+        {unreadable.map(({ bucket, key, reason }) => (
+          <li key={`${bucket}/${key}`} class="bad">
+            <Icon name="warning" />
+            <div>
+              <b>{`${bucket}/${key}`}</b>
+              <p>{t('The object cannot be read. Save what is left with mts rescue cp, then upload a good copy.')}</p>
+              <p class="hint">{reason}</p>
+            </div>
+          </li>
+        ))}
+        {warnings.map((warning) => (
+          <li key={warning} class="warn">
+            <Icon name="warning" />
+            <p>{warning}</p>
+          </li>
         ))}
       </ul>
     </section>

@@ -12,16 +12,16 @@ export function lagText(lag: Pick<ReplicationLag, 'online' | 'count' | 'bytes' |
 }
 
 export const ReplicationLags = ({ lags }: { readonly lags: readonly ReplicationLag[] }): JSX.Element => (
-  <section>
+  <section class="set">
     <h2>{t('Bucket replication')}</h2>
     <Table columns={[t('Target'), { title: t('Buckets'), class: 'number' }, t('Status')]}>
       {lags.map((lag) => (
         <tr key={lag.endpoint}>
-          <td>{lag.endpoint}</td>
+          <th scope="row" class="code wrap">{lag.endpoint}</th>
           <td class="number">{count(lag.buckets)}</td>
           <td>
             {lagText(lag)}
-            {lag.lastError !== undefined && <p class="hint">{lag.lastError}</p>}
+            {lag.lastError !== undefined && <p class="hint wrap">{lag.lastError}</p>}
           </td>
         </tr>
       ))}

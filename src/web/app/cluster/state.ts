@@ -179,3 +179,23 @@ export function verdictOf({ sets, health }: ClusterState): string {
     reads,
   });
 }
+
+/** Summarizes what is wrong; undefined if the cluster is healthy. */
+export function noticeOf(
+  state: ClusterState,
+): { readonly tone: Tone; readonly title: string; readonly text: string } | undefined {
+  const { health, sets, nodes, drivesOffline, unreadable = [] } = state;
+  if (health === 'healthy') return undefined;
+  const { name, tone } = healthWords(health);
+  const sentences = [
+    drivesOffline > 0 && t('{count|drive is|drives are} offline.', { count: drivesOffline }),
+    sets.some((set) => set.health !== 'healthy') && verdictOf(state),
+    unreadable.length > 0 && t('{count|object|objects} cannot be read.', { count: unreadable.length }),
+    nodes.some(({ isClockSkewed }) => isClockSkewed === true) && t('The clocks of the servers differ.'),
+  ];
+  return {
+    tone: unreadable.length > 0 ? 'bad' : tone,
+    title: t('Cluster status: {status}.', { status: name }),
+    text: sentences.filter((sentence) => sentence !== false).join(' '),
+  };
+}

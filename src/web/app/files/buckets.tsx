@@ -1,6 +1,7 @@
 /** The list of buckets that the user can access, with their usage. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { anonymousGrants, type BucketPolicy } from '../../../operations/buckets/anonymous.js';
 import { listBuckets, quotaOf, type Bucket } from '../base/admin.js';
 import { count, size, time } from '../base/format.js';
 import { useLoad } from '../base/load.js';
@@ -12,6 +13,7 @@ import { Meter } from '../ui/meter.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { Table } from '../ui/table.js';
+import { ClusterNotice } from './cluster-notice.js';
 import { NewBucket } from './new-bucket.js';
 
 const EVERY_MS = 30_000;
@@ -19,7 +21,7 @@ const EVERY_MS = 30_000;
 const SEARCHED_FROM = 8;
 
 export function Buckets(): JSX.Element {
-  const { value, error, reload } = useLoad(listBuckets, 'buckets', EVERY_MS);
+  const { value, error, reload } = useLoad((signal) => listBuckets(signal, { withPolicies: true }), 'buckets', EVERY_MS);
   const [wanted, setWanted] = useState('');
   const [isMaking, setMaking] = useState(false);
   const shown = (value ?? []).filter(({ name }) => name.includes(wanted.trim().toLowerCase()));
@@ -30,6 +32,7 @@ export function Buckets(): JSX.Element {
   );
   return (
     <Page title={t('Buckets')} actions={make}>
+      {may('admin:ServerInfo') && <ClusterNotice />}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
       {value?.length === 0 && (
@@ -60,6 +63,9 @@ export function Buckets(): JSX.Element {
             </div>
           )}
           <BucketTable buckets={shown} />
+          {shown.some(({ mts }) => mts === undefined) && (
+            <p class="hint">{t('Buckets whose policy you are not allowed to read are not marked as public.')}</p>
+          )}
         </>
       )}
       {isMaking && <NewBucket onClose={() => setMaking(false)} />}
@@ -101,6 +107,10 @@ function BucketTable({ buckets }: { readonly buckets: readonly Bucket[] }): JSX.
   );
 }
 
+/** True if the policy allows anonymous clients anything, even on one prefix or under a condition. */
+const isPublic = ({ mts }: Bucket): boolean =>
+  mts !== undefined && mts.policy !== '' && anonymousGrants(JSON.parse(mts.policy) as BucketPolicy).length > 0;
+
 function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly largest: number }): JSX.Element {
   const { name, size: bytes, objects, created, details, access } = bucket;
   const quota = quotaOf(bucket);
@@ -116,6 +126,7 @@ function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly larg
           <Icon name="bucket" />
           <span class="text">{name}</span>
         </Link>
+        {isPublic(bucket) && <span class="badge public">{t('Public')}</span>}
         {badges.map((badge) => (
           <span key={badge} class="badge">
             {badge}

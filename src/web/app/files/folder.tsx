@@ -95,6 +95,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
             versionId={query.get('version') ?? undefined}
             round={seen}
             isVersioned={isVersioned}
+            hasObjectLock={facts?.details.locking === true}
             mayWrite={mayWrite}
             onShow={(version) => goWith({ version }, { isSame: true })}
             onRemove={(known) =>
@@ -114,6 +115,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
         <Remove
           bucket={bucket}
           entries={doomed}
+          isVersioned={isVersioned}
           onClose={() => setDoomed([])}
           onDone={() => {
             setDoomed([]);

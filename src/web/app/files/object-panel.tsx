@@ -1,4 +1,4 @@
-/** The details of one object: preview, metadata, tags and versions. */
+/** The details of one object: preview, metadata, Object Lock, tags and versions. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullTime, size } from '../base/format.js';
@@ -9,6 +9,7 @@ import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Tags } from '../ui/tags.js';
+import { Lock } from './lock.js';
 import { decodeHeader } from './metadata.js';
 import { Preview } from './preview.js';
 import { Share } from './share.js';
@@ -21,6 +22,7 @@ interface ObjectPanelProps {
   /** Another number has it looked at anew. */
   readonly round: number;
   readonly isVersioned: boolean;
+  readonly hasObjectLock: boolean;
   readonly mayWrite: boolean;
   readonly onShow: (versionId: string | undefined) => void;
   readonly onRemove: (facts: { readonly size: number; readonly modifiedMs: number }) => void;
@@ -97,6 +99,11 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
             versionId={versionId}
           />
           <Facts head={head} objectKey={objectKey} />
+          {props.hasObjectLock && (
+            <Part title={t('Object Lock')}>
+              <Lock key={`${path} ${round}`} bucket={bucket} objectKey={objectKey} versionId={head.get('x-amz-version-id') ?? 'null'} />
+            </Part>
+          )}
           <Part title={t('Tags')}>
             <Tags path={pathOf(bucket, objectKey, { tagging: '', versionId })} />
           </Part>
@@ -131,6 +138,13 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
 /** Not Cache-Control, which the console adds to its responses. */
 const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language'];
 
+/** Of an object whose data is in a remote tier. */
+function restoreStatus(header: string | null): string | null {
+  if (header === null) return null;
+  const expiry = /expiry-date="([^"]+)"/.exec(header)?.[1];
+  return expiry === undefined ? t('In progress') : t('Kept until {time}', { time: fullTime(expiry) });
+}
+
 function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey: string }): JSX.Element {
   const bytes = Number(head.get('content-length'));
   const meta = [...head].flatMap(([name, value]) =>
@@ -145,12 +159,10 @@ function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey
     ['ETag', (head.get('etag') ?? '').replaceAll('"', '')],
     [t('Version ID'), head.get('x-amz-version-id')],
     [t('Storage class'), head.get('x-amz-storage-class')],
+    [t('Restored copy'), restoreStatus(head.get('x-amz-restore'))],
     [t('Replication'), head.get('x-amz-replication-status')],
     [t('Encryption'), head.get('x-amz-server-side-encryption')],
     [t('KMS key'), head.get('x-amz-server-side-encryption-aws-kms-key-id')],
-    [t('Retention mode'), head.get('x-amz-object-lock-mode')],
-    [t('Retain until'), head.get('x-amz-object-lock-retain-until-date')],
-    [t('Legal hold'), head.get('x-amz-object-lock-legal-hold')],
     [t('Expires'), /expiry-date="([^"]+)"/.exec(head.get('x-amz-expiration') ?? '')?.[1] ?? null],
     ...meta,
   ];

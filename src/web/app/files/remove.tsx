@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { size } from '../base/format.js';
 import { useAction, useLoad } from '../base/load.js';
-import { keysBelow, removeObjects } from '../base/s3.js';
+import { keysBelow, REMOVALS_MAX, removeObjects, versionsIn, type Removal } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
 import { Dialog } from '../ui/dialog.js';
@@ -13,22 +13,26 @@ import type { Entry } from './listing.js';
 interface RemoveProps {
   readonly bucket: string;
   readonly entries: readonly Entry[];
+  readonly isVersioned: boolean;
   readonly onDone: () => void;
   readonly onClose: () => void;
 }
 
 const NAMED_MAX = 8;
-const AT_ONCE = 1000;
 
 interface Contents {
-  readonly objects: number;
+  readonly count: number;
   readonly bytes: number;
   readonly isCounted: boolean;
   readonly error?: Error;
 }
 
-export function Remove({ bucket, entries, onDone, onClose }: RemoveProps): JSX.Element {
-  const contents = useContents(bucket, entries);
+export function Remove({ bucket, entries, isVersioned, onDone, onClose }: RemoveProps): JSX.Element {
+  const [withVersions, setWithVersions] = useState(false);
+  const contents = useContents(bucket, entries, withVersions);
+  const totals = { count: contents.count, size: size(contents.bytes) };
+  const deleted = (count: number): string =>
+    withVersions ? t('{count|version|versions} deleted', { count }) : t('{count|object|objects} deleted', { count });
   const readConsequence = async (signal?: AbortSignal): Promise<string> =>
     deletionConsequence(await readVersioning(bucket, signal), entries);
   const consequence = useLoad(readConsequence, bucket);
@@ -41,14 +45,14 @@ export function Remove({ bucket, entries, onDone, onClose }: RemoveProps): JSX.E
         throw new Error(t('The versioning configuration has changed. Nothing was deleted. Review and confirm again.'));
       }
       let count = 0;
-      for await (const keys of allKeys(bucket, entries)) {
-        const failures = await removeObjects(bucket, keys);
-        count += keys.length - failures.length;
+      for await (const items of itemsOf(bucket, entries, withVersions)) {
+        const failures = await removeObjects(bucket, items);
+        count += items.length - failures.length;
         setRemoved(count);
         const [first] = failures;
-        if (first !== undefined) throw new Error(`${first.key}: ${first.message}`);
+        if (first !== undefined) throw new Error(`${first.key}: ${first.message} (${deleted(count)})`);
       }
-      tellUser(t('{count|object|objects} deleted', { count }));
+      tellUser(deleted(count));
       onDone();
     });
   const [only] = entries;
@@ -77,50 +81,63 @@ export function Remove({ bucket, entries, onDone, onClose }: RemoveProps): JSX.E
       )}
       <p>
         {isBusy
-          ? t('{count|object|objects} deleted', { count: removed })
-          : t('This deletes {count|object|objects} ({size}).', {
-              count: contents.objects,
-              size: size(contents.bytes),
-            })}
+          ? deleted(removed)
+          : withVersions ? t('This deletes {count|version|versions} ({size}).', totals) : t('This deletes {count|object|objects} ({size}).', totals)}
         {!contents.isCounted && contents.error === undefined && ` ${t('Still counting…')}`}
       </p>
-      {consequence.value === undefined ? <Pending of={consequence} /> : <p>{consequence.value}</p>}
+      {consequence.value === undefined && <Pending of={consequence} />}
+      {consequence.value !== undefined && isVersioned && (
+        <label class="check">
+          <input type="checkbox" checked={withVersions} disabled={isBusy} onChange={(event) => setWithVersions(event.currentTarget.checked)} />
+          {t('Delete all versions')}
+        </label>
+      )}
+      {consequence.value !== undefined && !withVersions && <p>{consequence.value}</p>}
+      {withVersions && (
+        <>
+          <p>{t('Deleting a version is permanent and cannot be undone.')}</p>
+          <p>{t('Versions that Object Lock protects are kept, and the newest of them becomes the current version.')}</p>
+        </>
+      )}
     </Dialog>
   );
 }
 
-function useContents(bucket: string, entries: readonly Entry[]): Contents {
-  const files = entries.filter(({ isFolder }) => !isFolder);
-  const [contents, setContents] = useState<Contents>({
-    objects: files.length,
-    bytes: files.reduce((sum, { size: bytes }) => sum + bytes, 0),
-    isCounted: files.length === entries.length,
-  });
+function useContents(bucket: string, entries: readonly Entry[], withVersions: boolean): Contents {
+  const [contents, setContents] = useState<Contents>({ count: 0, bytes: 0, isCounted: false });
   useEffect(() => {
     const closed = new AbortController();
-    const look = async (): Promise<void> => {
-      let { objects, bytes } = contents;
-      for (const { key } of entries.filter(({ isFolder }) => isFolder)) {
-        for await (const page of keysBelow(bucket, key, closed.signal)) {
-          objects += page.length;
-          bytes += page.reduce((sum, object) => sum + object.size, 0);
-          setContents({ objects, bytes, isCounted: false });
-        }
+    const measure = async (): Promise<void> => {
+      let [count, bytes] = [0, 0];
+      setContents({ count, bytes, isCounted: false });
+      for await (const page of itemsOf(bucket, entries, withVersions, closed.signal)) {
+        if (closed.signal.aborted) return;
+        count += page.length;
+        bytes += page.reduce((sum, item) => sum + item.size, 0);
+        setContents({ count, bytes, isCounted: false });
       }
-      setContents({ objects, bytes, isCounted: true });
+      setContents({ count, bytes, isCounted: true });
     };
-    look().catch((error: unknown) => {
+    measure().catch((error: unknown) => {
       if (error instanceof Error && !closed.signal.aborted) setContents((before) => ({ ...before, error }));
     });
     return () => closed.abort();
-  }, []);
+  }, [withVersions]);
   return contents;
 }
 
-async function* allKeys(bucket: string, entries: readonly Entry[]): AsyncGenerator<readonly string[]> {
-  const files = entries.flatMap(({ isFolder, key }) => (isFolder ? [] : [key]));
-  for (let at = 0; at < files.length; at += AT_ONCE) yield files.slice(at, at + AT_ONCE);
-  for (const { isFolder, key } of entries)
-    if (isFolder)
-      for await (const page of keysBelow(bucket, key)) if (page.length > 0) yield page.map((object) => object.key);
+/** What is to be deleted, in pages that fit one request. */
+async function* itemsOf(
+  bucket: string,
+  entries: readonly Entry[],
+  withVersions: boolean,
+  signal?: AbortSignal,
+): AsyncGenerator<readonly (Removal & { readonly size: number })[]> {
+  if (withVersions) {
+    for (const entry of entries) yield* versionsIn(bucket, entry, signal);
+    return;
+  }
+  const files = entries.flatMap(({ isFolder, key, size: bytes }) => (isFolder ? [] : [{ key, size: bytes }]));
+  for (let at = 0; at < files.length; at += REMOVALS_MAX) yield files.slice(at, at + REMOVALS_MAX);
+  for (const { isFolder, key } of entries) if (isFolder) yield* keysBelow(bucket, key, signal);
 }

@@ -4,7 +4,7 @@ import { expectUnchanged } from '../base/documents.js';
 import { size, time } from '../base/format.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
-import { addressOfObject, listVersions, pathOf, type Page, type Version } from '../base/s3.js';
+import { addressOfObject, pathOf, REMOVALS_MAX, removeObjects, versionsIn, type Version } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { exclusionsOf, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
@@ -19,19 +19,14 @@ interface VersionsProps {
   readonly onChange: () => void;
 }
 
-/** Longer keys with the same prefix are listed after the object's own versions. */
 async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Promise<readonly Version[]> {
   const versions: Version[] = [];
-  for (let next: Page<Version>['next'] = {}; next !== undefined;) {
-    const page: Page<Version> = await listVersions(bucket, { prefix: key, ...next }, signal);
-    versions.push(...page.items.filter((version) => version.key === key));
-    next = page.items.at(-1)?.key === key ? page.next : undefined;
-  }
+  for await (const page of versionsIn(bucket, { key, isFolder: false }, signal)) versions.push(...page);
   return versions;
 }
 
-const describe = ({ key, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
-  [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes)].join(' · ');
+const describe = ({ key, id, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
+  [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes), id].join(' · ');
 
 export function Versions({ bucket, objectKey, shownId, onShow, onChange }: VersionsProps): JSX.Element {
   const { value, error, reload } = useLoad((signal) => versionsOf(bucket, objectKey, signal), `${bucket}/${objectKey}`);
@@ -84,6 +79,30 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
         version.isLatest && value?.length !== 1 && t('The previous version becomes the current version.'),
       ],
       run: () => remove(version),
+    });
+  const removeAll = async (seen: readonly Version[]): Promise<void> => {
+    expectUnchanged(seen, await versionsOf(bucket, objectKey));
+    try {
+      for (let at = 0; at < seen.length; at += REMOVALS_MAX) {
+        const [failure] = await removeObjects(bucket, seen.slice(at, at + REMOVALS_MAX));
+        if (failure !== undefined) throw new Error(t('Some versions were not deleted: {reason}', { reason: failure.message }));
+      }
+    } finally {
+      await changed();
+    }
+    onShow(undefined);
+  };
+  const confirmRemovalOfAll = (seen: readonly Version[]): void =>
+    confirmAction({
+      title: t('Delete all versions?'),
+      action: t('Delete'),
+      subject: objectKey,
+      consequences: [
+        t('This deletes {count|version|versions} ({size}).', { count: seen.length, size: size(seen.reduce((sum, version) => sum + version.size, 0)) }),
+        t('Deleting a version is permanent and cannot be undone.'),
+        t('Versions that Object Lock protects are kept, and the newest of them becomes the current version.'),
+      ],
+      run: () => removeAll(seen),
     });
   if (error !== undefined) return <Problem error={error} onRetry={() => void reload()} />;
   if (value === undefined) return <Waiting />;
@@ -144,9 +163,15 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                 <Icon name="trash" />
               </button>
             )}
+            <code class="hint" title={t('Version ID')}>{version.id}</code>
           </li>
         ))}
       </ol>
+      {value.length > 1 && (
+        <button type="button" class="danger" onClick={() => confirmRemovalOfAll(value)}>
+          {t('Delete all versions')}
+        </button>
+      )}
     </>
   );
 }

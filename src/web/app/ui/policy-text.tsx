@@ -66,7 +66,7 @@ export function PolicyText({ label, value, onChange }: PolicyTextProps): JSX.Ele
         aria-invalid={problem !== undefined}
         aria-describedby={id}
         spellcheck={false}
-        rows={Math.min(28, Math.max(10, value.split('\n').length + 1))}
+        rows={Math.min(20, Math.max(10, value.split('\n').length + 1))}
         value={value}
         onInput={(event) => onChange(event.currentTarget.value)}
       />

@@ -1,0 +1,96 @@
+/** The policy of an access key, which narrows the permissions of its user. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { ask, tell } from '../base/admin.js';
+import { expectUnchanged } from '../base/documents.js';
+import { useAction, useLoad } from '../base/load.js';
+import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Dialog } from '../ui/dialog.js';
+import { Pending, tellUser } from '../ui/notes.js';
+import { PolicyText, problemOf } from '../ui/policy-text.js';
+
+/** The text of a policy, or null if the key inherits all permissions of its user. */
+export type KeyPolicy = string | null;
+
+const format = (policy: unknown): string => JSON.stringify(policy, null, 2);
+
+const EXAMPLE = format({
+  Version: '2012-10-17',
+  Statement: [{ Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::BUCKET/*'] }],
+});
+
+export const isInvalid = (policy: KeyPolicy): boolean => policy !== null && problemOf(policy) !== undefined;
+
+interface KeyPolicyFieldProps {
+  readonly value: KeyPolicy;
+  readonly onChange: (value: KeyPolicy) => void;
+}
+
+export function KeyPolicyField({ value, onChange }: KeyPolicyFieldProps): JSX.Element {
+  const [kept, setKept] = useState(EXAMPLE);
+  const toggle = (): void => {
+    if (value !== null) setKept(value);
+    onChange(value === null ? kept : null);
+  };
+  return (
+    <>
+      <label class="check">
+        <input type="checkbox" checked={value !== null} onChange={toggle} />
+        <span>
+          {t('Restrict with a policy')}
+          <span class="hint">{t('The key can then do only what both this policy and its user allow.')}</span>
+        </span>
+      </label>
+      {value !== null && <PolicyText label={t('Policy')} value={value} onChange={onChange} />}
+    </>
+  );
+}
+
+async function readPolicy(accessKey: string, signal?: AbortSignal): Promise<KeyPolicy> {
+  const info = await ask<{ impliedPolicy: boolean; policy: string }>('info-service-account', { accessKey }, signal);
+  return info.impliedPolicy ? null : format(JSON.parse(info.policy));
+}
+
+interface EditKeyPolicyProps {
+  readonly accessKey: string;
+  readonly onClose: () => void;
+}
+
+export function EditKeyPolicy({ accessKey, onClose }: EditKeyPolicyProps): JSX.Element {
+  const loaded = useLoad((signal) => readPolicy(accessKey, signal), accessKey);
+  const [draft, setDraft] = useState<KeyPolicy>();
+  const { isBusy, error, run } = useAction();
+  const seen = loaded.value;
+  const policy = draft === undefined ? seen : draft;
+  const save = async (next: KeyPolicy): Promise<void> => {
+    expectUnchanged(seen, await readPolicy(accessKey));
+    // An empty document removes the policy.
+    await tell('POST', 'update-service-account', { accessKey }, { newPolicy: JSON.parse(next ?? '{}') as unknown });
+    tellUser(t('Saved.'));
+    onClose();
+  };
+  const submit = (): void => {
+    if (typeof policy === 'string') return run(() => save(policy));
+    confirmAction({
+      title: t('Remove the policy of {name}?', { name: accessKey }),
+      action: t('Remove'),
+      consequences: [t('The key then has all permissions of its user.')],
+      run: () => save(null),
+    });
+  };
+  return (
+    <Dialog
+      title={t('Policy of {name}', { name: accessKey })}
+      action={t('Save')}
+      isWide
+      isBlocked={policy === undefined || policy === seen || isInvalid(policy)}
+      isBusy={isBusy}
+      error={error}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {policy === undefined ? <Pending of={loaded} /> : <KeyPolicyField value={policy} onChange={setDraft} />}
+    </Dialog>
+  );
+}

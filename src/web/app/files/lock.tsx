@@ -1,0 +1,128 @@
+/** The retention and legal hold of one object version. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { expectUnchanged, readDocument, useDocument } from '../base/documents.js';
+import { fullTime } from '../base/format.js';
+import { parse, pathOf, put } from '../base/s3.js';
+import { t } from '../base/text.js';
+import { Switch } from '../bucket/parts.js';
+import { textIn } from '../bucket/rules.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Pending, tellUser } from '../ui/notes.js';
+
+interface LockProps {
+  readonly bucket: string;
+  readonly objectKey: string;
+  /** Always named, so that a change never applies to a version that was uploaded after the panel opened. */
+  readonly versionId: string;
+}
+
+/** HeadObject is not used: it omits both settings if the user may not read them, which looks as if they were not set. */
+export const Lock = ({ bucket, objectKey, versionId }: LockProps): JSX.Element => (
+  <>
+    <LegalHold path={pathOf(bucket, objectKey, { 'legal-hold': '', versionId })} />
+    <Retention path={pathOf(bucket, objectKey, { retention: '', versionId })} />
+  </>
+);
+
+function LegalHold({ path }: { readonly path: string }): JSX.Element {
+  const loaded = useDocument(path);
+  if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const set = async (status: 'ON' | 'OFF'): Promise<void> => {
+    await put(path, `<LegalHold><Status>${status}</Status></LegalHold>`);
+    await loaded.reload();
+  };
+  const release = (): void =>
+    confirmAction({
+      title: t('Remove the legal hold?'),
+      action: t('Remove'),
+      consequences: [t('Users and lifecycle rules can then delete this version, unless it is under retention.')],
+      run: () => set('OFF'),
+    });
+  const isOn = textIn(parse(loaded.value).documentElement, 'Status') === 'ON';
+  return <Switch label={t('Legal hold')} isOn={isOn} onEnable={() => set('ON')} onDisable={release} />;
+}
+
+interface Period {
+  /** Empty, GOVERNANCE or COMPLIANCE. */
+  readonly mode: string;
+  /** A time that `Date` parses; without a zone it is local. */
+  readonly until: string;
+}
+
+function explain({ mode, until }: Period): string {
+  if (mode === '') return t('This version has no retention.');
+  const values = { time: fullTime(until) };
+  if (Date.parse(until) <= Date.now()) return t('The retention ended on {time}.', values);
+  return mode === 'COMPLIANCE'
+    ? t('Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.', values)
+    : t('Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.', values);
+}
+
+/** The value of a datetime-local input. */
+function localTime(time: string): string {
+  const date = new Date(time);
+  return time === '' ? '' : new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+function Retention({ path }: { readonly path: string }): JSX.Element {
+  const loaded = useDocument(path);
+  const [draft, setDraft] = useState<Partial<Period>>({});
+  const seen = loaded.value;
+  if (seen === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
+  const root = parse(seen).documentElement;
+  const current: Period = { mode: textIn(root, 'Mode'), until: textIn(root, 'RetainUntilDate') };
+  const { mode, until } = { ...current, ...draft };
+  const active = Date.parse(current.until) > Date.now() ? current.mode : '';
+  const isShorter = Date.parse(until) < Date.parse(current.until);
+  const needsBypass = active === 'GOVERNANCE' && (mode !== active || isShorter);
+  const isChanged = mode !== current.mode || (mode !== '' && Date.parse(until) !== Date.parse(current.until));
+  const save = async (): Promise<void> => {
+    expectUnchanged(seen, await readDocument(path));
+    const period = mode === '' ? '' : `<Mode>${mode}</Mode><RetainUntilDate>${new Date(until).toISOString()}</RetainUntilDate>`;
+    const headers = needsBypass ? { 'x-amz-bypass-governance-retention': 'true' } : {};
+    await put(path, `<Retention>${period}</Retention>`, { headers });
+    await loaded.reload();
+    setDraft({});
+    tellUser(t('Saved.'));
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    confirmAction({
+      title: t('Change the retention of this version?'),
+      action: t('Save'),
+      consequences: [
+        mode === '' ? t('The version can then be deleted, unless it has a legal hold.') : explain({ mode, until }),
+        needsBypass && t('This bypasses the current governance retention and requires s3:BypassGovernanceRetention.'),
+      ],
+      run: save,
+    });
+  };
+  const earliest = active === 'COMPLIANCE' ? current.until : new Date(Date.now() + 60_000).toISOString();
+  return (
+    <>
+      <p class="hint">{explain(current)}</p>
+      <form class="joined" onSubmit={submit}>
+        <select aria-label={t('Retention mode')} disabled={active === 'COMPLIANCE'} value={mode} onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}>
+          <option value="">{t('No retention')}</option>
+          <option value="GOVERNANCE">{t('Governance')}</option>
+          <option value="COMPLIANCE">{t('Compliance')}</option>
+        </select>
+        {mode !== '' && (
+          <input
+            type="datetime-local"
+            required
+            min={localTime(earliest)}
+            max="9999-01-01T00:00"
+            aria-label={t('Retain until')}
+            value={draft.until ?? localTime(current.until)}
+            onInput={(event) => setDraft({ ...draft, until: event.currentTarget.value })}
+          />
+        )}
+        <button type="submit" disabled={!isChanged}>
+          {t('Save')}
+        </button>
+      </form>
+    </>
+  );
+}
