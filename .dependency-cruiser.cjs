@@ -92,7 +92,10 @@ module.exports = {
       name: 'pages-take-pure-modules',
       severity: 'error',
       from: { path: pages },
-      to: { path: '^src/', pathNot: [pages, '^src/operations/(cluster/(cluster-state|prometheus)|buckets/anonymous)\\.ts$', portable] },
+      to: {
+        path: '^src/',
+        pathNot: [pages, '^src/operations/(cluster/(cluster-state|prometheus)|buckets/anonymous)\\.ts$', portable],
+      },
     },
     {
       name: 'commands-import-user-side',

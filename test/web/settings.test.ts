@@ -57,6 +57,13 @@ it('a public prefix opens only its objects, and the bucket list flags it', async
   await page.getByRole('row', { name: /site.*Public/ }).waitFor();
   expect(await page.getByText('Public', { exact: true }).count()).toBe(1);
   expect(await barriers(page)).toEqual([]);
+  await root.call('admin/add-user?accessKey=guest', { method: 'PUT', body: '{"secretKey":"guest-secret"}' });
+  await root.call('admin/idp/builtin/policy/attach', { method: 'POST', body: '{"user":"guest","policies":["readonly"]}' });
+  const guest = new Visitor(server.url);
+  await guest.logIn('guest', 'guest-secret');
+  const listed = await (await guest.call('admin/accountinfo?mts-policies=true')).text();
+  expect(listed).toContain('"site"');
+  expect(listed).not.toContain('www/');
   await open('settings/site');
   await button('Remove prefix www/').click();
   await confirmAndWait();

@@ -88,10 +88,16 @@ export function Keys(): JSX.Element {
                 {key.accountStatus === 'off' && <span class="badge">{t('Disabled')}</span>}
                 {!key.impliedPolicy && <span class="badge">{t('Restricted')}</span>}
               </th>
-              <td class="wrap">{key.name ?? ''}</td>
+              <td class="wrap label">{key.name ?? ''}</td>
               <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
               <td class="last">
-                <button type="button" class="quiet bare" aria-label={t('Policy of {name}', { name: key.accessKey })} title={t('Policy')} onClick={() => setEdited(key.accessKey)}>
+                <button
+                  type="button"
+                  class="quiet bare"
+                  aria-label={t('Policy of {name}', { name: key.accessKey })}
+                  title={t('Policy')}
+                  onClick={() => setEdited(key.accessKey)}
+                >
                   <Icon name="policy" />
                 </button>
                 <button
@@ -107,7 +113,15 @@ export function Keys(): JSX.Element {
           ))}
         </Table>
       )}
-      {edited !== undefined && <EditKeyPolicy accessKey={edited} onClose={() => { setEdited(undefined); void reload(); }} />}
+      {edited !== undefined && (
+        <EditKeyPolicy
+          accessKey={edited}
+          onClose={() => {
+            setEdited(undefined);
+            void reload();
+          }}
+        />
+      )}
       {isMaking && (
         <NewKey
           user={user === self ? undefined : user}
@@ -140,7 +154,12 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
         'PUT',
         'add-service-account',
         {},
-        { targetUser: user, name: name === '' ? undefined : name, expiration, policy: policy === null ? undefined : (JSON.parse(policy) as unknown) },
+        {
+          targetUser: user,
+          name: name === '' ? undefined : name,
+          expiration,
+          policy: policy === null ? undefined : (JSON.parse(policy) as unknown),
+        },
       );
       setMade((JSON.parse(answer) as { credentials: { accessKey: string; secretKey: string } }).credentials);
     });

@@ -30,7 +30,7 @@ export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: strin
     } catch (error) {
       // A failed refresh keeps the last value, but never the value of another subject.
       if (!controller.signal.aborted)
- setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
+        setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
     }
   }, [what]);
   useEffect(() => {

@@ -87,16 +87,28 @@ const choices = (): Readonly<Record<Choice, readonly [label: string, effect: str
 });
 
 /** Both sections edit the same policy. */
-export function AnonymousAccess({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
+export function AnonymousAccess({
+  bucket,
+  onChange,
+}: {
+  readonly bucket: string;
+  readonly onChange: () => void;
+}): JSX.Element {
   const [loaded, save] = useSetting(bucket, 'policy', onChange);
   const value = loaded.error === undefined ? loaded.value : undefined;
   return (
     <>
-      <Section title={t('Anonymous access')} about={t('The bucket policy controls what clients can do without credentials.')}>
+      <Section
+        title={t('Anonymous access')}
+        about={t('The bucket policy controls what clients can do without credentials.')}
+      >
         {value === undefined ? <Pending of={loaded} /> : <Policy bucket={bucket} value={value} save={save} />}
       </Section>
       {value !== undefined && (
-        <Section title={t('Public prefixes')} about={t('Allow anonymous access to part of the bucket. This edits the bucket policy.')}>
+        <Section
+          title={t('Public prefixes')}
+          about={t('Allow anonymous access to part of the bucket. This edits the bucket policy.')}
+        >
           <Prefixes bucket={bucket} policy={value} onChange={() => loaded.reload().then(onChange)} />
         </Section>
       )}

@@ -160,6 +160,7 @@ export function Lifecycle({
           {t('Add rule')}
         </button>
       </form>
+      <p class="hint">{t('This form adds expiration rules. Add transitions with mts ilm rule add.')}</p>
       {action.error !== undefined && <Problem error={action.error} />}
     </>
   );

@@ -93,7 +93,9 @@ export function Versioning({ bucket: { name, details }, onChange }: PartProps<Bu
       {details.locking && <p class="hint">{t('Versioning cannot be suspended on a bucket with Object Lock.')}</p>}
       {status === 'unversioned' && <p class="hint">{t('Once enabled, versioning can only be suspended.')}</p>}
       {status === 'suspended' && <p class="hint">{t('Versioning is suspended. Existing versions are kept.')}</p>}
-      {textIn(parse(loaded.value).documentElement, 'ExcludeFolders') === 'true' && <p class="hint">{t('Folder objects are excluded from versioning.')}</p>}
+      {textIn(parse(loaded.value).documentElement, 'ExcludeFolders') === 'true' && (
+        <p class="hint">{t('Folder objects are excluded from versioning.')}</p>
+      )}
       {excludedPrefixes.length > 0 && (
         <p class="hint">{t('Excluded from versioning: {prefixes}', { prefixes: excludedPrefixes.join(', ') })}</p>
       )}

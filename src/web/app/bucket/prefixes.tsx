@@ -1,7 +1,12 @@
 /** Anonymous access by prefix, with the same statements as `mts anonymous set`. Other statements are kept. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { accessRules, withAccess, type BucketPolicy, type SettableAccess } from '../../../operations/buckets/anonymous.js';
+import {
+  accessRules,
+  withAccess,
+  type BucketPolicy,
+  type SettableAccess,
+} from '../../../operations/buckets/anonymous.js';
 import { updateDocument } from '../base/documents.js';
 import { pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
@@ -29,7 +34,9 @@ interface Rule {
 const rulesIn = (bucket: string, policy: string): readonly Rule[] =>
   accessRules(parsePolicy(policy), bucket, '').flatMap(({ resource, access }) => {
     const prefix = resource.slice(bucket.length + 1, -1);
-    return !resource.endsWith('*') || prefix === '' || access === 'custom' || access === 'private' ? [] : [{ prefix, access }];
+    return !resource.endsWith('*') || prefix === '' || access === 'custom' || access === 'private'
+      ? []
+      : [{ prefix, access }];
   });
 
 const describe = ({ prefix, access }: Rule): JSX.Element => (
@@ -79,14 +86,21 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
   return (
     <>
       {rules.length === 0 && (
-        <p class="rules hint">{policy === '' ? t('No rules.') : t('No prefix rules. The bucket policy above applies.')}</p>
+        <p class="rules hint">
+          {policy === '' ? t('No rules.') : t('No prefix rules. The bucket policy above applies.')}
+        </p>
       )}
       {rules.length > 0 && (
         <ul class="rules">
           {rules.map((rule) => (
             <li key={rule.prefix}>
               <div>{describe(rule)}</div>
-              <button type="button" class="quiet bare" aria-label={t('Remove prefix {name}', { name: rule.prefix })} onClick={() => remove(rule)}>
+              <button
+                type="button"
+                class="quiet bare"
+                aria-label={t('Remove prefix {name}', { name: rule.prefix })}
+                onClick={() => remove(rule)}
+              >
                 <Icon name="close" />
               </button>
             </li>
@@ -101,7 +115,11 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
           value={draft.prefix}
           onInput={(event) => setDraft({ ...draft, prefix: event.currentTarget.value })}
         />
-        <select aria-label={t('Permission')} value={draft.access} onChange={(event) => setDraft({ ...draft, access: event.currentTarget.value as Grant })}>
+        <select
+          aria-label={t('Permission')}
+          value={draft.access}
+          onChange={(event) => setDraft({ ...draft, access: event.currentTarget.value as Grant })}
+        >
           {Object.entries(grants()).map(([name, [label]]) => (
             <option key={name} value={name}>
               {label}
@@ -112,7 +130,9 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
           {t('Add prefix')}
         </button>
       </form>
-      {isPattern && <Problem error={new Error(t('A prefix cannot contain wildcards or variables. Use a custom policy.'))} />}
+      {isPattern && (
+        <Problem error={new Error(t('A prefix cannot contain wildcards or variables. Use a custom policy.'))} />
+      )}
     </>
   );
 }

@@ -53,7 +53,10 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
             </Section>
           )}
           <AnonymousAccess bucket={bucket} onChange={changed} />
-          <Section title={t('Lifecycle rules')} about={t('Delete objects, or transition them to a remote tier, at a given age.')}>
+          <Section
+            title={t('Lifecycle rules')}
+            about={t('Delete objects, or transition them to a remote tier, at a given age.')}
+          >
             <Lifecycle bucket={bucket} onChange={changed} />
           </Section>
           <Section

@@ -62,10 +62,10 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
     });
   return (
     <section class="set" aria-label={id}>
-      <h2>{id}</h2>
-      <p>
-        <b>{stateText(state)}</b> {percent !== undefined && `${percent} % `}
-        <span class="hint">{job.description}</span>
+      <h2 class="wrap">{id}</h2>
+      <p class="wrap">
+        <b>{stateText(state)}</b> {percent !== undefined && state !== 'completed' && `${percent} % `}
+        <span class="hint">· {job.description}</span>
       </p>
       {percent !== undefined && state !== 'completed' && (
         <Meter
@@ -117,7 +117,7 @@ function Details({ id }: { readonly id: string }): JSX.Element {
           <tr key={`${poolIndex}-${setIndex}`}>
             <th scope="row">{t('Pool {pool}, erasure set {set}', { pool: poolIndex + 1, set: setIndex + 1 })}</th>
             <td>{stateText(state)}</td>
-            <td>{node}</td>
+            <td class="wrap">{node || '–'}</td>
             <td class="number">{count(done.objects)}</td>
           </tr>
         ))}

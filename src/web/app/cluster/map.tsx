@@ -95,7 +95,9 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
             <Icon name="warning" />
             <div>
               <b>{node.endpoint}</b>
-              {node.state === 'offline' && <p>{t('The server is unreachable. Check that it is running and that the network is up.')}</p>}
+              {node.state === 'offline' && (
+                <p>{t('The server is unreachable. Check that it is running and that the network is up.')}</p>
+              )}
               {node.state === 'initializing' && <p>{t('The server is starting.')}</p>}
               {node.isClockSkewed === true && <p>{t('The clocks of the servers differ.')}</p>}
               {node.reason !== '' && <p class="hint">{node.reason}</p>}

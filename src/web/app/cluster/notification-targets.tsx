@@ -17,7 +17,10 @@ interface NotificationTargetsProps {
   readonly onClose: () => void;
 }
 
-export function NotificationTargets({ subsystem: { key, description }, onClose }: NotificationTargetsProps): JSX.Element {
+export function NotificationTargets({
+  subsystem: { key, description },
+  onClose,
+}: NotificationTargetsProps): JSX.Element {
   const loaded = useLoad(
     async (signal) => ({ help: await helpFor(key, signal), config: await readConfig(key, signal) }),
     key,
@@ -67,7 +70,14 @@ export function NotificationTargets({ subsystem: { key, description }, onClose }
           <Field label={t('Target')}>
             {(props) => (
               <span class="joined">
-                <select {...props} value={target} onChange={(event) => { setSelected(event.currentTarget.value); setChanges({}); }}>
+                <select
+                  {...props}
+                  value={target}
+                  onChange={(event) => {
+                    setSelected(event.currentTarget.value);
+                    setChanges({});
+                  }}
+                >
                   <option value={NEW}>{t('New target')}</option>
                   {targets.map((one) => (
                     <option key={one} value={one}>
@@ -94,7 +104,12 @@ export function NotificationTargets({ subsystem: { key, description }, onClose }
             />
           )}
           <Overrides config={config} />
-          <Values help={help} stored={target === NEW ? undefined : valuesIn(config.targets.get(target))} changes={changes} onChange={setChanges} />
+          <Values
+            help={help}
+            stored={target === NEW ? undefined : valuesIn(config.targets.get(target))}
+            changes={changes}
+            onChange={setChanges}
+          />
         </>
       )}
     </Dialog>

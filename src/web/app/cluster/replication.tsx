@@ -14,11 +14,13 @@ export function lagText(lag: Pick<ReplicationLag, 'online' | 'count' | 'bytes' |
 export const ReplicationLags = ({ lags }: { readonly lags: readonly ReplicationLag[] }): JSX.Element => (
   <section class="set">
     <h2>{t('Bucket replication')}</h2>
-    <Table columns={[t('Target'), { title: t('Buckets'), class: 'number' }, t('Status')]}>
+    <Table columns={[t('Target'), { title: t('Buckets'), class: 'number narrow-out' }, t('Status')]}>
       {lags.map((lag) => (
         <tr key={lag.endpoint}>
-          <th scope="row" class="code wrap">{lag.endpoint}</th>
-          <td class="number">{count(lag.buckets)}</td>
+          <th scope="row" class="code wrap label">
+            {lag.endpoint}
+          </th>
+          <td class="number narrow-out">{count(lag.buckets)}</td>
           <td>
             {lagText(lag)}
             {lag.lastError !== undefined && <p class="hint wrap">{lag.lastError}</p>}

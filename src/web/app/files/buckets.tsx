@@ -21,7 +21,11 @@ const EVERY_MS = 30_000;
 const SEARCHED_FROM = 8;
 
 export function Buckets(): JSX.Element {
-  const { value, error, reload } = useLoad((signal) => listBuckets(signal, { withPolicies: true }), 'buckets', EVERY_MS);
+  const { value, error, reload } = useLoad(
+    (signal) => listBuckets(signal, { withPolicies: true }),
+    'buckets',
+    EVERY_MS,
+  );
   const [wanted, setWanted] = useState('');
   const [isMaking, setMaking] = useState(false);
   const shown = (value ?? []).filter(({ name }) => name.includes(wanted.trim().toLowerCase()));

@@ -55,8 +55,14 @@ function explain({ mode, until }: Period): string {
   const values = { time: fullTime(until) };
   if (Date.parse(until) <= Date.now()) return t('The retention ended on {time}.', values);
   return mode === 'COMPLIANCE'
-    ? t('Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.', values)
-    : t('Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.', values);
+    ? t(
+        'Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.',
+        values,
+      )
+    : t(
+        'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.',
+        values,
+      );
 }
 
 /** The value of a datetime-local input. */
@@ -79,7 +85,8 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
   const isChanged = mode !== current.mode || (mode !== '' && Date.parse(until) !== Date.parse(current.until));
   const save = async (): Promise<void> => {
     expectUnchanged(seen, await readDocument(path));
-    const period = mode === '' ? '' : `<Mode>${mode}</Mode><RetainUntilDate>${new Date(until).toISOString()}</RetainUntilDate>`;
+    const period =
+      mode === '' ? '' : `<Mode>${mode}</Mode><RetainUntilDate>${new Date(until).toISOString()}</RetainUntilDate>`;
     const headers = needsBypass ? { 'x-amz-bypass-governance-retention': 'true' } : {};
     await put(path, `<Retention>${period}</Retention>`, { headers });
     await loaded.reload();
@@ -103,7 +110,12 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
     <>
       <p class="hint">{explain(current)}</p>
       <form class="joined" onSubmit={submit}>
-        <select aria-label={t('Retention mode')} disabled={active === 'COMPLIANCE'} value={mode} onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}>
+        <select
+          aria-label={t('Retention mode')}
+          disabled={active === 'COMPLIANCE'}
+          value={mode}
+          onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}
+        >
           <option value="">{t('No retention')}</option>
           <option value="GOVERNANCE">{t('Governance')}</option>
           <option value="COMPLIANCE">{t('Compliance')}</option>

@@ -101,7 +101,12 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
           <Facts head={head} objectKey={objectKey} />
           {props.hasObjectLock && (
             <Part title={t('Object Lock')}>
-              <Lock key={`${path} ${round}`} bucket={bucket} objectKey={objectKey} versionId={head.get('x-amz-version-id') ?? 'null'} />
+              <Lock
+                key={`${path} ${round}`}
+                bucket={bucket}
+                objectKey={objectKey}
+                versionId={head.get('x-amz-version-id') ?? 'null'}
+              />
             </Part>
           )}
           <Part title={t('Tags')}>

@@ -82,13 +82,20 @@ export function Remove({ bucket, entries, isVersioned, onDone, onClose }: Remove
       <p>
         {isBusy
           ? deleted(removed)
-          : withVersions ? t('This deletes {count|version|versions} ({size}).', totals) : t('This deletes {count|object|objects} ({size}).', totals)}
+          : withVersions
+            ? t('This deletes {count|version|versions} ({size}).', totals)
+            : t('This deletes {count|object|objects} ({size}).', totals)}
         {!contents.isCounted && contents.error === undefined && ` ${t('Still counting…')}`}
       </p>
       {consequence.value === undefined && <Pending of={consequence} />}
       {consequence.value !== undefined && isVersioned && (
         <label class="check">
-          <input type="checkbox" checked={withVersions} disabled={isBusy} onChange={(event) => setWithVersions(event.currentTarget.checked)} />
+          <input
+            type="checkbox"
+            checked={withVersions}
+            disabled={isBusy}
+            onChange={(event) => setWithVersions(event.currentTarget.checked)}
+          />
           {t('Delete all versions')}
         </label>
       )}

@@ -80,30 +80,6 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
       ],
       run: () => remove(version),
     });
-  const removeAll = async (seen: readonly Version[]): Promise<void> => {
-    expectUnchanged(seen, await versionsOf(bucket, objectKey));
-    try {
-      for (let at = 0; at < seen.length; at += REMOVALS_MAX) {
-        const [failure] = await removeObjects(bucket, seen.slice(at, at + REMOVALS_MAX));
-        if (failure !== undefined) throw new Error(t('Some versions were not deleted: {reason}', { reason: failure.message }));
-      }
-    } finally {
-      await changed();
-    }
-    onShow(undefined);
-  };
-  const confirmRemovalOfAll = (seen: readonly Version[]): void =>
-    confirmAction({
-      title: t('Delete all versions?'),
-      action: t('Delete'),
-      subject: objectKey,
-      consequences: [
-        t('This deletes {count|version|versions} ({size}).', { count: seen.length, size: size(seen.reduce((sum, version) => sum + version.size, 0)) }),
-        t('Deleting a version is permanent and cannot be undone.'),
-        t('Versions that Object Lock protects are kept, and the newest of them becomes the current version.'),
-      ],
-      run: () => removeAll(seen),
-    });
   if (error !== undefined) return <Problem error={error} onRetry={() => void reload()} />;
   if (value === undefined) return <Waiting />;
   return (
@@ -163,17 +139,56 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                 <Icon name="trash" />
               </button>
             )}
-            <code class="hint" title={t('Version ID')}>{version.id}</code>
+            <code class="hint" title={t('Version ID')}>
+              {version.id}
+            </code>
           </li>
         ))}
       </ol>
-      {value.length > 1 && (
-        <button type="button" class="danger" onClick={() => confirmRemovalOfAll(value)}>
-          {t('Delete all versions')}
-        </button>
-      )}
+      {value.length > 1 && <DeleteAll bucket={bucket} objectKey={objectKey} seen={value} onChange={changed} onDone={() => onShow(undefined)} />}
     </>
   );
+}
+
+interface DeleteAllProps {
+  readonly bucket: string;
+  readonly objectKey: string;
+  readonly seen: readonly Version[];
+  /** Also called if only some versions were deleted. */
+  readonly onChange: () => Promise<void>;
+  readonly onDone: () => void;
+}
+
+function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps): JSX.Element {
+  const removeAll = async (): Promise<void> => {
+    expectUnchanged(seen, await versionsOf(bucket, objectKey));
+    try {
+      for (let at = 0; at < seen.length; at += REMOVALS_MAX) {
+        const [failure] = await removeObjects(bucket, seen.slice(at, at + REMOVALS_MAX));
+        if (failure !== undefined)
+          throw new Error(t('Some versions were not deleted: {reason}', { reason: failure.message }));
+      }
+    } finally {
+      await onChange();
+    }
+    onDone();
+  };
+  const confirm = (): void =>
+    confirmAction({
+      title: t('Delete all versions?'),
+      action: t('Delete'),
+      subject: objectKey,
+      consequences: [
+        t('This deletes {count|version|versions} ({size}).', {
+          count: seen.length,
+          size: size(seen.reduce((sum, version) => sum + version.size, 0)),
+        }),
+        t('Deleting a version is permanent and cannot be undone.'),
+        t('Versions that Object Lock protects are kept, and the newest of them becomes the current version.'),
+      ],
+      run: removeAll,
+    });
+  return <button type="button" class="danger" onClick={confirm}>{t('Delete all versions')}</button>;
 }
 
 /** Has the browser save an object, whatever it is, under its own name. */

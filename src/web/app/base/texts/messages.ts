@@ -4,7 +4,8 @@ export const MESSAGES = {
   '"Effect" must be "Allow" or "Deny".': '"Effect" 必须是 "Allow" 或 "Deny"。',
   '"Statement" must be a non-empty array.': '"Statement" 必须是非空数组。',
   '3 to 63 lowercase letters, digits, dots and hyphens.': '3 到 63 个小写字母、数字、点或连字符。',
-  'A prefix cannot contain wildcards or variables. Use a custom policy.': '前缀不能包含通配符或变量。请使用自定义策略。',
+  'A prefix cannot contain wildcards or variables. Use a custom policy.':
+    '前缀不能包含通配符或变量。请使用自定义策略。',
   'A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.':
     'ZIP 下载最多包含 {count} 个对象。请改用 `mts cp -r`。',
   'Access denied. You do not have permission for this action.': '访问被拒绝。您没有执行此操作的权限。',
@@ -13,7 +14,8 @@ export const MESSAGES = {
     '在此添加规则需要 admin:ServerInfo 权限，以便列出目标。',
   'All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.':
     '所有对象、所有版本以及存储桶设置都将被永久删除，无法撤销。',
-  'Allow anonymous access to part of the bucket. This edits the bucket policy.': '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
+  'Allow anonymous access to part of the bucket. This edits the bucket policy.':
+    '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
   'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
     '支持保留期限和依法保留。需要版本控制，启用后无法关闭。',
   'Another drive has the same ID, so this one receives no writes. Remove the duplicate.':
@@ -22,7 +24,8 @@ export const MESSAGES = {
   'Anyone can list and download these objects.': '任何人都可以列出和下载这些对象。',
   'Anyone can list, download, upload, overwrite and delete objects without credentials.':
     '任何人无需凭证即可列出、下载、上传、覆盖和删除对象。',
-  'Anyone can list, download, upload, overwrite and delete these objects.': '任何人都可以列出、下载、上传、覆盖和删除这些对象。',
+  'Anyone can list, download, upload, overwrite and delete these objects.':
+    '任何人都可以列出、下载、上传、覆盖和删除这些对象。',
   'Anyone can upload, overwrite and delete objects without credentials.': '任何人无需凭证即可上传、覆盖和删除对象。',
   'Anyone can upload, overwrite and delete these objects.': '任何人都可以上传、覆盖和删除这些对象。',
   'Anyone with this URL can download the object until {time}.': '在 {time} 之前，任何获得此 URL 的人都可以下载该对象。',
@@ -32,7 +35,8 @@ export const MESSAGES = {
     '默认对新对象进行服务器端加密。需要配置 KMS。',
   'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
   'At least 8 characters.': '至少 8 个字符。',
-  'Buckets whose policy you are not allowed to read are not marked as public.': '您无权读取其策略的存储桶不会被标记为公开。',
+  'Buckets whose policy you are not allowed to read are not marked as public.':
+    '您无权读取其策略的存储桶不会被标记为公开。',
   'Cancel this job?': '取消此任务？',
   'Change access to {bucket}?': '更改 {bucket} 的访问权限？',
   'Change the default retention?': '更改默认保留设置？',
@@ -42,7 +46,8 @@ export const MESSAGES = {
   'Cluster status: {status}.': '集群状态：{status}。',
   'Compliance mode: for {period}, no user, including root, can delete a new object version or shorten its retention.':
     '合规模式：在 {period}内，任何用户（包括 root）都无法删除新的对象版本或缩短其保留期限。',
-  'Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.': '合规模式：在 {time} 之前，任何用户（包括 root）都不能删除该版本或缩短其保留期限。',
+  'Compliance mode: until {time}, no user, including root, can delete this version or shorten its retention.':
+    '合规模式：在 {time} 之前，任何用户（包括 root）都不能删除该版本或缩短其保留期限。',
   'Copy the secret key now. It cannot be shown again.': '请立即复制私有密钥，之后将无法再次查看。',
   'Create a bucket to start storing objects.': '创建存储桶后即可存储对象。',
   'Create a user for each person, so that access can be revoked individually.':
@@ -55,7 +60,8 @@ export const MESSAGES = {
   'Delete all versions?': '删除所有版本？',
   'Delete bucket {name}?': '删除存储桶 {name}？',
   'Delete group {name}?': '删除用户组 {name}？',
-  'Delete objects, or transition them to a remote tier, at a given age.': '对象达到指定天数后将其删除或转换到远程存储层。',
+  'Delete objects, or transition them to a remote tier, at a given age.':
+    '对象达到指定天数后将其删除或转换到远程存储层。',
   'Delete policy {name}?': '删除策略 {name}？',
   'Delete the selected items?': '删除所选项目？',
   'Delete this version?': '删除此版本？',
@@ -78,7 +84,8 @@ export const MESSAGES = {
   'Folder objects are excluded from versioning.': '文件夹对象不受版本控制。',
   'Governance mode: for {period}, only users with s3:BypassGovernanceRetention can delete a new object version or shorten its retention.':
     '监管模式：在 {period}内，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除新的对象版本或缩短其保留期限。',
-  'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.': '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
+  'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.':
+    '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
   'Healing {count|missed write|missed writes}.': '正在修复 {count} 次遗漏的写入。',
   'Healing…': '正在修复…',
@@ -93,7 +100,8 @@ export const MESSAGES = {
   'Leave empty for a key that never expires.': '留空表示永不过期。',
   'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.':
     '留空则保留当前私有密钥。设置新密钥后，旧密钥立即失效，该用户的控制台会话也将结束。',
-  'Letters, digits, hyphens and underscores. Bucket rules refer to the target by this name.': '可使用字母、数字、连字符和下划线。存储桶规则通过此名称引用目标。',
+  'Letters, digits, hyphens and underscores. Bucket rules refer to the target by this name.':
+    '可使用字母、数字、连字符和下划线。存储桶规则通过此名称引用目标。',
   'Lifecycle rules and policy conditions that refer to this tag will no longer match.':
     '引用此标签的生命周期规则和策略条件将不再匹配。',
   'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.':
@@ -147,9 +155,11 @@ export const MESSAGES = {
   'Some versions were not deleted: {reason}': '部分版本未被删除：{reason}',
   'The clocks of the servers differ.': '各服务器的时钟不一致。',
   'The cluster status is unknown: {reason}': '集群状态未知：{reason}',
-  'The key can then do only what both this policy and its user allow.': '该密钥只能执行此策略及其所属用户都允许的操作。',
+  'The key can then do only what both this policy and its user allow.':
+    '该密钥只能执行此策略及其所属用户都允许的操作。',
   'The key then has all permissions of its user.': '此后该密钥将拥有其所属用户的全部权限。',
-  'The object cannot be read. Save what is left with mts rescue cp, then upload a good copy.': '该对象无法读取。请用 mts rescue cp 抢救剩余数据，然后上传完好的副本。',
+  'The object cannot be read. Save what is left with mts rescue cp, then upload a good copy.':
+    '该对象无法读取。请用 mts rescue cp 抢救剩余数据，然后上传完好的副本。',
   'The other statements of the bucket policy still apply.': '存储桶策略中的其他语句仍然有效。',
   'The retention ended on {time}.': '保留期已于 {time} 结束。',
   'The target is offline.': '目标已离线。',
@@ -236,12 +246,15 @@ export const MESSAGES = {
   'The versioning configuration has changed. Nothing was deleted. Review and confirm again.':
     '版本控制配置已更改，未删除任何内容。请核对后再次确认。',
   'These environment variables override the values below:': '以下环境变量会覆盖下方的值：',
-  'This applies to every key that starts with the prefix. No credentials are needed.': '这适用于以该前缀开头的所有对象键，且无需凭证。',
+  'This applies to every key that starts with the prefix. No credentials are needed.':
+    '这适用于以该前缀开头的所有对象键，且无需凭证。',
   'This bucket has Object Lock, so it can only be deleted when it is empty.':
     '此存储桶启用了对象锁定，只有为空时才能删除。',
-  'This bypasses the current governance retention and requires s3:BypassGovernanceRetention.': '此操作会绕过当前的监管模式保留，需要 s3:BypassGovernanceRetention 权限。',
+  'This bypasses the current governance retention and requires s3:BypassGovernanceRetention.':
+    '此操作会绕过当前的监管模式保留，需要 s3:BypassGovernanceRetention 权限。',
   'This deletes {count|object|objects} ({size}).': '将删除 {count} 个对象（{size}）。',
   'This deletes {count|version|versions} ({size}).': '将删除 {count} 个版本（{size}）。',
+  'This form adds expiration rules. Add transitions with mts ilm rule add.': '此表单用于添加过期规则。转换规则请使用 mts ilm rule add 添加。',
   'This object has no current version.': '该对象没有当前版本。',
   'This object or version does not exist.': '该对象或版本不存在。',
   'This page failed to load. Reload to try again.': '页面加载失败，请刷新后重试。',
@@ -254,7 +267,8 @@ export const MESSAGES = {
   'unknown field "{name}".': '未知字段 "{name}"。',
   'Unless versioning is enabled for this object, restoring permanently overwrites this copy.':
     '除非该对象已启用版本控制，否则恢复操作将永久覆盖此副本。',
-  'Users and lifecycle rules can then delete this version, unless it is under retention.': '此后，除非该版本仍在保留期内，用户和生命周期规则都可以删除它。',
+  'Users and lifecycle rules can then delete this version, unless it is under retention.':
+    '此后，除非该版本仍在保留期内，用户和生命周期规则都可以删除它。',
   'Versioning cannot be suspended on a bucket with Object Lock.': '启用了对象锁定的存储桶无法暂停版本控制。',
   'Versioning is enabled. A delete marker is added, and the data can be restored until its version is deleted or expires.':
     '已启用版本控制。系统将添加删除标记；在相应版本被删除或过期之前，数据可以恢复。',
@@ -263,7 +277,8 @@ export const MESSAGES = {
   'Versioning is suspended. Data written while versioning was not enabled is permanently deleted. This cannot be undone.':
     '版本控制已暂停。在未启用版本控制期间写入的数据将被永久删除，无法撤销。',
   'Versioning is suspended. Existing versions are kept.': '版本控制已暂停。现有版本仍会保留。',
-  'Versions that Object Lock protects are kept, and the newest of them becomes the current version.': '受对象锁定保护的版本会被保留，其中最新的版本将成为当前版本。',
+  'Versions that Object Lock protects are kept, and the newest of them becomes the current version.':
+    '受对象锁定保护的版本会被保留，其中最新的版本将成为当前版本。',
   'Waiting for requests…': '正在等待请求…',
   'Writes fail until {count|more drive is|more drives are} online. Reads still work.':
     '还需 {count} 块磁盘上线才能写入。读取不受影响。',
