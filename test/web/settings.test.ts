@@ -58,7 +58,10 @@ it('a public prefix opens only its objects, and the bucket list flags it', async
   expect(await page.getByText('Public', { exact: true }).count()).toBe(1);
   expect(await barriers(page)).toEqual([]);
   await root.call('admin/add-user?accessKey=guest', { method: 'PUT', body: '{"secretKey":"guest-secret"}' });
-  await root.call('admin/idp/builtin/policy/attach', { method: 'POST', body: '{"user":"guest","policies":["readonly"]}' });
+  await root.call('admin/idp/builtin/policy/attach', {
+    method: 'POST',
+    body: '{"user":"guest","policies":["readonly"]}',
+  });
   const guest = new Visitor(server.url);
   await guest.logIn('guest', 'guest-secret');
   const listed = await (await guest.call('admin/accountinfo?mts-policies=true')).text();

@@ -70,7 +70,9 @@ function Rule({ rule, targets }: RuleProps): JSX.Element {
         {textIn(rule, 'Rule > Status') !== 'Enabled' && <span class="badge">{t('Disabled')}</span>}
         <p>{t('Replicate to {target}', { target: target ? `${target.endpoint}/${target.targetBucket}` : arn })}</p>
         {target !== undefined && <p>{lagText({ ...target, ...target.backlog })}</p>}
-        {target?.lastError !== undefined && target.backlog.count > 0 && <Problem error={new Error(target.lastError.message)} />}
+        {target?.lastError !== undefined && target.backlog.count > 0 && (
+          <Problem error={new Error(target.lastError.message)} />
+        )}
         <p class="hint">{t('Also replicates: {options}', { options: included.join(', ') || t('None') })}</p>
         <p class="hint">{details.map((pair) => pair.join(': ')).join(' · ')}</p>
       </div>

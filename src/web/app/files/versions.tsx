@@ -103,16 +103,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                 {version.isLatest && ` · ${t('Current version')}`}
               </span>
             </button>
-            {!version.isDeleteMarker && (
-              <a
-                class="button quiet bare"
-                href={addressOfObject(bucket, objectKey, attachment(objectKey, version.id))}
-                download
-                aria-label={t('Download')}
-              >
-                <Icon name="download" />
-              </a>
-            )}
+            {!version.isDeleteMarker && <Download bucket={bucket} version={version} />}
             {version.isDeleteMarker
               ? version.isLatest && (
                   <button
@@ -145,8 +136,25 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
           </li>
         ))}
       </ol>
-      {value.length > 1 && <DeleteAll bucket={bucket} objectKey={objectKey} seen={value} onChange={changed} onDone={() => onShow(undefined)} />}
+      {value.length > 1 && (
+        <DeleteAll
+          bucket={bucket}
+          objectKey={objectKey}
+          seen={value}
+          onChange={changed}
+          onDone={() => onShow(undefined)}
+        />
+      )}
     </>
+  );
+}
+
+function Download({ bucket, version }: { readonly bucket: string; readonly version: Version }): JSX.Element {
+  const address = addressOfObject(bucket, version.key, attachment(version.key, version.id));
+  return (
+    <a class="button quiet bare" href={address} download aria-label={t('Download')}>
+      <Icon name="download" />
+    </a>
   );
 }
 
@@ -188,7 +196,11 @@ function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps
       ],
       run: removeAll,
     });
-  return <button type="button" class="danger" onClick={confirm}>{t('Delete all versions')}</button>;
+  return (
+    <button type="button" class="danger" onClick={confirm}>
+      {t('Delete all versions')}
+    </button>
+  );
 }
 
 /** Has the browser save an object, whatever it is, under its own name. */

@@ -254,7 +254,8 @@ export const MESSAGES = {
     '此操作会绕过当前的监管模式保留，需要 s3:BypassGovernanceRetention 权限。',
   'This deletes {count|object|objects} ({size}).': '将删除 {count} 个对象（{size}）。',
   'This deletes {count|version|versions} ({size}).': '将删除 {count} 个版本（{size}）。',
-  'This form adds expiration rules. Add transitions with mts ilm rule add.': '此表单用于添加过期规则。转换规则请使用 mts ilm rule add 添加。',
+  'This form adds expiration rules. Add transitions with mts ilm rule add.':
+    '此表单用于添加过期规则。转换规则请使用 mts ilm rule add 添加。',
   'This object has no current version.': '该对象没有当前版本。',
   'This object or version does not exist.': '该对象或版本不存在。',
   'This page failed to load. Reload to try again.': '页面加载失败，请刷新后重试。',
