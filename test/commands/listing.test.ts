@@ -75,7 +75,7 @@ test('an unknown flag is refused on stderr', async () => {
 test.each([
   ['mirorr', '`mirorr` is not a recognized command. Did you mean `mts mirror`?'],
   ['admin inffo loc', '`admin inffo` is not a recognized command. Did you mean `mts admin info`?'],
-  ['batch loc/bkt', 'mts does not support `batch`. Use the MinIO client: `mc batch`, with a MinIO server.'],
+  ['batch loc/bkt', '`batch loc/bkt` is not a recognized command.'],
   ['od if=x', 'mts does not support `od`. Use the MinIO client: `mc od`.'],
   ['config host add loc http://localhost a b', '`config host add` has been renamed. Use `mts alias set`.'],
   ['admin policy set loc readwrite', '`admin policy set` has been renamed. Use `mts admin policy attach`.'],
