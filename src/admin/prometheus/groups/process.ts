@@ -37,9 +37,9 @@ const processes = metricGroup(eachProcess)({
   ],
 });
 
-/** The names that all Prometheus client libraries use. */
+/** The standard process metrics of Prometheus client libraries, with MinIO's prefix. */
 const standard = metricGroup(eachProcess)({
-  v2: { endpoints: ['node'], prefix: 'process_', labels: {} },
+  v2: { endpoints: ['node'], prefix: 'minio_process_', labels: {} },
   metrics: [
     counter('cpu_seconds_total', 'CPU time', (p) => p.cpuSeconds),
     gauge('open_fds', 'Open file descriptors', (p) => p.openFiles),
