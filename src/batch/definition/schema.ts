@@ -10,7 +10,7 @@ const DELAY_MAX_MS = 3_600_000;
 const RETAINED_MAX = 1_000_000;
 
 function commonSchemas(v: SchemaBuilders, { text, name, unset, duration, time, count, url }: Values) {
-  const pairs = unset(v.pipe(v.array(v.fields({ key: name, value: v.nullish(text, '') })), v.maxLength(PAIRS_MAX)));
+  const pairs = v.pipe(v.array(v.fields({ key: name, value: v.nullish(text, '') })), v.maxLength(PAIRS_MAX));
   const delay = v.pipe(
     duration,
     v.check((ms) => ms <= DELAY_MAX_MS, 'expected at most 1h'),
@@ -24,8 +24,8 @@ function commonSchemas(v: SchemaBuilders, { text, name, unset, duration, time, c
       olderThan: v.optional(duration),
       createdAfter: v.optional(time),
       createdBefore: v.optional(time),
-      tags: pairs,
-      metadata: pairs,
+      tags: unset(pairs),
+      metadata: unset(pairs),
     },
     reporting: {
       notify: unset(v.fields({ endpoint: unset(url), token: unset(text) })),
@@ -82,9 +82,9 @@ function expireSchema(v: SchemaBuilders, values: Values, { head, prefix, pairs, 
     name: v.optional(text),
     olderThan: v.optional(duration),
     createdBefore: v.optional(time),
-    tags: pairs,
-    metadata: pairs,
-    size: unset(v.fields({ lessThan: v.optional(size), greaterThan: v.optional(size) })),
+    tags: v.optional(pairs),
+    metadata: v.optional(pairs),
+    size: v.optional(v.fields({ lessThan: v.optional(size), greaterThan: v.optional(size) })),
     purge: unset(v.fields({ retainVersions: v.optional(count(RETAINED_MAX)) })),
   });
   const rules = v.pipe(v.array(rule), v.nonEmpty(), v.maxLength(RULES_MAX));
