@@ -255,6 +255,21 @@ describe('a restore', () => {
   });
 });
 
+it('transitions an object only once if the tier is its own bucket', async () => {
+  const { url: Endpoint, accessKey: AccessKey, secretKey: SecretKey } = hot.server;
+  await s3.createBucket('loop');
+  await addTier('LOOP', { Endpoint, AccessKey, SecretKey, Bucket: 'loop' });
+  await setRule('loop', AT_ONCE);
+  const expected: string[] = [];
+  for (const key of ['a', 'b', 'c']) {
+    await s3.put('loop', key, content(100));
+    expected.unshift('STANDARD');
+    expected.push('LOOP');
+    await expect.poll(() => classes('loop'), SOON).toEqual(expected);
+  }
+  expect(await digestOf(s3, 'loop', 'a')).toBe(md5(content(100)));
+});
+
 it('is managed with the ilm commands, up to a recall that empties the tier', { tags: ['long'] }, async () => {
   const keys = ['--access-key', 'cold', '--secret-key', SECRET];
   const place = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
@@ -274,7 +289,9 @@ it('is managed with the ilm commands, up to a recall that empties the tier', { t
 
   await expect(tiers.recall('RECALL')).rejects.toThrow(/rule r of bucket recall/);
   await removeRules('recall');
-  expect((await mts('ilm', 'tier', 'recall', 'hot', 'RECALL')).code).toBe(0);
+  const { stdout } = await runMts(['ilm', 'tier', 'recall', 'hot', 'RECALL'], { MC_HOST_hot: hostOf(hot.server) });
+  const [, suggested = ''] = /Follow it with `mts (.*)`/.exec(stdout) ?? [];
+  expect((await mts(...suggested.split(' '), '--wait')).code).toBe(0);
   await expect.poll(() => onTier('recall'), SOON).toEqual([]);
   expect((await mts('ilm', 'tier', 'rm', 'hot', 'RECALL')).code).toBe(0);
   expect(await versionsIn(s3, 'recall')).toEqual(before.map((version) => ({ ...version, storageClass: 'STANDARD' })));

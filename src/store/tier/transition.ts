@@ -28,6 +28,8 @@ export async function transition(tools: TierContext, work: Transition): Promise<
   const { context, journal } = tools;
   const { ref, tier, target, signal } = work;
   const { bucket, key, versionId } = ref;
+  // A tier can be this very bucket. Each transition of its objects would create another one, without end.
+  if (key.includes(remotePrefix(context.deployment.id, bucket))) return undefined;
   const opened = await openObject(context, bucket, key, { versionId, signal });
   const { info } = opened;
   const { size } = info;
@@ -90,8 +92,11 @@ function commit(
 
 /** MinIO's scheme: `HASH/50/31/50316f25-...`. */
 function remoteName(deploymentId: string, bucket: string, uuid: string): string {
-  const hash = xxh3(Buffer.from(`${deploymentId}/${bucket}`)).toString(16);
-  return `${hash}/${uuid.slice(0, 2)}/${uuid.slice(2, 4)}/${uuid}`;
+  return `${remotePrefix(deploymentId, bucket)}${uuid.slice(0, 2)}/${uuid.slice(2, 4)}/${uuid}`;
+}
+
+function remotePrefix(deploymentId: string, bucket: string): string {
+  return `${xxh3(Buffer.from(`${deploymentId}/${bucket}`)).toString(16)}/`;
 }
 
 async function* summed(stream: AsyncIterable<Uint8Array>, crc: Crc): AsyncGenerator<Uint8Array, void> {
