@@ -270,6 +270,16 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
   );
 });
 
+it('verifies many versions at once without a warning about abort listeners', async () => {
+  const warned = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warned.mockRestore());
+  await a.replicate(bucket, link.address);
+  for (let count = 0; count < 16; count++) await a.put(bucket, `key-${count}`);
+  await converged();
+  expect(await a.admin('POST', 'mts/replication/verify', { bucket, bytes: 'true' })).toContain('"versions":16');
+  expect(warned).not.toHaveBeenCalled();
+});
+
 it('replicate verify reports each difference, and queues repairs', async () => {
   await a.replicate(bucket, link.address);
   const [lost, retagged, rotten] = [

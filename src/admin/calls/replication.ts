@@ -1,4 +1,5 @@
 /** The backlog of bucket replication. */
+import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/index.js';
 import { purgeStatus, purgeStatusOf, replicationStatus, sentTimeNs, statusOf } from '../../bucket/index.js';
 import { isPurged, nsToMs } from '../../format/index.js';
@@ -92,6 +93,8 @@ function jsonLines(values: (signal: AbortSignal) => AsyncIterable<object>): Admi
   return {
     contentType: 'application/json',
     async stream(write, signal) {
+      // A verification reads many versions at once.
+      setMaxListeners(0, signal);
       const keepAlive = setInterval(() => write(' '), KEEP_ALIVE_MS);
       try {
         for await (const value of values(signal)) {
