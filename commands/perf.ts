@@ -87,6 +87,8 @@ export default class Perf extends RowsCommand<typeof Perf> {
   }
 
   async #drives(alias: string, fileBytes: number): Promise<void> {
+    if (fileBytes < DRIVE_BLOCK_BYTES)
+      throw new UsageError(`--file-size must be at least ${formatSize(DRIVE_BLOCK_BYTES)}.`);
     const diagnostics = await this.diagnostics(alias);
     const rows = await diagnostics
       .driveSpeed(DRIVE_BLOCK_BYTES, fileBytes)

@@ -73,6 +73,7 @@ it('measures every drive and the network, and leaves no file', async () => {
   expect(first?.['tx']).toBeGreaterThan(0);
   expect(first?.['tx']).toBe(second?.['rx']);
   expect((await mts('perf', '--drives', '--file-size', '17GiB')).stderr).toContain('filesize must be');
+  expect((await mts('perf', '--drives', '--file-size', '1MiB')).stderr).toContain('--file-size must be at least 4');
   expect((await mts('perf', '--drives', '--op', 'get')).code).toBe(1);
 });
 
