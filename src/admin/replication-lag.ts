@@ -17,6 +17,7 @@ export function replicationLags(targets: readonly TargetStatus[]): object[] {
       online: some.every(({ online }) => online),
       count: behind.reduce((sum, { backlog }) => sum + backlog.count, 0),
       bytes: behind.reduce((sum, { backlog }) => sum + backlog.bytes, 0),
+      failing: some.reduce((sum, { failing }) => sum + failing.count, 0),
       oldestAgeSeconds: behind[0]?.backlog.oldestAgeSeconds ?? 0,
       lastError: behind.find(({ lastError }) => lastError !== undefined)?.lastError?.message,
     };

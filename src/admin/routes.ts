@@ -68,7 +68,16 @@ import { replicationDiff, replicationFailures, replicationStatusCall, verifyRepl
 import { service } from './calls/service.js';
 import { SITE_CALLS, withSiteResync } from './calls/sites.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
-import { addTier, editTier, listTiers, recallTier, removeTier, tierStats, verifyTier } from './calls/tiers.js';
+import {
+  addTier,
+  editTier,
+  listTiers,
+  recallTier,
+  removeTier,
+  tierStats,
+  unavailableTiers,
+  verifyTier,
+} from './calls/tiers.js';
 import { traffic } from './calls/traffic.js';
 import { groupInfo, listGroups, setStatusOfGroup, updateMembers } from './calls/groups.js';
 import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './calls/users.js';
@@ -359,6 +368,13 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },
   { method: 'POST', path: 'mts/tier-recall', name: 'RecallTier', needs: ['SetTier'], call: recallTier },
+  {
+    method: 'GET',
+    path: 'mts/unavailable-tiers',
+    name: 'ListUnavailableTiers',
+    needs: ['ServerInfo', 'ListTier'],
+    call: unavailableTiers,
+  },
   { method: 'GET', path: 'mts/jobs', name: 'ListJobs', needs: jobs.VIEW_ACTIONS, call: jobs.listJobs },
   { method: 'GET', path: 'mts/jobs/status', name: 'JobStatus', needs: jobs.VIEW_ACTIONS, call: jobs.describeJob },
   { method: 'POST', path: 'mts/jobs/cancel', name: 'CancelJob', needs: jobs.CANCEL_ACTIONS, call: jobs.cancelJob },

@@ -33,7 +33,7 @@ export const loadConfiguration = () => import('./configuration/index.js');
 export type * from './configuration/index.js';
 /** Remote tiers. */
 export const loadTiers = () => import('./tiers/index.js');
-export type { TierCalls } from './tiers/index.js';
+export type { TierCalls, UnavailableTier } from './tiers/index.js';
 /** Batch jobs. */
 export const loadBatchCalls = () => import('./batch/index.js');
 export type { BatchCalls, BatchStatus } from './batch/index.js';

@@ -1,12 +1,12 @@
 /** Runs all checks against a server, within one deadline. It changes nothing. */
-import { ConnectionError, isS3Error, loadAdmin, type Admin, type ServerInfo } from '../client/index.js';
+import { ConnectionError, isS3Error, loadAdmin, loadTiers, type Admin, type ServerInfo } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
 import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
 import { checkDrives } from './checks/drives.js';
 import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, type ClockOffset } from './checks/nodes.js';
-import { checkKms, checkQueues, checkReplication, checkSites, checkUnreadable } from './checks/services.js';
+import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
 import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
 import { probe } from './requests.js';
 
@@ -57,6 +57,7 @@ class Examination {
     }
     const rest = await Promise.all([
       this.#cluster(),
+      this.#tiers(),
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
@@ -112,6 +113,14 @@ class Examination {
       ...checkReplication(state, alias),
       ...checkSites(state, alias),
     ];
+  }
+
+  /** MinIO lacks this call. If mts cannot answer it, the other checks report the cause. */
+  async #tiers(): Promise<Finding[]> {
+    if (this.options.ignored.includes('tiers')) return [];
+    const calls = new (await loadTiers()).TierCalls(this.admin.s3);
+    const unavailable = await calls.unavailable(this.options.timeoutMs / 2, this.#signal).catch(() => []);
+    return checkTiers(unavailable, this.#alias);
   }
 
   /** A finding if the server is up but cannot describe the cluster. */

@@ -18,6 +18,7 @@ export const CHECKS = [
   'jobs',
   'queues',
   'kms',
+  'tiers',
   'site-replication',
 ] as const;
 

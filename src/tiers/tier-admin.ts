@@ -65,6 +65,23 @@ export class TierAdmin {
     await this.#probe(name, await this.usable(name));
   }
 
+  /** The tiers whose bucket cannot be listed within `timeoutMs`. Unlike `check`, it writes nothing. */
+  async unavailable(timeoutMs: number): Promise<{ name: string; reason: string; timedOut: boolean }[]> {
+    const limitMs = Math.min(timeoutMs, REQUEST_MS);
+    const results = [...(await this.list())].map(async ([name, tier]) => {
+      let deadline: AbortSignal | undefined;
+      try {
+        const list = (bucket: TierBucket, signal: AbortSignal): Promise<boolean> => bucket.isEmpty((deadline = signal));
+        await this.#request(name, supported(name, tier), list, limitMs);
+        return [];
+      } catch (error) {
+        if (!(error instanceof TierError)) throw error;
+        return [{ name, reason: error.message, timedOut: deadline?.aborted === true }];
+      }
+    });
+    return (await Promise.all(results)).flat();
+  }
+
   async usable(name: string): Promise<Tier> {
     return supported(name, existing(await this.list(), name));
   }
@@ -113,15 +130,16 @@ export class TierAdmin {
     name: string,
     tier: Tier,
     request: (bucket: TierBucket, signal: AbortSignal) => Promise<T>,
+    timeoutMs = REQUEST_MS,
   ): Promise<T> {
     const { TierBucket: Bucket } = await import('./tier-bucket.js');
     const bucket = new Bucket(name, tier, this.tiers.options.authorities);
-    const signal = AbortSignal.timeout(REQUEST_MS);
+    const signal = AbortSignal.timeout(timeoutMs);
     try {
       return await request(bucket, signal);
     } catch (error) {
       const { code, status, message } = error as Error & { code?: string; status?: number };
-      const reason = signal.aborted ? `no response within ${REQUEST_MS / 1000} s` : message;
+      const reason = signal.aborted ? `no response within ${timeoutMs / 1000} s` : message;
       const text = `The tier ${name} cannot use ${locationOf(tier)}: ${reason}`;
       if (code === 'NoSuchBucket') throw new TierError('bucket-not-found', text);
       throw new TierError(status === 403 ? 'credentials-invalid' : 'config-invalid', text);

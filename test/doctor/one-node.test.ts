@@ -9,6 +9,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
+import { TierCalls } from '../../src/client/tiers/index.js';
 import { SITE_REPLICATION_PATH } from '../../src/format/index.js';
 import { openTarget } from '../../src/offline/convert/open-drives.js';
 import { startServer } from '../../src/server/index.js';
@@ -17,6 +18,7 @@ import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { LoopDrive } from '../e2e/loop-drive.js';
 import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';
+import { clientOf, hostOf } from '../tiers/clients.js';
 import { doctor, mtsOn, WAIT } from './run-doctor.js';
 
 const folder = temporaryFolder('doctor');
@@ -217,6 +219,30 @@ it('reports an offline replication target, and a resync job that fails', async (
   await expect.poll(findings, WAIT).toEqual(['warning queues']);
   await run('replicate', 'remove', '--all', '--force', 'srv/files');
   await expect.poll(findings, WAIT).toContain('warning jobs');
+});
+
+it('reports a replication target that rejects changes, and an offline tier', async () => {
+  const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
+  await using source = await startServer(keys);
+  await using target = await startServer(keys);
+  const [s3, remote] = [clientOf(source), clientOf(target)];
+  onTestFinished(() => [s3, remote].forEach(({ transport }) => transport.close()));
+  for (const client of [s3, remote]) {
+    await client.createBucket('files');
+    await client.setVersioning('files', 'Enabled');
+  }
+  const MinIO = { Endpoint: target.url, AccessKey: keys.accessKey, SecretKey: keys.secretKey, Bucket: 'files' };
+  await new TierCalls(s3).add({ Version: 'v1', Type: 'minio', Name: 'WARM', MinIO }, false);
+  await mtsOn(source, ['replicate', 'add', 'srv/files', '--remote-bucket', `${hostOf(target)}/files`]);
+  const quota = { query: { bucket: 'files' }, body: Buffer.from('{"size":1,"quota":1,"quotatype":"hard"}') };
+  (await remote.request({ method: 'PUT', plainPath: '/minio/admin/v3/set-bucket-quota', ...quota })).body.resume();
+  await s3.put('files', 'large', Buffer.alloc(100));
+  await expect
+    .poll(async () => (await doctor(source, ANY_DISK)).findings, WAIT)
+    .toMatchObject([{ check: 'queues', problem: expect.stringContaining('does not accept changes') as unknown }]);
+  await target.close();
+  const { code, findings } = await doctor(source, ANY_DISK);
+  expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);
 });
 
 it('reports site replication that is configured but not running', async () => {

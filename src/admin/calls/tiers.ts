@@ -95,6 +95,13 @@ export const editTier = tierCall(async ({ tiers }, request) => {
 
 export const verifyTier = tierCall(({ tiers }, { rest }) => tiers.admin.check(rest));
 
+export const unavailableTiers = tierCall(async ({ tiers }, request) => {
+  const timeoutMs = requiredParameter(request, 'timeoutMs');
+  if (!/^[1-9]\d*$/.test(timeoutMs))
+    throw new AdminError('XMinioAdminInvalidArgument', 'The parameter "timeoutMs" must be a positive whole number.');
+  return { json: { tiers: await tiers.admin.unavailable(Number(timeoutMs)) } };
+});
+
 export const removeTier = tierCall(({ tiers }, request) => tiers.admin.remove(request.rest, isForced(request)));
 
 export const listTiers = tierCall(async ({ tiers }) => {

@@ -185,6 +185,8 @@ export interface ReplicationLag {
   readonly online: boolean;
   readonly count: number;
   readonly bytes: number;
+  /** The changes whose last attempt failed. */
+  readonly failing?: number;
   readonly oldestAgeSeconds: number;
   readonly lastError?: string;
 }

@@ -12,14 +12,15 @@ interface CallOptions {
   readonly body?: Uint8Array;
   /** 1 sends the request once only. */
   readonly attempts?: number | undefined;
+  readonly signal?: AbortSignal;
 }
 
 export class IdentityCalls {
   constructor(private readonly s3: S3) {}
 
-  send(method: Method, path: string, { query, body, attempts }: CallOptions = {}): Promise<S3ClientResponse> {
+  send(method: Method, path: string, { query, body, attempts, signal }: CallOptions = {}): Promise<S3ClientResponse> {
     const headers = body === undefined ? {} : { 'content-type': 'application/octet-stream' };
-    return this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts });
+    return this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts, signal });
   }
 
   async bytes(method: Method, path: string, options?: CallOptions): Promise<Buffer> {

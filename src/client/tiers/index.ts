@@ -28,6 +28,12 @@ interface TierInfo {
   readonly DailyStats: { readonly Bins: readonly TierInfo['Stats'][]; readonly UpdatedAt: string };
 }
 
+export interface UnavailableTier {
+  readonly name: string;
+  readonly reason: string;
+  readonly timedOut: boolean;
+}
+
 const ONCE = { attempts: 1 };
 
 export class TierCalls {
@@ -62,6 +68,13 @@ export class TierCalls {
 
   async remove(name: string, force: boolean): Promise<void> {
     await this.#calls.bytes('DELETE', `tier/${encodeStrict(name)}`, { ...ONCE, query: { force: String(force) } });
+  }
+
+  /** Only mts has this call. The server waits for `timeoutMs` for each tier, and writes nothing. */
+  async unavailable(timeoutMs: number, signal: AbortSignal): Promise<readonly UnavailableTier[]> {
+    const query = { timeoutMs: String(Math.ceil(timeoutMs)) };
+    const path = 'mts/unavailable-tiers';
+    return (await this.#calls.json<{ tiers?: UnavailableTier[] }>('GET', path, { ...ONCE, query, signal })).tiers ?? [];
   }
 
   /** Only mts has this call. Returns the ID of the job. */

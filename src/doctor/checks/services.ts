@@ -1,5 +1,5 @@
 /** Checks of what the server reports about its data and its dependencies. */
-import type { EventTargetStatus, ServerInfo } from '../../client/index.js';
+import type { EventTargetStatus, ServerInfo, UnavailableTier } from '../../client/index.js';
 import type { ClusterState } from '../../operations/index.js';
 import { shell, type Finding } from '../finding.js';
 
@@ -51,17 +51,32 @@ const REPLICATION_LAG_SECONDS = 15 * 60;
 
 export function checkReplication({ replication = [] }: ClusterState, alias: string): Finding[] {
   return replication
-    .filter(({ online, oldestAgeSeconds }) => !online || oldestAgeSeconds >= REPLICATION_LAG_SECONDS)
-    .map(({ endpoint, online, count, oldestAgeSeconds, lastError }) => ({
+    .filter(
+      ({ online, failing = 0, oldestAgeSeconds }) =>
+        !online || failing > 0 || oldestAgeSeconds >= REPLICATION_LAG_SECONDS,
+    )
+    .map(({ endpoint, online, failing = 0, count, oldestAgeSeconds, lastError }) => ({
       check: 'queues',
       severity: 'warning',
       subject: endpoint,
       problem:
-        `the replication target ${online ? 'lags' : 'is offline'}; changes queued: ${count}, the oldest for ` +
+        `the replication target ${online ? (failing > 0 ? 'does not accept changes' : 'lags') : 'is offline'}; ` +
+        `changes queued: ${count}, the oldest for ` +
         `${Math.round(oldestAgeSeconds / 60)} min${lastError === undefined ? '' : ` (${lastError})`}`,
       advice: 'Start the target or remove the cause of its errors, and the backlog drains.',
       command: `${shell`mts replicate status ${`${alias}/`}`}"$BUCKET"`,
     }));
+}
+
+export function checkTiers(unavailable: readonly UnavailableTier[], alias: string): Finding[] {
+  return unavailable.map(({ name, reason, timedOut }) => ({
+    check: 'tiers',
+    severity: timedOut ? 'warning' : 'critical',
+    subject: name,
+    problem: `${timedOut ? 'the tier is slow or unresponsive' : 'objects on the tier cannot be read'} (${reason})`,
+    advice: 'Start its server, or correct its credentials with "mts ilm tier update". Then test it.',
+    command: shell`mts ilm tier check ${alias} ${name}`,
+  }));
 }
 
 export function checkKms({ services }: ServerInfo, alias: string): Finding[] {
