@@ -7,9 +7,8 @@ import { failureObject, failureSentence } from './cli/failure.js';
 /** Never guessed: who follows a hint at 3 a.m. should lose nothing by it. */
 const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 
-/** What mc does and mts does not yet, where mts's own servers answer it, and where only MinIO's do. */
-const MC_ON_ALL = ['od'];
-const MC_ON_MINIO = [...['batch'], ...['cluster bucket', 'config', 'top'].map((word) => `admin ${word}`)];
+/** Commands that only mc has. */
+const MC_ONLY = ['od'];
 
 /** Names that mc gave up. */
 const RENAMED: Readonly<Record<string, string>> = {
@@ -43,13 +42,8 @@ export default unknownCommand;
 function absentCommand(typed: string): UsageError | undefined {
   const renamed = RENAMED[typed];
   if (renamed !== undefined) return new UsageError(`\`${typed}\` has been renamed.`, `Use \`mts ${renamed}\`.`);
-  const isOnAll = MC_ON_ALL.includes(typed);
-  if (!isOnAll && !MC_ON_MINIO.includes(typed)) return undefined;
-  return new UsageError(
-    `mts does not support \`${typed}\`.`,
-    'Use the MinIO client: `mc ' +
-      `${typed}\`${isOnAll ? '' : ', with a MinIO server. The mts server does not support this feature either'}.`,
-  );
+  if (!MC_ONLY.includes(typed)) return undefined;
+  return new UsageError(`mts does not support \`${typed}\`.`, `Use the MinIO client: \`mc ${typed}\`.`);
 }
 
 function mistypedCommand(typed: string, names: readonly string[]): UsageError {
