@@ -19,7 +19,7 @@ const roomWhere = (fault: StorageError): AdminContext =>
         name === 'gone' ? Promise.reject(fault) : Promise.resolve({ versioning: 'off', documents: new Map() }),
     },
   }) as unknown as AdminContext;
-const request = { who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
+const request = { query: new Map(), who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
 
 it('leaves out a bucket that somebody removes meanwhile, and no other that cannot be read', async () => {
   const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
