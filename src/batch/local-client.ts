@@ -18,7 +18,7 @@ export function localClient(handler: RequestHandler, credentials: Credentials, {
     ] as const) {
       const self = (): Duplex => end;
       Object.assign(end, { setKeepAlive: self, setNoDelay: self, setTimeout: self });
-      // Whoever reads or writes sees the error.
+      // The next read or write reports the error.
       end.on('error', () => undefined);
       end.once('close', () => (end.writableFinished ? undefined : other.destroy()));
     }

@@ -15,7 +15,7 @@ const queryOf = ({ query }: AdminRequest): Record<string, string> => Object.from
 const bodyOf = (request: AdminRequest): Promise<Buffer> => request.body(BODY_BYTES_MAX);
 const isSet = ({ query }: AdminRequest, name: string): boolean => query.get(name) === 'true';
 
-/** Whoever chooses a peer reads all secret keys through it and can create any user, so that must be allowed anyway. */
+/** A peer receives all secret keys and can create any user, so choosing one requires those permissions. */
 function demandAllIdentities(request: AdminRequest): void {
   if (request.who.accessKey === SITE_ACCESS_KEY) return;
   for (const action of ['ExportIAM', 'ImportIAM']) request.demand([action]);
