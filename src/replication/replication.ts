@@ -6,7 +6,7 @@ import type { Version } from '../format/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { ReplicationConfiguration } from './configuration.js';
 import { keyPages, owedVersions } from './owed.js';
-import { ReadProxy } from './proxy.js';
+import { TargetProxy } from './proxy.js';
 import { Resync, type ResyncOptions } from './resync.js';
 import { replicationScanHook } from './scan-hook.js';
 import { Senders, TRANSFER_WAIT_MS, type SendersOptions } from './senders.js';
@@ -39,7 +39,7 @@ export class Replication {
   readonly configuration: ReplicationConfiguration;
   readonly resync: Resync;
   readonly clients: TargetClients;
-  readonly proxy: ReadProxy;
+  readonly proxy: TargetProxy;
   readonly startedMs: number;
   readonly #senders: Senders;
   readonly #counts = new Map<string, Counts>();
@@ -50,7 +50,7 @@ export class Replication {
     const senders = new Senders({ ...options, clients });
     const onChange = (bucket: string): Promise<void> => senders.configured(bucket);
     this.clients = clients;
-    this.proxy = new ReadProxy({ ...options, clients, onProxied: (...counted) => this.proxied(...counted) });
+    this.proxy = new TargetProxy({ ...options, clients, onProxied: (...counted) => this.proxied(...counted) });
     this.startedMs = options.clock.now();
     this.#senders = senders;
     this.configuration = new ReplicationConfiguration({ ...options, clients, onChange });
@@ -84,7 +84,7 @@ export class Replication {
     if (isSynchronous) await withLimit(delivery, TRANSFER_WAIT_MS);
   }
 
-  /** Counts a read that was passed to a target. */
+  /** Counts a request that was passed to a target. */
   proxied(bucket: string, operation: string, isFailed: boolean): void {
     const counts = (this.#countsOf(bucket).proxied[operation] ??= { total: 0, failed: 0 });
     counts.total++;
@@ -107,6 +107,7 @@ export class Replication {
     return {
       targets: all.flatMap(({ targets }) => targets).sort((a, b) => (a.bucket + a.arn < b.bucket + b.arn ? -1 : 1)),
       buckets: sumCounts(all.flatMap(({ buckets }) => buckets)),
+      loads: all.flatMap(({ loads }) => loads),
     };
   }
 
@@ -194,6 +195,7 @@ export class Replication {
     return {
       targets: this.#senders.statuses(bucket),
       buckets: counted.map(([name, counts]) => ({ bucket: name, ...counts })),
+      loads: this.#senders.loads(bucket),
     };
   }
 }

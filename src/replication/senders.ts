@@ -10,10 +10,11 @@ import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { reasonOf } from './errors.js';
+import { LoadMeter } from './load-meter.js';
 import type { Owed } from './send/backlog.js';
 import type { BucketSender } from './send/bucket-sender.js';
 import type { TargetSenderOptions } from './send/target-sender.js';
-import type { TargetStatus } from './status.js';
+import type { NodeLoad, TargetStatus } from './status.js';
 import type { TargetClients } from './target-clients.js';
 import { readTargets } from './targets.js';
 
@@ -41,7 +42,7 @@ export interface Cluster {
   readonly service: PeerService;
 }
 
-export interface SendersOptions extends Omit<TargetSenderOptions, 'bucket' | 'store'> {
+export interface SendersOptions extends Omit<TargetSenderOptions, 'bucket' | 'store' | 'load'> {
   readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open' | 'listBuckets'>;
   readonly locker: Locker;
   readonly clients: TargetClients;
@@ -57,12 +58,14 @@ export class Senders {
   readonly #refreshing = new Map<string, Promise<void>>();
   readonly #problems = new Map<string, string>();
   readonly #rounds: PeriodicTask;
+  readonly #load: LoadMeter;
   #discoveredMs = -Infinity;
   #recheckFrom = 0;
   #isRunning = false;
 
   constructor(private readonly options: SendersOptions) {
-    const { cluster, log } = options;
+    const { cluster, log, clock } = options;
+    this.#load = new LoadMeter(clock);
     const onFailure = (error: unknown): void =>
       isStorageError(error) ? undefined : log.error('replication failed unexpectedly', { cause: error });
     this.#rounds = new PeriodicTask(scheduleByTimers, ROUND_MS, () => this.#round(), onFailure);
@@ -119,6 +122,19 @@ export class Senders {
       .flatMap(([, sender]) => [...sender.targets.values()].map((target) => target.status()));
   }
 
+  /** The load of this node, or of one bucket if this node sends for it. */
+  loads(bucket: string | undefined): NodeLoad[] {
+    const sender = bucket === undefined ? undefined : this.#own.get(bucket);
+    if (bucket === undefined) this.#sample();
+    else if (sender === undefined) return [];
+    sender?.sample();
+    return [{ node: this.options.node, ...(sender?.load ?? this.#load).report() }];
+  }
+
+  #sample(): void {
+    this.#load.record([...this.#own.values()].map((sender) => sender.sample()));
+  }
+
   async close(): Promise<void> {
     this.#isRunning = false;
     await this.#rounds.close();
@@ -156,6 +172,7 @@ export class Senders {
 
   async #round(): Promise<void> {
     const { store, clock } = this.options;
+    this.#sample();
     const isDiscovering = clock.monotonicMs() - this.#discoveredMs > DISCOVERY_MS;
     const buckets = new Set([...this.#replicated.keys(), ...this.#problems.keys()]);
     if (isDiscovering) for (const { name } of await store.listBuckets()) buckets.add(name);
@@ -212,7 +229,7 @@ export class Senders {
   }
 
   async #apply(bucket: string): Promise<void> {
-    const { store, kms, locker } = this.options;
+    const { store, kms, locker, clock } = this.options;
     const settings = await store.bucketSettings(bucket).catch((error: unknown) => {
       if (isStorageError(error, 'bucket-not-found')) return undefined;
       throw error;
@@ -235,7 +252,7 @@ export class Senders {
       throw error;
     });
     if (lock === undefined) return;
-    const sender = new BucketSender({ ...this.options, bucket }, lock);
+    const sender = new BucketSender({ ...this.options, bucket, load: new LoadMeter(clock, this.#load) }, lock);
     this.#own.set(bucket, sender);
     // Only a lock in a cluster can be lost.
     if (this.options.cluster !== undefined)

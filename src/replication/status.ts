@@ -5,12 +5,32 @@ export interface Amount {
   readonly bytes: number;
 }
 
+export interface Level {
+  readonly current: number;
+  readonly average: number;
+  readonly max: number;
+}
+
+export interface Load {
+  /** Keys that are being sent. */
+  readonly transfers: Level;
+  readonly backlogCount: Level;
+  readonly backlogBytes: Level;
+  readonly bytesPerSecond: Level;
+}
+
+export interface NodeLoad extends Load {
+  readonly node: string;
+}
+
 export interface TargetStatus {
   readonly bucket: string;
   readonly arn: string;
   /** `http://host:port`. */
   readonly endpoint: string;
   readonly targetBucket: string;
+  /** True for a peer in site replication. */
+  readonly isSite: boolean;
   /** The node that sends. */
   readonly node: string;
   readonly online: boolean;
@@ -23,13 +43,24 @@ export interface TargetStatus {
   readonly lastError?: { readonly message: string; readonly time: string; readonly key?: string };
   readonly replicated: Amount;
   /** Failed attempts. */
-  readonly failed: { readonly lastMinute: Amount; readonly lastHour: Amount; readonly totals: Amount };
+  readonly failed: {
+    readonly lastMinute: Amount;
+    readonly lastHour: Amount;
+    readonly totals: Amount;
+    /** Those that the target refused for their credentials or permissions. */
+    readonly deniedCount: number;
+  };
+  /** By MinIO's name of a size range: the average duration of the uploads in the minute before the last one ended. */
+  readonly uploadMs: Readonly<Record<string, number>>;
   readonly activeTransfers: number;
   /** Bytes per second: the configured limit, 0 for none, and the rate of the last seconds. */
   readonly bandwidth: { readonly limit: number; readonly current: number };
   /** Of health checks. */
-  readonly latencyMs: { readonly current: number; readonly average: number; readonly max: number };
+  readonly latencyMs: Level;
   readonly lastOnline?: string;
+  /** Of the current outage; 0 while the target is online. */
+  readonly offlineSeconds: number;
+  /** Of all outages. */
   readonly downtimeSeconds: number;
   readonly offlineCount: number;
 }
@@ -39,11 +70,13 @@ export interface BucketCounts {
   readonly bucket: string;
   /** Replicas that other servers wrote. */
   readonly received: Amount;
-  /** Reads that were passed to a target, by operation: `get`, `head`, `get_tagging`. */
+  /** Requests that were passed to a target, by `ProxiedOperation`. */
   readonly proxied: Readonly<Record<string, { readonly total: number; readonly failed: number }>>;
 }
 
 export interface ReplicationStatus {
   readonly targets: readonly TargetStatus[];
   readonly buckets: readonly BucketCounts[];
+  /** Of each node; in the status of one bucket, only that bucket's load on the node that sends for it. */
+  readonly loads: readonly NodeLoad[];
 }

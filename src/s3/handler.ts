@@ -4,7 +4,7 @@ import type { EventName, ReplicationRule } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
-import type { ReadProxy, Replication } from '../replication/index.js';
+import type { TargetProxy, Replication } from '../replication/index.js';
 import type { ObjectInfo, ObjectStore } from '../store/index.js';
 import type { Permission } from './access/access.js';
 import type { RequestBody, UploadBody } from './request/body.js';
@@ -26,7 +26,7 @@ export interface S3Context {
   readonly replication?: Replication | undefined;
   /** Tells whether new rules leave those of site replication as they are. */
   readonly sites?: { keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> } | undefined;
-  readonly proxy?: ReadProxy | undefined;
+  readonly proxy?: TargetProxy | undefined;
   readonly deploymentId?: string | undefined;
   readonly clock: Clock;
   /** Answered by GetBucketLocation and demanded in signatures; empty accepts any. */

@@ -1,6 +1,6 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
 import { namesIn } from '../iam/index.js';
-import type { TargetStatus } from '../replication/index.js';
+import type { Level, Load, TargetStatus } from '../replication/index.js';
 import { siteRuleId } from './buckets/rules.js';
 import { isLive, remoteDocument } from './buckets/send.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
@@ -242,7 +242,7 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
 }
 
 async function objectMetrics({ replication }: SiteContext, peers: readonly PeerStatus[]): Promise<object> {
-  const { targets, buckets } = await replication.status();
+  const { targets, buckets, loads } = await replication.status();
   const sum = <Item>(items: readonly Item[], value: (item: Item) => number): number =>
     items.reduce((total, item) => total + value(item), 0);
   const amount = (some: readonly TargetStatus[], of: (target: TargetStatus) => { count: number; bytes: number }) => ({
@@ -252,6 +252,8 @@ async function objectMetrics({ replication }: SiteContext, peers: readonly PeerS
   const targetsOf = ({ endpoint }: Site): TargetStatus[] =>
     targets.filter((target) => target.endpoint === new URL(endpoint).origin);
   const all = peers.flatMap(({ site }) => targetsOf(site));
+  const level = (name: keyof Load, of: keyof Level): number => sum(loads, (load) => load[name][of]);
+  const queued = (of: keyof Level) => ({ count: level('backlogCount', of), bytes: level('backlogBytes', of) });
   const metrics = peers.map(({ site, online }) => {
     const some = targetsOf(site);
     const [first] = some;
@@ -274,10 +276,14 @@ async function objectMetrics({ replication }: SiteContext, peers: readonly PeerS
     return [site.deploymentID, metric] as const;
   });
   return {
-    activeWorkers: { curr: sum(all, ({ activeTransfers }) => activeTransfers) },
+    activeWorkers: {
+      curr: sum(all, ({ activeTransfers }) => activeTransfers),
+      avg: level('transfers', 'average'),
+      max: level('transfers', 'max'),
+    },
     replicaSize: sum(buckets, ({ received }) => received.bytes),
     replicaCount: sum(buckets, ({ received }) => received.count),
-    queued: { curr: amount(all, ({ backlog }) => backlog) },
+    queued: { curr: amount(all, ({ backlog }) => backlog), avg: queued('average'), max: queued('max') },
     replMetrics: Object.fromEntries(metrics),
   };
 }

@@ -49,9 +49,16 @@ async function converged(): Promise<void> {
 
 const status = async () => (await a.targets(bucket))[0];
 
-async function metrics(): Promise<string> {
+async function metrics(endpoint: 'bucket' | 'node' = 'bucket'): Promise<string> {
   const admin = new (await loadAdmin()).Admin(a.s3);
-  return admin.metrics('bucket');
+  return admin.metrics(endpoint);
+}
+
+/** The value of the first sample of `minio_ENDPOINT_replication_NAME` that has this label value. */
+async function metric(endpoint: 'bucket' | 'node', name: string, label = ''): Promise<number> {
+  const lines = (await metrics(endpoint)).split('\n');
+  const line = lines.find((one) => one.startsWith(`minio_${endpoint}_replication_${name}{`) && one.includes(label));
+  return Number(line?.split(' ').at(-1));
 }
 
 function mts(...words: string[]): Promise<{ code: number; lines: Record<string, unknown>[] }> {
@@ -169,8 +176,17 @@ describe('the backlog', () => {
     ];
     expect(await metrics()).toMatch(new RegExp(`^mts_replication_backlog_count\\{bucket="${bucket}".*\\} 3$`, 'm'));
     expect(shown.join()).not.toContain(TARGET_SECRET);
+    const host = `${new URL(link.address.url).host}"`;
+    expect(await metric('node', 'link_offline_duration_seconds', host)).toBeGreaterThan(0);
     link.isDown = false;
     await converged();
+    expect(await metric('node', 'link_offline_duration_seconds', host)).toBe(0);
+    expect(await metric('node', 'max_queued_count')).toBeGreaterThanOrEqual(3);
+    for (const name of ['average_queued_bytes', 'average_active_workers', 'max_active_workers', 'max_transfer_rate'])
+      expect(await metric('node', name), name).toBeGreaterThan(0);
+    expect(
+      await metric('bucket', 'latency_ms', `"${bucket}",operation="upload",range="LESS_THAN_1_KiB"`),
+    ).toBeGreaterThan(0);
   });
 
   it('passes an object that the target rejects, and sends it once it is accepted', async () => {
@@ -182,6 +198,7 @@ describe('the backlog', () => {
       .poll(status, WAIT)
       .toMatchObject({ backlog: { count: 1 }, failing: { count: 1 }, lastError: { key: 'bad' } });
     expect(await b.keys(bucket)).toEqual(['good']);
+    expect(await metric('bucket', 'credential_errors', `"${bucket}"`)).toBeGreaterThan(0);
     link.isDown = false;
     await converged();
   });
@@ -222,6 +239,21 @@ it('a read of what only the target has is passed to it, unless that is disabled'
   await expect(a.s3.head(bucket, 'nowhere')).rejects.toMatchObject({ status: 404 });
   await a.addTarget(bucket, link.address, { arn, disableProxy: true }, { update: 'true', proxy: 'true' });
   await expect(a.s3.head(bucket, 'remote')).rejects.toMatchObject({ status: 404 });
+});
+
+it('a tag change of what only the target has is passed to it, but not one from another server', async () => {
+  await a.replicate(bucket, link.address);
+  const versionId = await b.put(bucket, 'remote');
+  await a.tag(bucket, 'remote', versionId, { by: 'a' });
+  expect(await b.s3.tagsOf(bucket, 'remote', versionId)).toEqual({ by: 'a' });
+  const removal = { method: 'DELETE', bucket, key: 'remote', query: { tagging: '' } } as const;
+  const headers = { 'x-minio-source-proxy-request': 'true' };
+  await expect(a.call({ ...removal, headers })).rejects.toMatchObject({ code: 'NoSuchKey' });
+  await expect(a.call({ ...removal, key: 'nowhere' })).rejects.toMatchObject({ code: 'NoSuchKey' });
+  await a.call(removal);
+  expect(await b.s3.tagsOf(bucket, 'remote', versionId)).toEqual({});
+  const names = ['put_tagging_requests_total', 'delete_tagging_requests_total', 'delete_tagging_requests_failures'];
+  expect(await Promise.all(names.map((name) => metric('bucket', `proxied_${name}`, `"${bucket}"`)))).toEqual([1, 2, 1]);
 });
 
 it('a resync fills a target that lost its bucket, within the bandwidth limit', async () => {

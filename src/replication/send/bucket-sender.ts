@@ -1,6 +1,7 @@
 /** The senders of one bucket's targets, on the node that holds the bucket's replication lock. */
 import type { LockHandle } from '../../cluster/index.js';
 import type { BucketReplication } from '../configuration.js';
+import type { LoadMeter, LoadSample } from '../load-meter.js';
 import type { TargetClients } from '../target-clients.js';
 import { TargetSender, type TargetSenderOptions } from './target-sender.js';
 
@@ -13,6 +14,15 @@ export class BucketSender {
     private readonly options: TargetSenderOptions & { readonly clients: TargetClients },
     readonly lock: LockHandle,
   ) {}
+
+  get load(): LoadMeter {
+    return this.options.load;
+  }
+
+  /** Measures the load of all targets, and records it. */
+  sample(): LoadSample {
+    return this.load.record([...this.targets.values()].map((sender) => sender.sample()));
+  }
 
   async configure({ rules, targets }: BucketReplication): Promise<void> {
     const used = targets.filter(({ arn }) => rules.some((rule) => rule.isEnabled && rule.arn === arn));

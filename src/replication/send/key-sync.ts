@@ -30,12 +30,15 @@ import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
 import type { Amount } from '../status.js';
 import { TransferRefusal, type Destination, type Outcome } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
+import type { TransferCounts } from './transfer-counts.js';
 import { syncPlainCopy, syncReplica } from './version-sync.js';
 
 export interface KeyFailure {
   readonly message: string;
   /** The target or this server refused this version; other versions and keys are not affected. */
   readonly isRejection: boolean;
+  /** The target refused the credentials, or they lack a permission. */
+  readonly isDenied?: boolean;
 }
 
 export interface KeyResult {
@@ -62,6 +65,7 @@ export interface KeySyncOptions {
   readonly destination: Destination;
   /** Versions from before this time may have been sent by another process. */
   readonly startedMs: number;
+  readonly counts: Pick<TransferCounts, 'uploaded'>;
   /** Called for each version that was sent, and for its first failure. Never rejects. */
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
 }
@@ -137,15 +141,17 @@ export class KeySync {
   }
 
   async #sendOne(settings: BucketSettings, work: OwedVersion): Promise<KeyFailure | undefined> {
-    const { store, kms, bucket, arn, destination, onOutcome } = this.options;
+    const { store, kms, bucket, arn, destination, onOutcome, clock, counts } = this.options;
     const { key } = this.request;
     const { version } = work;
     let object: OutgoingObject | undefined;
     let outcome: Outcome;
+    const startedMs = clock.monotonicMs();
     try {
       if (version.kind === 'object' && !isPurged(version.metaSys))
         object = await openOutgoing(exportVersion(store, bucket, { ...version, key, isLatest: false }), kms);
       outcome = await this.#send(settings, version, object);
+      if (object !== undefined && outcome.wasSent) counts.uploaded(object.size, clock.monotonicMs() - startedMs);
     } catch (error) {
       // It was deleted or replaced while it was read, and that change has queued the key again.
       if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker', 'precondition-failed'))
@@ -247,7 +253,7 @@ function isUnchanged(sent: Version, current: Version): boolean {
 function failureOf(error: unknown): KeyFailure {
   if (isS3Error(error)) {
     const isRejection = (error.status < 500 && error.status !== 408 && error.status !== 429) || error.status === 501;
-    return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection };
+    return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection, isDenied: error.status === 403 };
   }
   const isUnreadable = isStorageError(
     error,

@@ -1,27 +1,25 @@
-/** The sum of the amounts of a sliding period, in constant memory. */
-import type { Amount } from '../status.js';
-
+/** The number and the sum of the values of a sliding period, in constant memory. */
 const SLOTS = 10;
 
 export class RecentSum {
-  readonly #slots = Array.from({ length: SLOTS }, () => ({ number: -Infinity, count: 0, bytes: 0 }));
+  readonly #slots = Array.from({ length: SLOTS }, () => ({ number: -Infinity, count: 0, total: 0 }));
 
   constructor(private readonly periodMs: number) {}
 
-  add({ count, bytes }: Amount, nowMs: number): void {
+  add(value: number, nowMs: number): void {
     const number = this.#numberAt(nowMs);
     const slot = this.#slots[number % SLOTS];
     if (slot === undefined) return;
-    if (slot.number !== number) Object.assign(slot, { number, count: 0, bytes: 0 });
-    slot.count += count;
-    slot.bytes += bytes;
+    if (slot.number !== number) Object.assign(slot, { number, count: 0, total: 0 });
+    slot.count++;
+    slot.total += value;
   }
 
-  sum(nowMs: number): Amount {
+  sum(nowMs: number): { readonly count: number; readonly total: number } {
     const recent = this.#slots.filter(({ number }) => number > this.#numberAt(nowMs) - SLOTS);
     return {
       count: recent.reduce((sum, { count }) => sum + count, 0),
-      bytes: recent.reduce((sum, { bytes }) => sum + bytes, 0),
+      total: recent.reduce((sum, { total }) => sum + total, 0),
     };
   }
 

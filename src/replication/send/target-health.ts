@@ -36,13 +36,17 @@ export class TargetHealth {
     return true;
   }
 
-  report(): Pick<TargetStatus, 'online' | 'latencyMs' | 'lastOnline' | 'downtimeSeconds' | 'offlineCount'> {
+  report(): Pick<
+    TargetStatus,
+    'online' | 'latencyMs' | 'lastOnline' | 'offlineSeconds' | 'downtimeSeconds' | 'offlineCount'
+  > {
     const { current, sum, count, max } = this.#latency;
     const ongoingMs = this.isOnline ? 0 : this.clock.monotonicMs() - this.#offlineSinceMs;
     return {
       online: this.isOnline,
       latencyMs: { current, average: sum / Math.max(count, 1), max },
       ...(this.#lastOnlineMs !== undefined && { lastOnline: new Date(this.#lastOnlineMs).toISOString() }),
+      offlineSeconds: ongoingMs / 1000,
       downtimeSeconds: (this.#downtimeMs + ongoingMs) / 1000,
       offlineCount: this.#offlineCount,
     };

@@ -4,6 +4,7 @@ import type { Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
 import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { reasonOf } from '../errors.js';
+import type { LoadMeter, LoadSample } from '../load-meter.js';
 import { owedVersions, totalOf } from '../owed.js';
 import type { Amount, TargetStatus } from '../status.js';
 import { checkVersioning } from '../target-checks.js';
@@ -11,8 +12,8 @@ import { targetName, targetUrl, type RemoteTarget } from '../targets.js';
 import { scanBacklog } from './backlog-scan.js';
 import { Backlog, type Entry, type Owed } from './backlog.js';
 import { KeySync, type KeyResult, type KeySyncOptions } from './key-sync.js';
-import { RecentSum } from './recent-sum.js';
 import { TargetHealth } from './target-health.js';
+import { TransferCounts } from './transfer-counts.js';
 
 /** Keys that are sent at a time. */
 const CONCURRENCY = 32;
@@ -26,11 +27,11 @@ const CHECK_FOR_STATUS_MS = 5000;
 const EARLY_RETRY_MS = 3000;
 const SCAN_RETRY_MS = 5000;
 const PARKED_SCAN_MS = 300_000;
-const RATE_PERIOD_MS = 10_000;
 
 export interface TargetSenderOptions extends Pick<KeySyncOptions, 'store' | 'kms' | 'clock' | 'bucket' | 'onOutcome'> {
   readonly log: Log;
   readonly node: string;
+  readonly load: LoadMeter;
 }
 
 export interface Connection {
@@ -61,11 +62,7 @@ export class TargetSender {
   #parkedScanMs = 0;
   #lastError: TargetStatus['lastError'];
   #loggedMs = -Infinity;
-  readonly #replicated = { count: 0, bytes: 0 };
-  readonly #failed = { count: 0, bytes: 0 };
-  readonly #failedLastMinute = new RecentSum(60_000);
-  readonly #failedLastHour = new RecentSum(3_600_000);
-  readonly #sent = new RecentSum(RATE_PERIOD_MS);
+  readonly #counts: TransferCounts;
 
   constructor(
     private readonly options: TargetSenderOptions,
@@ -73,6 +70,7 @@ export class TargetSender {
   ) {
     this.#startedMs = options.clock.now();
     this.#health = new TargetHealth(options.clock);
+    this.#counts = new TransferCounts(options.clock);
     this.#connection = connection;
     this.reconnect(connection);
     const onFailure = (cause: unknown): void => options.log.error('replication failed unexpectedly', { cause });
@@ -134,9 +132,14 @@ export class TargetSender {
     return this.#backlog.failedKeys();
   }
 
+  sample(): LoadSample {
+    const { count, bytes } = this.#backlog.totals().all;
+    return { count, bytes, bytesPerSecond: this.#counts.bytesPerSecond };
+  }
+
   status(): TargetStatus {
     const { bucket, node, clock } = this.options;
-    const { arn, targetbucket, bandwidthlimit = 0 } = this.target;
+    const { arn, targetbucket, deploymentID, bandwidthlimit = 0 } = this.target;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#health.checkedMs > CHECK_FOR_STATUS_MS) this.#isSuspect = true;
     const { all, failing } = this.#backlog.totals();
@@ -146,20 +149,16 @@ export class TargetSender {
       arn,
       endpoint: targetUrl(this.target),
       targetBucket: targetbucket,
+      isSite: Boolean(deploymentID),
       node,
       ...this.#health.report(),
       backlog: { count: all.count, bytes: all.bytes, oldestAgeSeconds },
       failing: { count: failing.count, bytes: failing.bytes },
       scanning: this.#isCounting,
       ...(this.#lastError && { lastError: this.#lastError }),
-      replicated: { ...this.#replicated },
-      failed: {
-        lastMinute: this.#failedLastMinute.sum(nowMs),
-        lastHour: this.#failedLastHour.sum(nowMs),
-        totals: { ...this.#failed },
-      },
+      ...this.#counts.report(),
       activeTransfers: this.#backlog.activeCount,
-      bandwidth: { limit: bandwidthlimit, current: (this.#sent.sum(nowMs).bytes * 1000) / RATE_PERIOD_MS },
+      bandwidth: { limit: bandwidthlimit, current: this.#counts.bytesPerSecond },
     };
   }
 
@@ -198,7 +197,7 @@ export class TargetSender {
   }
 
   async #send(entry: Entry): Promise<void> {
-    const { clock } = this.options;
+    const { clock, load } = this.options;
     const { target, s3 } = this.#connection;
     const { signal } = this.#transfers;
     const destination = {
@@ -210,15 +209,16 @@ export class TargetSender {
       isThrottled: this.#limit !== undefined,
       onBytes: (bytes: number) => {
         this.#progressMs = clock.monotonicMs();
-        this.#sent.add({ count: 0, bytes }, this.#progressMs);
+        this.#counts.sent(bytes);
         return this.#limit?.take(bytes, signal);
       },
     } as const;
-    const options = { ...this.options, arn: target.arn, destination, startedMs: this.#startedMs };
+    const options = { ...this.options, arn: target.arn, destination, startedMs: this.#startedMs, counts: this.#counts };
+    load.countTransfer(1);
     const result = await new KeySync(options, entry).run();
+    load.countTransfer(-1);
     this.#backlog.finish(entry, result, clock.monotonicMs());
-    this.#replicated.count += result.done.count;
-    this.#replicated.bytes += result.done.bytes;
+    this.#counts.replicated(result.done);
     if (result.failure === undefined) {
       this.#progressMs = clock.monotonicMs();
       this.#failuresLeft = CONCURRENCY;
@@ -232,11 +232,7 @@ export class TargetSender {
   #noteFailure(entry: Entry, { failure, remaining }: KeyResult): void {
     const { log, clock, bucket } = this.options;
     const nowMs = clock.monotonicMs();
-    const amount = { count: 1, bytes: (remaining ?? entry).bytes };
-    this.#failed.count++;
-    this.#failed.bytes += amount.bytes;
-    this.#failedLastMinute.add(amount, nowMs);
-    this.#failedLastHour.add(amount, nowMs);
+    this.#counts.failed((remaining ?? entry).bytes, failure?.isDenied === true);
     this.#isSuspect = true;
     if (failure?.isRejection !== true) this.#failuresLeft--;
     this.#setError(failure?.message ?? '', entry.key);

@@ -8,6 +8,7 @@ import * as ofListing from '../parameters/list.js';
 import * as ofUpload from '../parameters/multipart.js';
 import { listenParameters } from '../parameters/notification.js';
 import { isReplicationRequest } from '../parameters/origin.js';
+import { withProxying } from '../parameters/origin.js';
 import { attributesParameters, readParameters, selectParameters, versionParameters } from '../parameters/read.js';
 import { replicaUpdateParameters } from '../parameters/replica-update.js';
 import { metricsParameters, resyncParameters } from '../parameters/replication.js';
@@ -102,8 +103,8 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   CompleteMultipartUpload: onObject(ofUpload.completeParameters, completeMultipartUpload),
   AbortMultipartUpload: onObject(ofUpload.uploadParameters, abortMultipartUpload),
   GetObjectTagging: proxied('get_tagging', onObject(versionParameters, tagging.getObjectTagging)),
-  PutObjectTagging: onObject(ofBucket.putVersionDocumentParameters, tagging.putObjectTagging),
-  DeleteObjectTagging: onObject(versionParameters, tagging.deleteObjectTagging),
+  PutObjectTagging: onObject(withProxying(ofBucket.putVersionDocumentParameters), tagging.putObjectTagging),
+  DeleteObjectTagging: onObject(withProxying(versionParameters), tagging.deleteObjectTagging),
   GetBucketTagging: getDocument('TaggingConfigXML', 'NoSuchTagSet'),
   PutBucketTagging: document('TaggingConfigXML'),
   DeleteBucketTagging: removeDocument('TaggingConfigXML'),

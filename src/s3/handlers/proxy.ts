@@ -1,10 +1,12 @@
-/** Reads of an object that this server lacks are answered by a replication target that has it. */
+/** Reads and tag changes of an object that this server lacks are answered by a replication target that has it. */
 import { isStorageError } from '../../base/index.js';
-import type { ProxiedRead } from '../../replication/index.js';
+import type { BucketSettings } from '../../bucket/index.js';
+import type { ProxiedOperation } from '../../replication/index.js';
 import { hideLock } from '../access/seen-lock.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { failed } from '../parameters/conditions.js';
+import { mayBeProxied } from '../parameters/origin.js';
 import { header, type RawRequest } from '../request/request.js';
 
 type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
@@ -14,12 +16,12 @@ const PASSED_HEADERS = /^(range|if-.+|x-amz-checksum-mode|x-amz-server-side-encr
 const RETURNED_HEADERS =
   /^(content-.+|cache-control|expires|etag|last-modified|accept-ranges|x-(amz|minio)-meta-.+|x-amz-(version-id|checksum-.+|mp-parts-count|object-lock-.+|server-side-encryption.*|storage-class|tagging-count))$/;
 
-export function proxied(operation: ProxiedRead['operation'], local: Operation): Operation {
+export function proxied(operation: ProxiedOperation, local: Operation): Operation {
   return async (context, request) => {
     try {
       return await local(context, request);
     } catch (error) {
-      if (!isStorageError(error, 'object-not-found', 'version-not-found')) throw error;
+      if (!isMissing(error)) throw error;
       const response = await askTargets(operation, context, request);
       if (response === undefined) throw error;
       return response;
@@ -27,17 +29,55 @@ export function proxied(operation: ProxiedRead['operation'], local: Operation): 
   };
 }
 
+export const isMissing = (error: unknown): boolean => isStorageError(error, 'object-not-found', 'version-not-found');
+
+/** Undefined where no target applied it. @param document undefined removes the tags */
+export async function proxyTagChange(
+  context: S3Context,
+  request: S3Request,
+  versionId: string | undefined,
+  document: string | undefined,
+): Promise<S3Response | undefined> {
+  const settings = await proxyingSettings(context, request);
+  if (settings === undefined) return undefined;
+  const response = await context.proxy?.change(settings, {
+    operation: document === undefined ? 'delete_tagging' : 'put_tagging',
+    bucket: request.bucket,
+    key: request.key,
+    query: { tagging: '', versionId },
+    headers: {},
+    body: document === undefined ? undefined : Buffer.from(document),
+  });
+  if (response === undefined) return undefined;
+  const changedId = response.headers['x-amz-version-id']?.toString();
+  return {
+    status: document === undefined ? 204 : 200,
+    headers: { 'X-Minio-Tagging-Proxied': 'true', ...(changedId !== undefined && { 'x-amz-version-id': changedId }) },
+  };
+}
+
+/** Undefined where the request is not passed on. */
+async function proxyingSettings(
+  { store }: S3Context,
+  { bucket, permission }: S3Request,
+): Promise<BucketSettings | undefined> {
+  // A policy that depends on the object's tags was evaluated without them.
+  if (permission.dependsOnTags()) return undefined;
+  const settings = await store.bucketSettings(bucket).catch(() => undefined);
+  return settings?.documents.has('ReplicationConfigXML') === true ? settings : undefined;
+}
+
 async function askTargets(
-  operation: ProxiedRead['operation'],
-  { store, proxy }: S3Context,
+  operation: ProxiedOperation,
+  context: S3Context,
   request: S3Request & RawRequest,
 ): Promise<S3Response | undefined> {
   const { bucket, key, permission, target, message } = request;
-  // A policy that depends on the object's tags was evaluated without them.
-  const mayPass = header(request, 'x-minio-source-proxy-request') === undefined && !permission.dependsOnTags();
-  if (proxy === undefined || header(request, 'x-minio-extract') !== undefined || !mayPass) return undefined;
-  const settings = await store.bucketSettings(bucket).catch(() => undefined);
-  if (settings?.documents.has('ReplicationConfigXML') !== true) return undefined;
+  const { proxy } = context;
+  if (proxy === undefined || header(request, 'x-minio-extract') !== undefined || !mayBeProxied(request))
+    return undefined;
+  const settings = await proxyingSettings(context, request);
+  if (settings === undefined) return undefined;
   const passed = Object.keys(message.headers).filter((name) => PASSED_HEADERS.test(name));
   const response = await proxy.read(settings, {
     operation,

@@ -3,15 +3,17 @@ import { afterLocalChange, parseTagging, taggingDocument } from '../../bucket/in
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Context, S3Request } from '../handler.js';
+import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
 import type { PutVersionDocumentParameters } from '../parameters/bucket.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
+import type { Proxying } from '../parameters/origin.js';
 import type { VersionParameters } from '../parameters/read.js';
 import { formatTags, parseTags } from '../parameters/tag-text.js';
 import { namedVersion } from '../parameters/values.js';
 import { readDocument } from '../request/document-body.js';
 import { storeDocument } from './bucket-document.js';
 import { asMethodNotAllowed } from './delete-marker.js';
+import { isMissing, proxyTagChange } from './proxy.js';
 import { versionHeader } from './put-object.js';
 
 const XML = { 'Content-Type': 'application/xml' };
@@ -27,24 +29,39 @@ export const getObjectTagging: Handler<VersionParameters> = async (context, requ
   };
 };
 
-export const putObjectTagging: Handler<PutVersionDocumentParameters> = async (
+export const putObjectTagging: Handler<PutVersionDocumentParameters & Proxying> = async (
   context,
   request,
-  { claims, version },
+  { claims, version, mayBeProxied },
 ) => {
   const tags = parseTagging(await readDocument(request.body, claims), 'object');
   if (!(await request.permission.may('PutObjectTagging', request.bucket, request.key, { tags })))
     throw new S3Error('AccessDenied');
-  const changed = await setTags(context, request, namedVersion(version), formatTags(tags));
-  await request.tell('s3:ObjectCreated:PutTagging', changed);
-  return { status: 200, headers: versionHeader(changed.versionId) };
+  return changeTags(context, request, { versionId: namedVersion(version), mayBeProxied }, tags);
 };
 
-export const deleteObjectTagging: Handler<VersionParameters> = async (context, request, { versionId }) => {
-  const changed = await setTags(context, request, versionId, '');
-  await request.tell('s3:ObjectCreated:DeleteTagging', changed);
-  return { status: 204, headers: versionHeader(changed.versionId) };
-};
+export const deleteObjectTagging: Handler<VersionParameters & Proxying> = (context, request, parameters) =>
+  changeTags(context, request, parameters, undefined);
+
+/** @param tags undefined for DeleteObjectTagging */
+async function changeTags(
+  context: S3Context,
+  request: S3Request,
+  { versionId, mayBeProxied }: VersionParameters & Proxying,
+  tags: ReturnType<typeof parseTagging> | undefined,
+): Promise<S3Response> {
+  let changed: ObjectInfo;
+  try {
+    changed = await setTags(context, request, versionId, tags === undefined ? '' : formatTags(tags));
+  } catch (error) {
+    if (!mayBeProxied || !isMissing(error)) throw error;
+    const response = await proxyTagChange(context, request, versionId, tags && taggingDocument(tags));
+    if (response === undefined) throw error;
+    return response;
+  }
+  await request.tell(`s3:ObjectCreated:${tags === undefined ? 'Delete' : 'Put'}Tagging`, changed);
+  return { status: tags === undefined ? 204 : 200, headers: versionHeader(changed.versionId) };
+}
 
 async function setTags(
   context: S3Context,

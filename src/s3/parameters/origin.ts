@@ -63,6 +63,20 @@ export function isReplicationRequest(request: RawRequest): boolean {
   return header(request, REPLICATION_REQUEST) !== undefined || namesReplica(request);
 }
 
+/** False for a request from another server, which would otherwise get its own request back. */
+export function mayBeProxied(request: RawRequest): boolean {
+  return header(request, 'x-minio-source-proxy-request') === undefined && !isReplicationRequest(request);
+}
+
+/** Adds `mayBeProxied` to the parameters of an operation. */
+export const withProxying =
+  <P>(read: (request: RawRequest) => P) =>
+  (request: RawRequest): P & Proxying => ({ ...read(request), mayBeProxied: mayBeProxied(request) });
+
+export interface Proxying {
+  readonly mayBeProxied: boolean;
+}
+
 /** True where a header claims an origin, which takes the permission to replicate. */
 export function hasOriginHeaders(request: RawRequest): boolean {
   return (

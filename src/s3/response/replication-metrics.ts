@@ -1,5 +1,5 @@
 /** The replication status of a bucket in the JSON of MinIO's `?replication-metrics`. */
-import type { Amount, ReplicationStatus, TargetStatus } from '../../replication/index.js';
+import type { Amount, BucketCounts, Level, Load, ReplicationStatus, TargetStatus } from '../../replication/index.js';
 
 function sum(targets: readonly TargetStatus[], of: (target: TargetStatus) => Amount): Amount {
   return targets
@@ -29,18 +29,31 @@ function totals(targets: readonly TargetStatus[]): object {
 const byArn = (targets: readonly TargetStatus[], of: (target: TargetStatus) => object): object =>
   Object.fromEntries(targets.map((target) => [target.arn, of(target)]));
 
-/** Averages and peaks are not kept; clients compare them with the current value. */
-function queued(targets: readonly TargetStatus[]): object {
-  const curr = sum(targets, (target) => target.backlog);
-  return { curr, avg: curr, peak: curr, max: curr };
+function queued([load]: readonly Load[]): object {
+  const amount = (of: keyof Level): Amount => ({
+    count: load?.backlogCount[of] ?? 0,
+    bytes: load?.backlogBytes[of] ?? 0,
+  });
+  return { curr: amount('current'), avg: amount('average'), peak: amount('max'), max: amount('max') };
 }
 
-function transferRates(targets: readonly TargetStatus[]): object {
-  const rate = targets.reduce((total, { bandwidth }) => total + bandwidth.current, 0);
-  return { Total: { currRate: rate, avgRate: rate, peakRate: rate } };
+function proxied(counts: BucketCounts | undefined): object {
+  const names = {
+    get: 'get',
+    head: 'head',
+    get_tagging: 'getTagging',
+    put_tagging: 'putTagging',
+    delete_tagging: 'removeTagging',
+  };
+  return Object.fromEntries(
+    Object.entries(names).flatMap(([operation, name]) => [
+      [`${name}ProxyTotal`, counts?.proxied[operation]?.total ?? 0],
+      [`${name}ProxyFailed`, counts?.proxied[operation]?.failed ?? 0],
+    ]),
+  );
 }
 
-export function metricsV1({ targets, buckets: [counts] }: ReplicationStatus): object {
+export function metricsV1({ targets, buckets: [counts], loads }: ReplicationStatus): object {
   return {
     Stats: byArn(targets, (target) => ({
       ...totals([target]),
@@ -50,22 +63,26 @@ export function metricsV1({ targets, buckets: [counts] }: ReplicationStatus): ob
     ...totals(targets),
     replicaCount: counts?.received.count ?? 0,
     replicaSize: counts?.received.bytes ?? 0,
-    queued: queued(targets),
+    queued: queued(loads),
   };
 }
 
 /** `mts` has what MinIO's members cannot hold: the age of the backlog and the last error. */
 export function metricsV2(status: ReplicationStatus, uptime: number): object {
-  const { targets } = status;
-  const workers = targets.reduce((total, { activeTransfers }) => total + activeTransfers, 0);
-  const node = {
-    nodeName: targets[0]?.node ?? '',
-    uptime,
-    workers: { curr: workers, avg: workers, max: workers },
-    activeWorkers: { curr: workers, avg: workers, max: workers },
-    transferSummary: transferRates(targets),
-    tgtTransferStats: byArn(targets, (target) => transferRates([target])),
-    queueStats: queued(targets),
-  };
-  return { uptime, currStats: metricsV1(status), queueStats: { nodes: [node], uptime }, mts: targets };
+  const { targets, buckets, loads } = status;
+  const nodes = loads.map((load) => {
+    const { node, transfers, bytesPerSecond: rate } = load;
+    const workers = { curr: transfers.current, avg: transfers.average, max: transfers.max };
+    return {
+      nodeName: node,
+      uptime,
+      workers,
+      activeWorkers: workers,
+      transferSummary: { Total: { currRate: rate.current, avgRate: rate.average, peakRate: rate.max } },
+      tgtTransferStats: byArn(targets, ({ bandwidth }) => ({ Total: { currRate: bandwidth.current } })),
+      queueStats: queued([load]),
+    };
+  });
+  const proxyStats = proxied(buckets[0]);
+  return { uptime, currStats: metricsV1(status), queueStats: { nodes, uptime }, proxyStats, mts: targets };
 }

@@ -4,7 +4,7 @@ import { loadSnappy, type CompressionRules, type Kms } from '../../content/index
 import type { EventDispatcher } from '../../events/index.js';
 import { sourceIpWarning, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
-import type { ReadProxy, Replication } from '../../replication/index.js';
+import type { TargetProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
@@ -31,7 +31,7 @@ interface Tools {
   readonly events: EventDispatcher;
   readonly replication?: Replication;
   readonly sites?: Sites;
-  readonly proxy?: ReadProxy;
+  readonly proxy?: TargetProxy;
   readonly deploymentId: string;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,6 +1,6 @@
 /** A request worker's part in bucket replication. Its node does the sending. */
 import type { Peer } from '../../net/index.js';
-import { ReadProxy, TargetClients, TRANSFER_WAIT_MS } from '../../replication/index.js';
+import { TargetProxy, TargetClients, TRANSFER_WAIT_MS } from '../../replication/index.js';
 import type { RecordedChange } from '../../store/index.js';
 
 /** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
@@ -11,10 +11,10 @@ export function reportingTo(node: Peer): (change: RecordedChange) => Promise<voi
   };
 }
 
-type ProxyTools = Pick<ConstructorParameters<typeof ReadProxy>[0], 'kms' | 'clock'>;
+type ProxyTools = Pick<ConstructorParameters<typeof TargetProxy>[0], 'kms' | 'clock'>;
 
-export function workerProxy(node: Peer, authorities: readonly string[], tools: ProxyTools): ReadProxy {
-  return new ReadProxy({
+export function workerProxy(node: Peer, authorities: readonly string[], tools: ProxyTools): TargetProxy {
+  return new TargetProxy({
     ...tools,
     clients: new TargetClients(authorities),
     onProxied: (...counted) => void node.call('replication.proxied', counted).catch(() => undefined),

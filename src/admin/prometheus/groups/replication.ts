@@ -1,6 +1,14 @@
-/** Bucket replication. Counters start when a node begins to send for a bucket. */
-import type { BucketCounts, ReplicationStatus, TargetStatus } from '../../../replication/index.js';
-import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, sum, type Labels, type Scrape } from '../group.js';
+/** Bucket and site replication. Counters start when a node begins to send for a bucket. */
+import type {
+  Amount,
+  BucketCounts,
+  Load,
+  ProxiedOperation,
+  ReplicationStatus,
+  TargetStatus,
+} from '../../../replication/index.js';
+import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, sum } from '../group.js';
+import type { Labels, Metric, OfNode, Scrape } from '../group.js';
 
 const statuses = new WeakMap<Scrape, Promise<ReplicationStatus>>();
 
@@ -22,22 +30,69 @@ const PATH = '/bucket/replication';
 
 const eachTarget = metricGroup(targetsOf);
 
+/** The metrics of the transfers to one target, or to all targets on one site. */
+function transferMetrics<S>(targetsIn: (subject: S) => readonly TargetStatus[]): Metric<S>[] {
+  const total = (of: (target: TargetStatus) => number) => (subject: S) => sum(targetsIn(subject), of);
+  return [
+    counter(
+      'sent_count',
+      'Versions and changes replicated to the target',
+      total((t) => t.replicated.count),
+    ),
+    counter(
+      'sent_bytes',
+      'Size of the versions replicated to the target',
+      total((t) => t.replicated.bytes),
+    ),
+    counter(
+      'total_failed_count',
+      'Failed replication attempts',
+      total((t) => t.failed.totals.count),
+    ),
+    counter(
+      'total_failed_bytes',
+      'Size of the failed replication attempts',
+      total((t) => t.failed.totals.bytes),
+    ),
+    ...(['Minute', 'Hour'] as const).flatMap((period) => {
+      const name = period.toLowerCase();
+      const failed = (of: keyof Amount) => total((t) => t.failed[`last${period}`][of]);
+      return [
+        gauge(`last_${name}_failed_count`, `Failed attempts in the last ${name}`, failed('count')),
+        gauge(`last_${name}_failed_bytes`, `Size of the failed attempts in the last ${name}`, failed('bytes')),
+      ];
+    }),
+    counter(
+      { v2: 'credential_errors' },
+      'Attempts that failed with HTTP 403',
+      total((t) => t.failed.deniedCount),
+    ),
+  ];
+}
+
 const transfers = eachTarget({
   v2: { endpoints: ['bucket'], prefix: 'minio_bucket_replication_', labels: TARGET_LABELS },
   v3: { path: PATH, labels: TARGET_LABELS },
+  metrics: transferMetrics((target) => [target]),
+});
+
+const LATENCY_LABELS: Labels<TargetStatus & { readonly range: string }> = {
+  ...TARGET_LABELS,
+  operation: () => 'upload',
+  range: ({ range }) => range,
+};
+
+const latencies = metricGroup(async (scrape) =>
+  (await targetsOf(scrape)).flatMap((target) => Object.keys(target.uploadMs).map((range) => ({ ...target, range }))),
+)({
+  v2: { endpoints: ['bucket'], prefix: 'minio_bucket_replication_', labels: LATENCY_LABELS },
+  v3: { path: PATH, labels: LATENCY_LABELS },
   metrics: [
-    counter('sent_count', 'Versions and changes replicated to the target', (t) => t.replicated.count),
-    counter('sent_bytes', 'Size of the versions replicated to the target', (t) => t.replicated.bytes),
-    counter('total_failed_count', 'Failed replication attempts', (t) => t.failed.totals.count),
-    counter('total_failed_bytes', 'Size of the failed replication attempts', (t) => t.failed.totals.bytes),
-    gauge('last_minute_failed_count', 'Failed attempts in the last minute', (t) => t.failed.lastMinute.count),
     gauge(
-      'last_minute_failed_bytes',
-      'Size of the failed attempts in the last minute',
-      (t) => t.failed.lastMinute.bytes,
+      'latency_ms',
+      'Average upload time by object size, over the last minute with uploads',
+      (t) => t.uploadMs[t.range],
     ),
-    gauge('last_hour_failed_count', 'Failed attempts in the last hour', (t) => t.failed.lastHour.count),
-    gauge('last_hour_failed_bytes', 'Size of the failed attempts in the last hour', (t) => t.failed.lastHour.bytes),
   ],
 });
 
@@ -57,6 +112,43 @@ const backlog = eachTarget({
   ],
 });
 
+const PROXIED: Readonly<Record<ProxiedOperation, string>> = {
+  get: 'GET',
+  head: 'HEAD',
+  get_tagging: 'GetObjectTagging',
+  put_tagging: 'PutObjectTagging',
+  delete_tagging: 'DeleteObjectTagging',
+};
+
+/** The metrics of the requests for one bucket, or for all. */
+function requestMetrics<S>(bucketsIn: (subject: S) => readonly BucketCounts[]): Metric<S>[] {
+  const total = (of: (counts: BucketCounts) => number) => (subject: S) => sum(bucketsIn(subject), of);
+  return [
+    counter(
+      'received_count',
+      'Replicas received from other servers',
+      total((b) => b.received.count),
+    ),
+    counter(
+      'received_bytes',
+      'Size of the replicas received from other servers',
+      total((b) => b.received.bytes),
+    ),
+    ...Object.entries(PROXIED).flatMap(([operation, name]) => [
+      counter(
+        `proxied_${operation}_requests_total`,
+        `${name} requests passed to replication targets`,
+        total((b) => b.proxied[operation]?.total ?? 0),
+      ),
+      counter(
+        `proxied_${operation}_requests_failures`,
+        `${name} requests that no replication target could answer`,
+        total((b) => b.proxied[operation]?.failed ?? 0),
+      ),
+    ]),
+  ];
+}
+
 /** Of every bucket, as in MinIO: any of them can be a target. */
 const requests = metricGroup(async (scrape): Promise<BucketCounts[]> => {
   const counted = new Map((await statusOf(scrape)).buckets.map((counts) => [counts.bucket, counts]));
@@ -65,44 +157,80 @@ const requests = metricGroup(async (scrape): Promise<BucketCounts[]> => {
 })({
   v2: { endpoints: ['bucket'], prefix: 'minio_bucket_replication_', labels: BUCKET_LABELS },
   v3: { path: PATH, labels: BUCKET_LABELS },
-  metrics: [
-    counter('received_count', 'Replicas received from other servers', (b) => b.received.count),
-    counter('received_bytes', 'Size of the replicas received from other servers', (b) => b.received.bytes),
-    ...Object.entries({ get: 'GET', head: 'HEAD', get_tagging: 'GetObjectTagging' }).flatMap(([operation, name]) => [
-      counter<BucketCounts>(
-        `proxied_${operation}_requests_total`,
-        `${name} requests passed to replication targets`,
-        (b) => b.proxied[operation]?.total ?? 0,
-      ),
-      counter<BucketCounts>(
-        `proxied_${operation}_requests_failures`,
-        `${name} requests that no replication target could answer`,
-        (b) => b.proxied[operation]?.failed ?? 0,
-      ),
-    ]),
-  ],
+  metrics: requestMetrics((counts) => [counts]),
 });
 
-/** The nodes that send, each with its targets. */
-async function senders(scrape: Scrape) {
-  const [{ targets }, nodes] = await Promise.all([statusOf(scrape), scrape.nodes()]);
-  return nodes.map((node) => ({ node, targets: targets.filter((target) => target.node === node.endpoint) }));
+const hostOf = ({ endpoint }: TargetStatus): string => new URL(endpoint).host;
+
+/** The targets of site replication, by peer. */
+async function sitesOf(scrape: Scrape): Promise<{ readonly host: string; readonly targets: TargetStatus[] }[]> {
+  const targets = (await statusOf(scrape)).targets.filter(({ isSite }) => isSite);
+  return [...new Set(targets.map(hostOf))].map((host) => ({
+    host,
+    targets: targets.filter((t) => hostOf(t) === host),
+  }));
+}
+
+const SITE_METRICS = { endpoints: ['cluster'], prefix: 'minio_cluster_replication_' } as const;
+
+const siteTransfers = metricGroup(sitesOf)({
+  v2: { ...SITE_METRICS, labels: { ...CLUSTER_LABEL, endpoint: ({ host }) => host } },
+  metrics: transferMetrics(({ targets }) => targets),
+});
+
+const siteRequests = metricGroup(async (scrape) =>
+  (await sitesOf(scrape)).length === 0 ? [] : [await statusOf(scrape)],
+)({
+  v2: { ...SITE_METRICS, labels: CLUSTER_LABEL },
+  metrics: requestMetrics(({ buckets }) => buckets),
+});
+
+interface Sender extends OfNode {
+  readonly targets: readonly TargetStatus[];
+  /** Undefined where the node did not respond. */
+  readonly load: Load | undefined;
+}
+
+/** The nodes, each with the targets that it sends to. */
+async function senders(scrape: Scrape): Promise<Sender[]> {
+  const [{ targets, loads }, nodes] = await Promise.all([statusOf(scrape), scrape.nodes()]);
+  return nodes.map((node) => ({
+    node,
+    targets: targets.filter((target) => target.node === node.endpoint),
+    load: loads.find((load) => load.node === node.endpoint),
+  }));
+}
+
+/** The current value of a level, and its average and maximum. @param current MinIO's prefix for the current value */
+function levelMetrics(
+  of: keyof Load,
+  current: string,
+  { v2, v3 = v2 }: { v2: string; v3?: string },
+  help: string,
+): Metric<Sender>[] {
+  const names = (prefix: string) => ({ v2: `${prefix}_${v2}`, v3: `${prefix}_${v3}` });
+  return [
+    gauge(names(current), help, ({ load }) => load?.[of].current),
+    gauge(names('average'), `${help}, average since the node started`, ({ load }) => load?.[of].average),
+    gauge(names('max'), `${help}, maximum since the node started`, ({ load }) => load?.[of].max),
+  ];
 }
 
 const queues = metricGroup(senders)({
   v2: { endpoints: ['cluster', 'node'], prefix: 'minio_node_replication_', labels: NODE_LABEL },
   v3: { path: '/replication', labels: NODE_LABEL },
   metrics: [
-    gauge('current_active_workers', 'Keys being replicated', (n) => sum(n.targets, (t) => t.activeTransfers)),
-    gauge('last_minute_queued_count', 'Versions and changes in the backlog', (n) =>
-      sum(n.targets, (t) => t.backlog.count),
+    ...levelMetrics('transfers', 'current', { v2: 'active_workers' }, 'Keys being replicated'),
+    ...levelMetrics('backlogCount', 'last_minute', { v2: 'queued_count' }, 'Versions and changes in the backlog'),
+    ...levelMetrics('backlogBytes', 'last_minute', { v2: 'queued_bytes' }, 'Size of the backlog'),
+    ...levelMetrics(
+      'bytesPerSecond',
+      'current',
+      { v2: 'transfer_rate', v3: 'data_transfer_rate' },
+      'Bytes replicated per second',
     ),
-    gauge('last_minute_queued_bytes', 'Size of the backlog', (n) => sum(n.targets, (t) => t.backlog.bytes)),
     gauge('recent_backlog_count', 'Versions and changes that wait for a retry', (n) =>
       sum(n.targets, (t) => t.failing.count),
-    ),
-    gauge({ v2: 'current_transfer_rate', v3: 'current_data_transfer_rate' }, 'Bytes replicated per second', (n) =>
-      sum(n.targets, (t) => t.bandwidth.current),
     ),
   ],
 });
@@ -117,10 +245,11 @@ const links = metricGroup(async (scrape) =>
   v2: {
     endpoints: ['cluster', 'node'],
     prefix: 'minio_node_replication_',
-    labels: { ...NODE_LABEL, endpoint: ({ target }) => new URL(target.endpoint).host },
+    labels: { ...NODE_LABEL, endpoint: ({ target }) => hostOf(target) },
   },
   metrics: [
     gauge('link_online', '1 if the remote server is online', ({ target }) => target.online),
+    gauge('link_offline_duration_seconds', 'Duration of its current outage', ({ target }) => target.offlineSeconds),
     gauge(
       'link_downtime_duration_seconds',
       'Total time for which it was offline',
@@ -132,4 +261,13 @@ const links = metricGroup(async (scrape) =>
   ],
 });
 
-export const REPLICATION_METRICS = [transfers, backlog, requests, queues, links];
+export const REPLICATION_METRICS = [
+  transfers,
+  latencies,
+  backlog,
+  requests,
+  siteTransfers,
+  siteRequests,
+  queues,
+  links,
+];
