@@ -94,7 +94,11 @@ module.exports = {
       from: { path: pages },
       to: {
         path: '^src/',
-        pathNot: [pages, '^src/operations/(cluster/(cluster-state|prometheus)|buckets/anonymous)\\.ts$', portable],
+        pathNot: [
+          pages,
+          '^src/operations/(cluster/(cluster-(state|views)|prometheus)|buckets/anonymous)\\.ts$',
+          portable,
+        ],
       },
     },
     {

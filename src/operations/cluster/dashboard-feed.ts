@@ -13,7 +13,8 @@ import {
   type WireScanner,
   type WireScannerMetrics,
 } from '../../client/index.js';
-import { clusterState, type ClusterState } from './cluster-state.js';
+import { clusterState } from './cluster-state.js';
+import type { ClusterState } from './cluster-views.js';
 import type { TrafficRates } from './prometheus.js';
 import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from './traffic-meter.js';
 

@@ -1,16 +1,14 @@
 /** What the admin commands and the dashboard compute from admin API responses. */
-export {
-  clusterState,
-  setView,
-  summarize,
-  type ClusterState,
-  type DriveHealing,
-  type DriveState,
-  type DriveView,
-  type NodeView,
-  type SetHealth,
-  type SetView,
-} from './cluster-state.js';
+export { clusterState, setView, summarize } from './cluster-state.js';
+export type {
+  ClusterState,
+  DriveHealing,
+  DriveState,
+  DriveView,
+  NodeView,
+  SetHealth,
+  SetView,
+} from './cluster-views.js';
 export {
   DashboardFeed,
   seenRequest,

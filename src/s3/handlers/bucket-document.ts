@@ -2,7 +2,8 @@
 import type { EventDispatcher } from '../../events/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
 import type { ObjectStore } from '../../store/index.js';
-import { S3Error, type S3ErrorCode } from '../errors.js';
+import type { S3ErrorCode } from '../error-table.js';
+import { S3Error } from '../errors.js';
 import type { Handler, S3Context } from '../handler.js';
 import type { DocumentParameters } from '../parameters/bucket.js';
 import { readDocument } from '../request/document-body.js';

@@ -3,7 +3,8 @@
  * probe.
  */
 import { element, xmlDocument } from '../../xml/index.js';
-import { S3Error, type S3ErrorCode } from '../errors.js';
+import type { S3ErrorCode } from '../error-table.js';
+import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 
 const XML = { 'Content-Type': 'application/xml' };

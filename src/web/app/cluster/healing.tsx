@@ -1,7 +1,7 @@
 /** Healing progress, manual healing and the quarantine. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { DriveView } from '../../../operations/cluster/cluster-state.js';
+import type { DriveView } from '../../../operations/cluster/cluster-views.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
 import { ask, listBuckets, tell } from '../base/admin.js';
 import { expectUnchanged } from '../base/documents.js';

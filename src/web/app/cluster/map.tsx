@@ -1,6 +1,6 @@
 /** The cluster overview: failure tolerance, problems, and the drives of each erasure set. */
 import type { JSX } from 'preact';
-import type { ClusterState, DriveView, NodeView, SetView } from '../../../operations/cluster/cluster-state.js';
+import type { ClusterState, DriveView, NodeView, SetView } from '../../../operations/cluster/cluster-views.js';
 import { count, duration, latency, percent, size } from '../base/format.js';
 import type { Loaded } from '../base/load.js';
 import { t } from '../base/text.js';

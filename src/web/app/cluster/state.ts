@@ -1,10 +1,6 @@
 /** The cluster status, computed by the same rules as `mts cluster status`. */
-import {
-  clusterState,
-  type ClusterState,
-  type DriveState,
-  type SetHealth,
-} from '../../../operations/cluster/cluster-state.js';
+import { clusterState } from '../../../operations/cluster/cluster-state.js';
+import type { ClusterState, DriveState, SetHealth } from '../../../operations/cluster/cluster-views.js';
 import type { BackgroundHeal, ServerInfo, StorageInfo } from '../../../client/admin/types.js';
 import { ask, tell } from '../base/admin.js';
 import { CallError } from '../base/http.js';

@@ -1,0 +1,119 @@
+/** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
+import type { ServerInfo, UnreadableObject } from '../../client/admin/types.js';
+
+export type DriveState =
+  | 'online'
+  | 'offline'
+  | 'unformatted'
+  | 'foreign'
+  | 'doubled'
+  | 'misplaced'
+  | 'healing'
+  | 'full'
+  | 'read-only'
+  | 'denied'
+  | 'slow'
+  | 'faulty'
+  | 'corrupt'
+  | 'unknown';
+
+export interface DriveHealing {
+  /** 0 to 100; undefined where the total is not known. */
+  readonly percent: number | undefined;
+  readonly itemsHealed: number;
+  readonly itemsFailed: number;
+  readonly itemsTotal: number;
+  readonly bytesHealed: number;
+  readonly bytesTotal: number;
+  readonly bytesPerSecond: number;
+  /** undefined where nobody can tell. */
+  readonly remainingMs: number | undefined;
+  /** Bucket and object healed last. */
+  readonly current: string;
+}
+
+export interface DriveView {
+  readonly endpoint: string;
+  /** `host:port`; empty where there is no server. */
+  readonly node: string;
+  readonly path: string;
+  /** From 0; -1 where the place is not known. */
+  readonly pool: number;
+  readonly set: number;
+  readonly slot: number;
+  readonly state: DriveState;
+  /** It takes writes. */
+  readonly isWritable: boolean;
+  /** Reads can count on it: it is online and holds what it should. */
+  readonly isReadable: boolean;
+  readonly remark: string;
+  /** It does not get what it lacks until somebody does what the remark says. */
+  readonly isHindered: boolean;
+  readonly totalBytes: number | undefined;
+  readonly usedBytes: number | undefined;
+  readonly freeBytes: number | undefined;
+  /** Changes that it was away for and has not been brought yet. */
+  readonly missedChanges: number;
+  /** Mean of its calls of about the last minute. */
+  readonly latencyMs: number | undefined;
+  readonly healing: DriveHealing | undefined;
+}
+
+export type SetHealth = 'healthy' | 'degraded' | 'no-writes' | 'no-reads';
+
+export interface SetView {
+  readonly pool: number;
+  readonly set: number;
+  readonly size: number;
+  readonly parity: number;
+  readonly readQuorum: number;
+  readonly writeQuorum: number;
+  readonly online: number;
+  readonly healing: number;
+  /** Drives that may still fail before reads, or writes, fail; negative where they fail now. */
+  readonly readFailuresLeft: number;
+  readonly writeFailuresLeft: number;
+  readonly health: SetHealth;
+  /** By slot. */
+  readonly drives: readonly DriveView[];
+}
+
+export interface NodeView {
+  readonly endpoint: string;
+  readonly state: 'online' | 'offline' | 'initializing';
+  /** What is wrong with it; empty where nothing is. */
+  readonly reason: string;
+  readonly version: string;
+  readonly uptimeMs: number;
+  /** Its clock minus that of the node that was asked; undefined where nobody measured. */
+  readonly clockOffsetMs: number | undefined;
+  /** The offset is what `reason` reports. */
+  readonly isClockSkewed?: true;
+  readonly drivesOnline: number;
+  readonly drivesTotal: number;
+  /** From 1, as people count. */
+  readonly pools: readonly number[];
+}
+
+export interface ClusterState {
+  readonly deploymentId: string;
+  readonly nodes: readonly NodeView[];
+  readonly sets: readonly SetView[];
+  /** Drives that have no place in a set. */
+  readonly strays: readonly DriveView[];
+  readonly drivesOnline: number;
+  readonly drivesOffline: number;
+  readonly health: SetHealth;
+  readonly parity: number;
+  readonly buckets: number | undefined;
+  readonly objects: number | undefined;
+  readonly usedByObjectsBytes: number | undefined;
+  readonly rawTotalBytes: number;
+  readonly rawUsedBytes: number;
+  /** About the configuration; they do not affect `health`. Absent where there are none. */
+  readonly warnings?: readonly string[];
+  /** It does not affect `health` either. Absent where no bucket is replicated. */
+  readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
+  /** Those that the server has come across, at most 100 per node. Absent where there are none. */
+  readonly unreadable?: readonly UnreadableObject[];
+}
