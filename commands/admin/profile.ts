@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { saveArchive } from '../../src/operations/index.js';
+import { checkArchivePath, saveArchive } from '../../src/operations/index.js';
 import { argument, EXIT_HELP, failWith, RowsCommand } from '../../src/view/index.js';
 
 export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
@@ -19,11 +19,13 @@ export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { duration, output } = this.flags;
+    const unwritable = failWith(`Unable to write \`${output}\`.`);
+    await checkArchivePath(output).catch(unwritable);
     const diagnostics = await this.diagnostics(target);
     const archive = await diagnostics
       .cpuProfile(this.durationMs(duration))
       .catch(failWith('Unable to record a profile.'));
-    await saveArchive(output, archive).catch(failWith(`Unable to write \`${output}\`.`));
+    await saveArchive(output, archive).catch(unwritable);
     this.say({ status: 'success', file: output }, `Saved the profile as \`${output}\`.`);
   }
 }

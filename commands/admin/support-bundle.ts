@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { loadSupportBundle } from '../../src/doctor/index.js';
-import { saveArchive } from '../../src/operations/index.js';
+import { checkArchivePath, saveArchive } from '../../src/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/view/index.js';
 
 export default class AdminSupportBundle extends AdminCommand<typeof AdminSupportBundle> {
@@ -19,11 +19,13 @@ export default class AdminSupportBundle extends AdminCommand<typeof AdminSupport
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { output } = this.flags;
+    const unwritable = failWith(`Unable to write \`${output}\`.`);
+    await checkArchivePath(output).catch(unwritable);
     const [{ admin }, { supportBundle }] = await Promise.all([this.target(target), loadSupportBundle()]);
     const { archive, omissions } = await supportBundle(admin, this.signal).catch(
       failWith('Unable to collect the support bundle.'),
     );
-    await saveArchive(output, archive).catch(failWith(`Unable to write \`${output}\`.`));
+    await saveArchive(output, archive).catch(unwritable);
     for (const omission of omissions) this.itemFailed(`The bundle lacks ${omission}`);
     this.say({ status: 'success', file: output }, `Saved the support bundle as \`${output}\`.`);
   }

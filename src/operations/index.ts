@@ -50,7 +50,7 @@ export type { ObjectStat } from './objects/stat.js';
 /** Loads the AWS SDK. */
 export const loadBucketDetails = () => import('./buckets/bucket-details.js');
 export type { BucketDetails } from './buckets/bucket-details.js';
-export { saveArchive } from './cluster/archive-file.js';
+export { checkArchivePath, saveArchive } from './cluster/archive-file.js';
 export {
   accessOf,
   accessRules,

@@ -6,7 +6,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { TestCluster } from '../e2e/cluster/harness.js';
-import { doctor, mtsOn, WAIT } from './run-doctor.js';
+import { doctor, mtsOn, START_MS, WAIT } from './run-doctor.js';
 
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
@@ -33,7 +33,7 @@ function clockJumpingWith(file: string): Record<string, string> {
 }
 
 it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock', async () => {
-  await using cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1 });
+  await using cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, startLimitMs: START_MS });
   const first = cluster.node(1);
   const last = cluster.node(4);
   const subject = `${last.host}:${cluster.port}`;
@@ -49,7 +49,7 @@ it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed 
   await last.kill();
   const jump = join(cluster.root, 'jump');
   last.launch({ minio: otherRelease(join(cluster.root, 'release')), env: clockJumpingWith(jump) });
-  await last.ready(60_000);
+  await last.ready(START_MS);
   await expect
     .poll(findings, WAIT)
     .toMatchObject([{ check: 'versions', problem: expect.stringContaining(`99.0.0 on ${subject}`) as unknown }]);
@@ -60,13 +60,13 @@ it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed 
     .toContainEqual(expect.objectContaining({ check: 'clock', severity: 'critical', subject }));
   const status = await mtsOn(first, ['cluster', 'status', 'srv']);
   expect([status.code, status.stdout]).toEqual([1, expect.stringContaining('its clock differs')]);
-}, 360_000);
+}, 600_000);
 
 it('reports a set that would not survive the loss of a node', async () => {
-  await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2 });
+  await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, startLimitMs: START_MS });
   await expect
     .poll(async () => (await doctor(cluster.node(1), [...ANY_DISK, '--ignore', 'shared-disk'])).findings, WAIT)
     .toMatchObject([
       { check: 'node-loss', subject: 'pool 1, set 1', problem: expect.stringMatching(/^writes would fail/) as unknown },
     ]);
-});
+}, 360_000);

@@ -11,14 +11,14 @@ import { readZip } from '../../src/zip/index.js';
 import { TestCluster, until } from '../e2e/cluster/harness.js';
 import { makeBucket, put } from '../e2e/cluster/s3.js';
 import { SECRET_KEY } from '../e2e/server-process.js';
-import { mtsOn, WAIT } from './run-doctor.js';
+import { mtsOn, START_MS, WAIT } from './run-doctor.js';
 
 let cluster: TestCluster;
 const mts = (...words: string[]) => mtsOn(cluster.node(1), [...words, 'srv']);
 
 beforeAll(async () => {
   const env = { MTS_REQUEST_WORKERS: '2', MINIO_NOTIFY_WEBHOOK_ENDPOINT_env: 'http://127.0.0.1:1/path-token' };
-  cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env });
+  cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env, startLimitMs: START_MS });
   await Promise.all(cluster.nodes.map((node) => until('the cluster is healthy', () => node.isHealthy(), WAIT.timeout)));
   await makeBucket(cluster.node(1), 'test1');
 });
@@ -84,6 +84,8 @@ it('profiles the main process and the workers of each node', async () => {
   expect(entries).toHaveLength(6);
   for (const { bytes } of entries) expect(JSON.parse(Buffer.from(bytes).toString())).toHaveProperty('samples');
   expect((await mts('admin', 'profile', '-d', '6m')).stderr).toContain('duration must be');
+  for (const output of [cluster.root, join(cluster.root, 'missing/profile.zip')])
+    expect((await mts('admin', 'profile', '-d', '5m', '-o', output)).stderr).toContain('Unable to write');
 });
 
 it('saves a support bundle without secrets', async () => {

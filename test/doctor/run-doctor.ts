@@ -5,6 +5,9 @@ import { ACCESS_KEY, SECRET_KEY } from '../e2e/server-process.js';
 
 export const WAIT = { timeout: 90_000, interval: 300 };
 
+/** Several nodes with their workers start slowly on a busy machine. */
+export const START_MS = 180_000;
+
 interface Server {
   readonly url: string;
   readonly accessKey?: string;

@@ -1,5 +1,16 @@
 /** Archives with secrets: only their owner may read them, and none is lost to a newer one. */
-import { lstat, rename, writeFile } from 'node:fs/promises';
+import { access, constants, lstat, rename, stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+/** Throws if `saveArchive` would fail for the path, so that a command can refuse it before it does slow work. */
+export async function checkArchivePath(file: string): Promise<void> {
+  const target = await stat(file).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT' || file === '') throw error;
+  });
+  if (target?.isDirectory() === true || file.endsWith('/')) throw new Error('it is a directory: specify a file name');
+  const isReplaced = target === undefined || (await lstat(file)).isFile();
+  await access(isReplaced ? dirname(file) : file, constants.W_OK);
+}
 
 /** Writes a file whole or not at all. One of that name is kept, with the time behind its name; pipes and devices are written to. */
 export async function saveArchive(file: string, bytes: Uint8Array): Promise<void> {

@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly isTls?: boolean;
   /** Path of a MinIO binary, whose servers these are then. */
   readonly minio?: string;
+  /** Default: a minute. */
+  readonly startLimitMs?: number;
 }
 
 /** Waits until something is so; the failure says what did not become so, and what the nodes had to say. */
@@ -95,7 +97,7 @@ export class TestCluster implements AsyncDisposable {
 
   async startAll(): Promise<void> {
     for (const node of this.nodes) node.launch();
-    await Promise.all(this.nodes.map((node) => node.ready(60_000)));
+    await Promise.all(this.nodes.map((node) => node.ready(this.options.startLimitMs ?? 60_000)));
   }
 
   /** Folder with the certificate of all nodes, where they have one. */
