@@ -167,6 +167,11 @@ function policyUse(feature: string, name: string, stored: unknown, bucket?: stri
     validatePolicy(document, bucket);
     return use('supported', feature, [name]);
   } catch (error) {
-    return use('supported', feature, [name], `it is applied, but cannot be saved again unchanged: ${messageOf(error)}`);
+    return use(
+      'supported',
+      feature,
+      [name],
+      `it is applied, but cannot be saved again or imported unchanged: ${messageOf(error)}`,
+    );
   }
 }
