@@ -45,6 +45,7 @@ export function jobStatus(
     startedBy,
     startedMs,
     updatedMs: records.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), endedMs ?? startedMs),
+    progressedMs: records.reduce((latest, one) => Math.max(latest, one.progressedMs ?? one.updatedMs), startedMs),
     endedMs,
     done,
     failed,

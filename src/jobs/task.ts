@@ -16,6 +16,8 @@ export interface TaskRecord<State = unknown> {
   readonly phase: 'running' | 'interrupted' | 'ended';
   readonly node: string;
   readonly updatedMs: number;
+  /** When the work last advanced. A task that hangs still saves checkpoints. */
+  readonly progressedMs?: number | undefined;
   readonly position?: WalkPosition | undefined;
   readonly state?: State | undefined;
   readonly done: Amount;
@@ -73,6 +75,7 @@ export class TaskRun<State = unknown> implements Task<State> {
   #phase: TaskRecord['phase'] = 'running';
   #error = '';
   #paces = 0;
+  #progress: { readonly marks: readonly unknown[]; readonly atMs: number } | undefined;
   /** The throttle's total when this task last continued after a pause. */
   #pausedMs: number;
   #saving: Promise<void> = Promise.resolve();
@@ -161,6 +164,7 @@ export class TaskRun<State = unknown> implements Task<State> {
       phase: this.#phase,
       node,
       updatedMs: clock.now(),
+      progressedMs: this.#progressedMs(),
       position: this.position,
       state: this.state,
       done: this.#done,
@@ -199,6 +203,13 @@ export class TaskRun<State = unknown> implements Task<State> {
   stop(phase: 'interrupted' | 'ended', error = ''): void {
     this.#phase = phase;
     this.#error = error;
+  }
+
+  #progressedMs(): number {
+    const marks = [this.#done, this.#failed, this.position, this.#paces];
+    if (this.#progress?.marks.every((mark, index) => mark === marks[index]) !== true)
+      this.#progress = { marks, atMs: this.options.clock.now() };
+    return this.#progress.atMs;
   }
 
   #rate(): Amount {

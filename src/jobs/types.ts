@@ -111,6 +111,8 @@ export interface JobStatus {
   readonly startedBy: string;
   readonly startedMs: number;
   readonly updatedMs: number;
+  /** When any task last advanced. */
+  readonly progressedMs?: number | undefined;
   readonly endedMs: number | undefined;
   readonly done: Amount;
   readonly failed: Amount;

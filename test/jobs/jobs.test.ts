@@ -58,6 +58,18 @@ async function ended({ jobs }: Store, id: string): Promise<JobStatus> {
   return jobs.status(id);
 }
 
+it('does not count the checkpoints of a task that hangs as progress', async () => {
+  const { seen, node } = await setUp();
+  seen.blockAt = 'key-03';
+  const { jobs } = node();
+  const { id } = await jobs.start(REQUEST);
+  const idleMs = async (): Promise<number> => {
+    const { done, updatedMs, progressedMs = updatedMs } = await jobs.status(id);
+    return done.objects === 3 ? updatedMs - progressedMs : 0;
+  };
+  await expect.poll(idleMs, { timeout: 60_000 }).toBeGreaterThan(0);
+});
+
 it('runs each task on one node, and reports the job on every node', async () => {
   const { seen, node } = await setUp();
   const [first, second] = [node(), node()];

@@ -115,6 +115,7 @@ function summary(job: JobStatus, request: AdminRequest): object {
     startedBy: startedBy || undefined,
     started: new Date(job.startedMs).toISOString(),
     updated: new Date(job.updatedMs).toISOString(),
+    progressed: new Date(job.progressedMs ?? job.updatedMs).toISOString(),
     ended: endedMs === undefined ? undefined : new Date(endedMs).toISOString(),
     done,
     failed,

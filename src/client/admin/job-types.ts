@@ -15,6 +15,8 @@ export interface JobSummary {
   readonly startedBy?: string | undefined;
   readonly started?: string | undefined;
   readonly updated?: string | undefined;
+  /** When the work last advanced. */
+  readonly progressed?: string | undefined;
   readonly ended?: string | undefined;
   readonly done: JobAmount;
   readonly failed: JobAmount;

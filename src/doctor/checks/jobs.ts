@@ -3,17 +3,17 @@ import type { JobDetails, JobsClient } from '../../client/index.js';
 import { shell, type Finding } from '../finding.js';
 import { mapLimited } from '../requests.js';
 
-/** A working job saves its progress every few seconds. */
+/** Long enough for a large object. */
 const STALLED_MS = 15 * 60_000;
 /** Ended jobs are kept much longer. */
 const FAILURE_REPORTED_MS = 24 * 3_600_000;
 
 export async function checkJobs(jobs: JobsClient, alias: string, signal: AbortSignal): Promise<Finding[]> {
   const nowMs = Date.now();
-  const suspects = (await jobs.list(signal)).filter(({ state, rate, ended }) =>
+  const suspects = (await jobs.list(signal)).filter(({ state, rate, ended, progressed }) =>
     state === 'failed'
       ? ended === undefined || nowMs - Date.parse(ended) < FAILURE_REPORTED_MS
-      : state === 'running' && rate.objects === 0,
+      : state === 'running' && (rate.objects === 0 || idleMs(progressed, nowMs) >= STALLED_MS),
   );
   const details = await mapLimited(suspects, signal, ({ id }) => jobs.status(id, signal));
   return details.flatMap((job): Finding[] => {
@@ -35,13 +35,14 @@ export async function checkJobs(jobs: JobsClient, alias: string, signal: AbortSi
   });
 }
 
-function problemOf({ kind, state, error, failures, updated }: JobDetails, nowMs: number): string | undefined {
+const idleMs = (progressed: string | undefined, nowMs: number): number =>
+  progressed === undefined ? 0 : nowMs - Date.parse(progressed);
+
+function problemOf({ kind, state, error, failures, progressed }: JobDetails, nowMs: number): string | undefined {
   if (state === 'failed')
     return `the ${kind} job failed: ${error ?? failures[0]?.reason ?? 'the server gives no reason'}`;
   if (state !== 'running') return undefined;
   if (error !== undefined) return `the ${kind} job is stalled: ${error}`;
-  const idleMs = updated === undefined ? 0 : nowMs - Date.parse(updated);
-  return idleMs < STALLED_MS
-    ? undefined
-    : `the ${kind} job has made no progress for ${Math.round(idleMs / 60_000)} minutes`;
+  const ms = idleMs(progressed, nowMs);
+  return ms < STALLED_MS ? undefined : `the ${kind} job has made no progress for ${Math.round(ms / 60_000)} minutes`;
 }
