@@ -6,6 +6,7 @@ import type { DriveInfo } from '../drive/index.js';
 import type { EventTargets, LogTargets } from '../events/index.js';
 import { sumTraffic, type Traffic } from '../s3/index.js';
 import type { DriveProblem, Healing } from '../store/index.js';
+import { TierReadCounter } from '../tiers/index.js';
 import type { DriveReport, DriveSpace, WireDriveState, NodeReport, WorkerReport } from './node-report.js';
 import { processReport, sumProcesses } from './process-report.js';
 import type { ResourceMeter } from './resource-meter.js';
@@ -30,7 +31,7 @@ export interface LocalNodeInfo {
   /** Requests that wait in this process while the service is frozen. */
   readonly waiting: () => number;
   /** The rest of the report. */
-  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'connections'>;
+  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'connections' | 'tiering' | 'tierReads'>;
 }
 
 /** A drive that does not say within this time how it is is told without its space. */
@@ -53,8 +54,9 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
   const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
   const deviceIds = drives.flatMap(({ space }) => space?.deviceId ?? []);
   const resources = await facts.resources.report(process, deviceIds);
+  const more = facts.more();
   return {
-    ...facts.more(),
+    ...more,
     endpoint,
     state: 'online',
     reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
@@ -66,6 +68,7 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     drives: drives.map((drive) => withTrouble(drive, troubles.get(drive.id))),
     environment: shownEnvironment(facts.environment),
     ...(facts.kms && { kms: sumKms([facts.kms.counts, ...workers.map(({ kms }) => kms)]) }),
+    tierReads: new TierReadCounter().add([more, ...workers].flatMap(({ tierReads }) => tierReads ?? [])).counts,
     eventTargets: Object.fromEntries(facts.eventTargets.states()),
     recordTargets: Object.fromEntries(facts.recordTargets.states()),
     traffic: sumTraffic([facts.traffic.report(facts.waiting()), ...workers.map(({ traffic }) => traffic)]),

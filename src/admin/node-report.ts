@@ -15,8 +15,10 @@ import type {
   HealTarget,
   JournalStatus,
   ScannerStatus,
+  TierActivity,
   UnreadableObject,
 } from '../store/index.js';
+import type { TierReadCounts } from '../tiers/index.js';
 import type { MachineInfo } from './proc.js';
 import type { ResourceReport } from './resource-meter.js';
 
@@ -88,6 +90,7 @@ export interface WorkerReport {
   /** undefined for one that has ended. */
   readonly process: ProcessReport | undefined;
   readonly kms: KmsCounts;
+  readonly tierReads: readonly TierReadCounts[];
 }
 
 /** Loads of all IAM data from the drives. */
@@ -118,6 +121,8 @@ export interface NodeReport {
   /** Absent without a KMS. */
   readonly kms?: KmsCounts;
   readonly resources?: ResourceReport;
+  readonly tiering?: TierActivity | undefined;
+  readonly tierReads?: readonly TierReadCounts[];
   readonly identitySync?: IdentitySync;
   /** Distributed locks that it has granted. Absent on a single node, like `connections`. */
   readonly locks?: { readonly read: number; readonly write: number };

@@ -15,7 +15,7 @@ import { notify } from './report.js';
 import { Run } from './run.js';
 import { BatchError, type BatchRunTools, type BatchTools } from './types.js';
 
-export { batchTypeOf, jobMetric } from './report.js';
+export { batchTypeOf, countsOf, jobMetric } from './report.js';
 
 /** The name that the KMS binds a sealed definition to. */
 const SEAL_PATH = 'mts/batch-job';

@@ -25,7 +25,15 @@ function headOf(status: JobStatus): object {
   };
 }
 
-function countsOf(status: JobStatus): object {
+interface Counts {
+  readonly lastBucket: string;
+  readonly lastObject: string;
+  readonly objects: number;
+  readonly objectsFailed: number;
+}
+
+/** Some types of job have further members. */
+export function countsOf(status: JobStatus): Counts {
   const { done, failed, counters, tasks } = status;
   const { deleteMarkers = 0, deleteMarkersFailed = 0 } = counters;
   const last = tasks.findLast(({ key }) => key !== '');

@@ -8,7 +8,15 @@ import { TaskGroup } from './task-group.js';
 import { NOTHING, plus } from './task.js';
 import type { Throttle } from './throttle.js';
 import { PeriodicTask } from './timers.js';
-import { JobError, type Job, type JobKind, type JobRequest, type JobStatus, type Jobs } from './types.js';
+import {
+  JobError,
+  type Job,
+  type JobFilter,
+  type JobKind,
+  type JobRequest,
+  type JobStatus,
+  type Jobs,
+} from './types.js';
 
 const IDLE_POLL_MS = 10_000;
 const ACTIVE_POLL_MS = 2000;
@@ -82,10 +90,11 @@ export class JobManager implements Jobs {
     return this.#status(entry);
   }
 
-  async list({ kind }: { readonly kind?: string | undefined } = {}): Promise<JobStatus[]> {
+  async list({ kind, activeAfterMs = 0 }: JobFilter = {}): Promise<JobStatus[]> {
     const statuses: JobStatus[] = [];
     for (const entry of await readIndex(this.context))
-      if (kind === undefined || entry.kind === kind) statuses.push(await this.#status(entry));
+      if ((kind === undefined || entry.kind === kind) && (entry.endedMs ?? Infinity) >= activeAfterMs)
+        statuses.push(await this.#status(entry));
     return statuses.sort((a, b) => b.startedMs - a.startedMs);
   }
 

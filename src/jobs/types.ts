@@ -129,6 +129,12 @@ export interface JobStatus {
   readonly tasks: readonly TaskStatus[];
 }
 
+export interface JobFilter {
+  readonly kind?: string | undefined;
+  /** Omits the jobs that ended before this time. */
+  readonly activeAfterMs?: number | undefined;
+}
+
 /** The jobs of a deployment. Every method works on any node. They throw JobError, and quorum errors. */
 export interface Jobs {
   /** `load` is first called when a job of this kind is started or found. */
@@ -136,7 +142,7 @@ export interface Jobs {
   /** Resolves when the job is durable. */
   start<Params>(request: JobRequest<Params>): Promise<JobStatus>;
   /** Newest first. */
-  list(filter?: { readonly kind?: string | undefined }): Promise<JobStatus[]>;
+  list(filter?: JobFilter): Promise<JobStatus[]>;
   status(id: string): Promise<JobStatus>;
   /** The `params` that the job was started with. */
   params(id: string): Promise<unknown>;

@@ -39,4 +39,4 @@ export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';
-export type { TierEvent, TransitionCount } from './tier/types.js';
+export type { TierActivity, TierEvent, TransitionCount } from './tier/types.js';

@@ -74,6 +74,7 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
       notify: () => undefined,
       recall: refuse,
       recentTransitions: () => [],
+      activity: () => undefined,
       close: () => Promise.resolve(),
     },
     createUpload: refuse,

@@ -4,6 +4,7 @@
  */
 export { clusterTiers, type ClusterTiers } from './cluster-tiers.js';
 export { TierError } from './errors.js';
+export { TIER_READ_BOUNDS_SECONDS, TierReadCounter, type TierReadCounts } from './read-counts.js';
 export { RemoteTiers, type TierOptions } from './remote-tiers.js';
 export const loadRecallJob = () => import('./recall-job.js');
 export type { RecallParams } from './recall-job.js';

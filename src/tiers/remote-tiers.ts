@@ -4,6 +4,7 @@ import type { Kms } from '../content/index.js';
 import type { PlaceOnTier, Tier } from '../format/index.js';
 import type { ByteRange, Tiers, TierTarget } from '../store/index.js';
 import { readTierConfig, type ConfigStore } from './config-file.js';
+import { TierReadCounter } from './read-counts.js';
 import type { TierBucket } from './tier-bucket.js';
 
 export interface TierOptions {
@@ -27,6 +28,7 @@ export function unsupportedReason({ type, place }: Tier): string | undefined {
 
 export class RemoteTiers implements Tiers {
   #known: { readonly atMs: number; readonly tiers: Promise<ReadonlyMap<string, Tier>> } | undefined;
+  readonly reads = new TierReadCounter();
   readonly #open = new Map<string, TierBucket>();
 
   constructor(readonly options: TierOptions) {}
@@ -52,16 +54,21 @@ export class RemoteTiers implements Tiers {
 
   async *read(place: PlaceOnTier, range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
     if (range.length === 0) return;
+    const { clock } = this.options;
+    const startedMs = clock.monotonicMs();
     let count = 0;
     try {
       const body = await this.#withCurrentKeys(place.tier, (bucket) => bucket.read(place, range, signal));
       for await (const chunk of body) {
         count += chunk.length;
         if (count > range.length) break;
+        // The caller may stop at the last byte.
+        if (count === range.length) this.reads.succeeded(place.tier, clock.monotonicMs() - startedMs);
         yield chunk;
       }
       if (count !== range.length) throw new Error(`it returned ${count} of ${range.length} bytes of ${place.object}`);
     } catch (error) {
+      if (signal?.aborted !== true) this.reads.failed(place.tier);
       throw failure(place.tier, error, signal);
     }
   }

@@ -80,6 +80,7 @@ it('reports requests with the label values of MinIO', async () => {
   expect(await values(`${V3}/bucket/api/photos`, 'minio_bucket_api_traffic_received_bytes')).toEqual([5]);
   expect(await values(`${V3}/bucket/api/deleted`, 'minio_bucket_api_total')).toEqual([]);
   expect((await values(CLUSTER, 'minio_cluster_kms_request_success'))[0]).toBeGreaterThan(0);
+  expect((await values(CLUSTER, 'minio_cluster_kms_uptime'))[0]).toBeGreaterThan(0);
   expect(await values(NODE, 'minio_node_drive_total_bytes', { drive: `${String(folder)}/d1` })).toHaveLength(1);
   expect(await values(RESOURCE, 'minio_node_mem_total_max')).toHaveLength(1);
 });

@@ -12,6 +12,7 @@ import type { BatchStatus, S3 } from '../../src/client/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { openServer, type OpenServer } from '../../src/server/server.js';
 import { sealPayload } from '../../src/wire/index.js';
+import { metricValues } from '../admin/metric-values.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { content, md5 } from '../store/life.js';
@@ -140,6 +141,9 @@ describe('expire', () => {
     );
     const counts = { objects: 1, objectsFailed: 2, deleteMarkersFailed: 1 };
     expect(status.LastMetric).toMatchObject({ complete: false, failed: true, expired: counts });
+    const labels = { bucket: 'locked', jobId: status.LastMetric.jobID };
+    await expect.poll(() => metricValues(s3, 'minio_bucket_batch_expire_objects', labels), SOON).toEqual([1]);
+    await expect.poll(() => metricValues(s3, 'minio_bucket_batch_expire_objects_failed', labels), SOON).toEqual([2]);
     expect(reports).toMatchObject([['Bearer t', { failed: true, ...counts }]]);
     expect(await keysIn(s3, 'locked')).toEqual(['COMPLIANCE', 'COMPLIANCE', 'GOVERNANCE']);
   });

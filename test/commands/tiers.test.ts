@@ -9,6 +9,7 @@ import { TierCalls } from '../../src/client/tiers/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { sealPayload } from '../../src/wire/index.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
+import { metricValues } from '../admin/metric-values.js';
 import { runMts, type Ended } from './mts.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { content, md5 } from '../store/life.js';
@@ -144,6 +145,11 @@ describe('a transition', () => {
       expect(await digestOf(s3, 'plain', key)).toBe(md5(bytes));
       expect(await s3.head('plain', key)).toMatchObject({ etag: md5(bytes), headers: { 'x-amz-tagging-count': '1' } });
     }
+    const tier = { tier: 'PLAIN' };
+    expect(await metricValues(s3, 'minio_node_tier_requests_success', tier)).toEqual([2]);
+    expect(await metricValues(s3, 'minio_node_tier_ttlb_seconds_distribution', { ...tier, le: '300.000' })).toEqual([
+      2,
+    ]);
     await expect.poll(() => new Set(filesOf('plain', 'large')), SOON).toEqual(new Set(['xl.meta']));
     await expect(tiers.remove('PLAIN', false)).rejects.toMatchObject({ code: 'XMinioAdminTierBackendNotEmpty' });
 
@@ -165,6 +171,9 @@ describe('a transition', () => {
     await s3.setVersioning('older', 'Enabled');
     for (const size of [1, 2, 3, 4]) await s3.put('older', 'a', content(size));
     await expect.poll(() => classes('older'), SOON).toEqual(['STANDARD', 'STANDARD', 'OLDER', 'OLDER']);
+    await expect
+      .poll(() => metricValues(s3, 'minio_node_ilm_action_count_transition_version_action'), SOON)
+      .toEqual([2]);
   });
 
   it('keeps tags that change during the upload, and yields to an overwrite and to the removal of its rule', async () => {
@@ -173,6 +182,7 @@ describe('a transition', () => {
     await s3.put('race', 'overwritten', content(10));
     await s3.put('race', 'tagged', content(20));
     await expect.poll(hold.count, SOON).toBe(2);
+    await expect.poll(() => metricValues(s3, 'minio_node_ilm_transition_active_tasks'), SOON).toEqual([2]);
     await s3.put('race', 'overwritten', content(30));
     const body = Buffer.from('<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>');
     (await s3.request({ method: 'PUT', bucket: 'race', key: 'tagged', query: { tagging: '' }, body })).body.resume();
@@ -195,9 +205,17 @@ describe('a transition', () => {
     await s3.put('offline', 'deleted', content(1));
     await expect.poll(() => classes('offline'), SOON).toEqual(['OFFLINE']);
     link.isOffline = true;
+    const reading = new AbortController();
+    s3.get('offline', 'deleted', { signal: reading.signal }).catch(() => undefined);
+    const failures = async (): Promise<number | undefined> =>
+      (await metricValues(s3, 'minio_node_tier_requests_failure', { tier: 'OFFLINE' }))[0];
+    await expect.poll(failures, SOON).toBeGreaterThan(0);
+    reading.abort();
+    link.refused = 0;
     await s3.delete('offline', 'deleted');
     await s3.put('offline', 'new', content(2));
     await expect.poll(() => link.refused, SOON).toBeGreaterThanOrEqual(2);
+    await expect.poll(() => metricValues(s3, 'minio_node_ilm_transition_pending_tasks'), SOON).not.toEqual([0]);
     expect(await digestOf(s3, 'offline', 'new')).toBe(md5(content(2)));
     link.isOffline = false;
     await expect

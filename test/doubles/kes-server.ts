@@ -79,7 +79,7 @@ export class KesServer implements AsyncDisposable {
   }
 
   #result(call: string, question: Record<string, string>): { readonly status: number; readonly body?: unknown } {
-    if (call === 'status') return { status: 200, body: { version: 'test', keystore_latency: 1 } };
+    if (call === 'status') return { status: 200, body: { version: 'test', uptime: 3600, keystore_latency: 1 } };
     const [verb = '', name = ''] = call.split(/\/(.*)/s);
     if (verb === 'list') return { status: 200, body: { names: [...this.keys.keys()].sort() } };
     if (!/^\w[\w-]*$/.test(name))

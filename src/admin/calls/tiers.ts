@@ -5,9 +5,9 @@ import { TierError, type RecallParams } from '../../tiers/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { AdminError, type AdminErrorCode } from '../errors.js';
 import { readSealed, requiredParameter, validMembers } from '../sealed.js';
+import { NO_TIER_USAGE, sumUsage, usageByTier } from '../tier-usage.js';
 
 const HOUR_MS = 3_600_000;
-const NOTHING: TierUsage = { size: 0, versions: 0, objects: 0 };
 
 const CODES: Readonly<Record<TierError['code'], AdminErrorCode>> = {
   exists: 'XMinioAdminTierAlreadyExists',
@@ -130,36 +130,15 @@ export const tierStats = tierCall(async ({ tiers, healing, clock }) => {
   const nowMs = clock.now();
   return {
     json: rows.map(([Name = '', Type]) => {
-      const bins = Array.from({ length: 24 }, () => NOTHING);
+      const bins = Array.from({ length: 24 }, () => NO_TIER_USAGE);
       for (const count of recent)
         if (count.tier === Name && count.hour > nowMs / HOUR_MS - 24)
-          bins[count.hour % 24] = sum(bins[count.hour % 24], count);
+          bins[count.hour % 24] = sumUsage(bins[count.hour % 24], count);
       const DailyStats = { Bins: bins.map(statsJson), UpdatedAt: new Date(nowMs).toISOString() };
-      return { Name, Type, Stats: statsJson(usage.get(Name) ?? NOTHING), DailyStats };
+      return { Name, Type, Stats: statsJson(usage.get(Name) ?? NO_TIER_USAGE), DailyStats };
     }),
   };
 });
-
-/** What is on no tier counts as STANDARD. */
-function usageByTier(healing: AdminContext['healing']): Map<string, TierUsage> {
-  const totals = new Map<string, TierUsage>();
-  for (const bucket of healing.usage().buckets.values()) {
-    totals.set('STANDARD', sum(totals.get('STANDARD'), bucket));
-    for (const [name, usage] of bucket.tiers ?? []) {
-      totals.set(name, sum(totals.get(name), usage));
-      totals.set('STANDARD', sum(totals.get('STANDARD'), usage, -1));
-    }
-  }
-  return totals;
-}
-
-function sum(a: TierUsage = NOTHING, b: TierUsage, sign = 1): TierUsage {
-  return {
-    size: a.size + sign * b.size,
-    versions: a.versions + sign * b.versions,
-    objects: a.objects + sign * b.objects,
-  };
-}
 
 function statsJson({ size, versions, objects }: TierUsage): object {
   return { totalSize: size, numVersions: versions, numObjects: objects };
@@ -168,7 +147,7 @@ function statsJson({ size, versions, objects }: TierUsage): object {
 export const recallTier = tierCall(async ({ tiers, jobs, healing }, request) => {
   const tier = requiredParameter(request, 'tier');
   await tiers.admin.usable(tier);
-  const { versions, size } = usageByTier(healing).get(tier) ?? NOTHING;
+  const { versions, size } = usageByTier(healing).get(tier) ?? NO_TIER_USAGE;
   const { id } = await jobs.start<RecallParams>({
     kind: 'tier-recall',
     params: { tier },

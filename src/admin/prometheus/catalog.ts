@@ -1,5 +1,6 @@
 /** Every metric that the server exports. `npm run docs` lists them in docs/metrics.md. */
 import type { MetricGroup } from './group.js';
+import { BATCH_METRICS } from './groups/batch.js';
 import { CLUSTER_METRICS } from './groups/cluster.js';
 import { DRIVE_METRICS } from './groups/drives.js';
 import { PROCESS_METRICS } from './groups/process.js';
@@ -8,9 +9,11 @@ import { REQUEST_METRICS } from './groups/requests.js';
 import { RESOURCE_METRICS } from './groups/resources.js';
 import { SCANNER_METRICS } from './groups/scanner.js';
 import { TARGET_METRICS } from './groups/targets.js';
+import { TIER_METRICS } from './groups/tiers.js';
 import { USAGE_METRICS } from './groups/usage.js';
 
 export const METRIC_GROUPS: readonly MetricGroup[] = [
+  ...BATCH_METRICS,
   ...CLUSTER_METRICS,
   ...DRIVE_METRICS,
   ...PROCESS_METRICS,
@@ -19,5 +22,6 @@ export const METRIC_GROUPS: readonly MetricGroup[] = [
   ...RESOURCE_METRICS,
   ...SCANNER_METRICS,
   ...TARGET_METRICS,
+  ...TIER_METRICS,
   ...USAGE_METRICS,
 ];

@@ -37,6 +37,8 @@ export interface Kms {
   readonly defaultKey: string;
   /** Since it was opened. */
   readonly counts: KmsCounts;
+  /** Of the longest-running server at the last `status` call; undefined if none reported it. */
+  readonly uptimeSeconds: number | undefined;
   /**
    * A new data key, and what `openDataKey` opens to it. Throws kms-key-unknown.
    *

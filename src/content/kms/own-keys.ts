@@ -90,6 +90,7 @@ class OwnKeys implements Kms {
   readonly name = 'MinIO builtin';
   readonly counts = { ...NO_COUNTS };
   readonly defaultKey: string;
+  readonly #openedMs = performance.now();
 
   /** @param newest seals what is new */
   constructor(
@@ -97,6 +98,10 @@ class OwnKeys implements Kms {
     private readonly older: readonly OwnKey[],
   ) {
     this.defaultKey = newest.name;
+  }
+
+  get uptimeSeconds(): number {
+    return (performance.now() - this.#openedMs) / 1000;
   }
 
   newDataKey(context: KmsContext, keyName = this.defaultKey): DataKey {

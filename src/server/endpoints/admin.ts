@@ -105,7 +105,12 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     healing: store.healing,
     resources: new ResourceMeter(),
     waiting: () => gate.waiting,
-    more: () => ({ identitySync: options.identitySync(), ...clusterState(options.cluster) }),
+    more: () => ({
+      identitySync: options.identitySync(),
+      tiering: store.tiering.activity(),
+      tierReads: options.tiers.reads.counts,
+      ...clusterState(options.cluster),
+    }),
   };
   const report = (): Promise<NodeReport> => localReport(facts);
   const { healing } = store;

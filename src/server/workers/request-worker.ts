@@ -15,6 +15,7 @@ import { targetNames } from '../../events/index.js';
 import { connectPeer, listen, type Certificate, type Listener, type Peer } from '../../net/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
+import type { RemoteTiers } from '../../tiers/index.js';
 import { isForConsole } from '../../web/index.js';
 import { Closing } from '../closing.js';
 import { FreezeGate } from '../endpoints/gate.js';
@@ -52,6 +53,7 @@ export class RequestWorker implements WorkerCalls {
   #store: Store | undefined;
   #served: ServedSettings | undefined;
   #kms: Kms | undefined;
+  #tiers: RemoteTiers | undefined;
   #identities: OpenIdentities | undefined;
   #stopTracing: (() => void) | undefined;
   /** Closed when requests have ended. */
@@ -107,9 +109,10 @@ export class RequestWorker implements WorkerCalls {
     const kms = await openKms(settings.kms);
     this.#kms = kms;
     const locker = new NodeLocker(node);
+    this.#tiers = openTiers(() => store, { ...common, ...settings, kms, services: this.#services });
     const store: Store = createStore({
       ...common,
-      tiers: openTiers(() => store, { ...common, ...settings, kms, services: this.#services }),
+      tiers: this.#tiers,
       log: this.#log,
       deployment: this.#opened.deployment,
       locker,
@@ -224,6 +227,7 @@ export class RequestWorker implements WorkerCalls {
       traffic: this.#traffic.report(this.#gate.waiting),
       process: await processReport(),
       kms: this.#kms?.counts ?? NO_COUNTS,
+      tierReads: this.#tiers?.reads.counts ?? [],
     };
   }
 

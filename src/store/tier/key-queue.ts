@@ -51,11 +51,17 @@ export class KeyQueue {
     await Promise.all(this.#running.values());
   }
 
-  #isFull(): boolean {
+  /** Excludes the keys that are being processed. */
+  get length(): number {
     let count = this.#ready.size;
     for (const { items } of this.#waiting.values()) count += items.size;
-    if (count >= KEYS_MAX) this.options.onOverflow();
-    return count >= KEYS_MAX;
+    return count;
+  }
+
+  #isFull(): boolean {
+    const isFull = this.length >= KEYS_MAX;
+    if (isFull) this.options.onOverflow();
+    return isFull;
   }
 
   #next(): void {

@@ -12,7 +12,7 @@ import { RemoteReferences, removeFreeVersion } from './remote-deletion.js';
 import { copyFromTier, dropRestore } from './restore.js';
 import { TierPaused, type TierHealth, type TierOperation } from './tier-health.js';
 import { transition } from './transition.js';
-import type { RecallRequest, TierContext, TierEvent } from './types.js';
+import type { RecallRequest, TierContext, TierEvent, TierTotals } from './types.js';
 
 const BUSY_WAIT_MS = 250;
 /** A recall waits for a transition or restore of the same key. */
@@ -21,6 +21,7 @@ const BUSY: Obstacle = { name: 'the key is busy', isOver: () => true };
 
 export interface KeyWorkTools extends TierContext {
   readonly health: TierHealth;
+  readonly totals: TierTotals;
   readonly onEvent: (event: TierEvent) => Promise<void>;
   /** For failures that no retry in the next seconds would fix. */
   readonly onFailure: (ref: Pick<ObjectRef, 'bucket' | 'key'>, error: unknown) => void;
@@ -129,11 +130,13 @@ class KeyWork {
     const { context } = tools;
     const ref = { ...this.ref, versionId };
     if (kind === 'transition') {
-      const move = async (target: TierTarget): Promise<void> =>
-        this.#publish(
-          's3:ObjectTransition:Complete',
-          await transition(tools, { ref, tier, target, workLock: lock, signal }),
+      const move = async (target: TierTarget): Promise<void> => {
+        tools.totals.transitioning++;
+        const moved = await transition(tools, { ref, tier, target, workLock: lock, signal }).finally(
+          () => tools.totals.transitioning--,
         );
+        await this.#publish('s3:ObjectTransition:Complete', moved);
+      };
       await this.#attempt('transition', tier, move, async () =>
         this.#publish('s3:ObjectTransition:Failed', await statObject(context, ref.bucket, ref.key, { versionId })),
       );
@@ -149,7 +152,7 @@ class KeyWork {
 
   /** A restored copy is kept if it is the only one that can be read: the tier lost the data, or mts cannot use it. */
   async #expireCopy(ref: ObjectRef & { readonly versionId: string }, tier: string): Promise<void> {
-    const { context, health } = this.tools;
+    const { context, health, totals } = this.tools;
     const info = await statObject(context, ref.bucket, ref.key, { versionId: ref.versionId });
     const readLastByte = async (): Promise<void> => {
       const range = { start: Math.max(info.size - 1, 0), length: Math.min(info.size, 1) };
@@ -159,6 +162,7 @@ class KeyWork {
       if (!isStorageError(error, 'tier-away')) throw error;
     });
     await dropRestore(context, ref, 'restored');
+    totals[info.isLatest ? 'expiredCopiesCurrent' : 'expiredCopiesNoncurrent']++;
   }
 
   /** Deletes the data of free versions, then the free versions. Returns false if the drives disagree on one. */

@@ -15,7 +15,7 @@ import { KeyQueue } from './key-queue.js';
 import { processKey, recallKey, type KeyWorkTools } from './key-work.js';
 import { requestRestore } from './restore.js';
 import { TierHealth } from './tier-health.js';
-import type { RecallRequest, TierContext, TierEvent, Tiering, TransitionCount } from './types.js';
+import type { RecallRequest, TierActivity, TierContext, TierEvent, Tiering, TransitionCount } from './types.js';
 
 const HOUR_MS = 3_600_000;
 /** Pauses between sweeps of the journal: while it has entries, and while it is empty. */
@@ -54,6 +54,14 @@ export class StoreTiering implements Tiering {
       settings,
       journal: new TierJournal(context),
       health: new TierHealth(context),
+      totals: {
+        transitioning: 0,
+        transitionedCurrent: 0,
+        transitionedNoncurrent: 0,
+        expiredCopiesCurrent: 0,
+        expiredCopiesNoncurrent: 0,
+        missed: 0,
+      },
       onEvent: (event) => this.#happened(event),
       onFailure: (ref, error) => this.#warn(ref, error),
     };
@@ -61,7 +69,10 @@ export class StoreTiering implements Tiering {
     this.#queue = new KeyQueue({
       schedule,
       process: (bucket, key) => processKey(this.#tools, { bucket, key }, this.#stopped.signal),
-      onOverflow: options.rescan,
+      onOverflow: () => {
+        this.#tools.totals.missed++;
+        options.rescan();
+      },
     });
     this.#sweep = new JournalSweep(this.#tools, (bucket, key) => this.#queue.add(bucket, key));
     this.#sweeps = new PeriodicTask(
@@ -166,6 +177,10 @@ export class StoreTiering implements Tiering {
     return [...this.#counts.values()];
   }
 
+  activity(): TierActivity {
+    return { ...this.#tools.totals, queued: this.#queue.length };
+  }
+
   async close(): Promise<void> {
     this.#isStarted = false;
     this.#stopped.abort();
@@ -193,6 +208,7 @@ export class StoreTiering implements Tiering {
       const { size = 0, versions = 0, objects = 0 } = known?.hour === hour ? known : {};
       const added = { size: size + info.size, versions: versions + 1, objects: objects + Number(info.isLatest) };
       this.#counts.set(slot, { tier, hour, ...added });
+      this.#tools.totals[info.isLatest ? 'transitionedCurrent' : 'transitionedNoncurrent']++;
       // The scanner counts the usage of each tier.
       this.options.rescan();
     }

@@ -20,6 +20,24 @@ export interface TransitionCount {
   readonly objects: number;
 }
 
+/** Counted on one node since it started. */
+export interface TierTotals {
+  /** Versions that are being uploaded now. */
+  transitioning: number;
+  transitionedCurrent: number;
+  transitionedNoncurrent: number;
+  /** Restored copies that were deleted when their time ended. */
+  expiredCopiesCurrent: number;
+  expiredCopiesNoncurrent: number;
+  /** Keys that were left to the scanner because the queue was full. */
+  missed: number;
+}
+
+export interface TierActivity extends Readonly<TierTotals> {
+  /** Keys that wait for a transition, a restore or a remote deletion. */
+  readonly queued: number;
+}
+
 export interface RecallRequest {
   readonly bucket: string;
   readonly key: string;
@@ -41,6 +59,8 @@ export interface Tiering {
   recall(request: RecallRequest): Promise<void>;
   /** What this node transitioned in the last 24 hours. */
   recentTransitions(): readonly TransitionCount[];
+  /** undefined if this store does no tier work. */
+  activity(): TierActivity | undefined;
   close(): Promise<void>;
 }
 

@@ -103,7 +103,10 @@ it('servers stand for each other; where all are away that is said at once, until
     [kes.url, refused],
     [other.url, undefined],
   ]);
+  expect(kms.uptimeSeconds).toBe(3600);
   await other.stop();
+  await kms.status();
+  expect(kms.uptimeSeconds).toBeUndefined();
   await expect(kms.newDataKey(context)).rejects.toMatchObject({ code: 'kms-away', message: refused });
   // What was opened lately needs nobody.
   expect(await kms.openDataKey('my-key', made.sealed, context)).toEqual(made.plain);

@@ -135,10 +135,13 @@ const identitySync = metricGroup(perNode((node) => (node.identitySync === undefi
 });
 
 const kmsStatus = metricGroup(async ({ context: { kms } }) =>
-  kms === undefined ? [] : [[...(await kms.status()).values()]],
+  kms === undefined ? [] : [{ faults: [...(await kms.status()).values()], uptimeSeconds: kms.uptimeSeconds }],
 )({
   v2: { endpoints: ['cluster'], prefix: 'minio_cluster_kms_', labels: CLUSTER_LABEL },
-  metrics: [gauge('online', '1 if the configured KMS is online', (faults) => faults.includes(undefined))],
+  metrics: [
+    gauge('online', '1 if the configured KMS is online', ({ faults }) => faults.includes(undefined)),
+    counter('uptime', 'Seconds since KES started, or since the built-in KMS was opened', (s) => s.uptimeSeconds),
+  ],
 });
 
 const kmsRequests = metricGroup(perNode((node) => (node.kms === undefined ? [] : [node.kms])))({

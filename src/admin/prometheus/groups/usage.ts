@@ -140,23 +140,6 @@ const quotas = metricGroup(quotasOf)({
   metrics: [gauge('quota_total_bytes', 'Quota of a bucket that has one', ({ bytes }) => bytes)],
 });
 
-const tiers = metricGroup(async (scrape) => {
-  const counts = (await ofBuckets(scrape)).flatMap((usage) => usage.counts);
-  const names = new Set(counts.flatMap((count) => [...(count.tiers?.keys() ?? [])]));
-  return [...names].map((tier) => ({ tier, shares: counts.flatMap((count) => count.tiers?.get(tier) ?? []) }));
-})({
-  v2: {
-    endpoints: ['cluster'],
-    prefix: 'minio_cluster_ilm_transitioned_',
-    labels: { ...CLUSTER_LABEL, tier: ({ tier }) => tier },
-  },
-  metrics: [
-    gauge('bytes', 'Bytes on the remote tier', ({ shares }) => sum(shares, ({ size }) => size)),
-    gauge('objects', 'Objects on the remote tier', ({ shares }) => sum(shares, ({ objects }) => objects)),
-    gauge('versions', 'Object versions on the remote tier', ({ shares }) => sum(shares, ({ versions }) => versions)),
-  ],
-});
-
 export const USAGE_METRICS = [
   ...usageGroups({
     subjects: ofCluster,
@@ -180,5 +163,4 @@ export const USAGE_METRICS = [
   age(['bucket'], 'minio_bucket_usage_', '/cluster/usage/buckets'),
   bucketCount,
   quotas,
-  tiers,
 ];

@@ -37,6 +37,10 @@ export class KesKms implements Kms {
     return this.servers.counts;
   }
 
+  get uptimeSeconds(): number | undefined {
+    return this.servers.uptimeSeconds;
+  }
+
   async newDataKey(context: KmsContext, keyName = this.defaultKey): Promise<DataKey> {
     const bound = contextText(context);
     const answer = await this.#ask('generate', keyName, { context: base64(bound) }, 'kms-key-unknown');

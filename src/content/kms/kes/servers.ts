@@ -25,6 +25,7 @@ interface Server {
   /** Why it is passed over; undefined while it answers. */
   fault: string | undefined;
   isWatched: boolean;
+  uptimeSeconds?: number | undefined;
 }
 
 /** What is there at all answers within this. */
@@ -70,6 +71,11 @@ export class KesServers {
     return { ...this.#counts };
   }
 
+  get uptimeSeconds(): number | undefined {
+    const known = this.#servers.flatMap(({ uptimeSeconds }) => uptimeSeconds ?? []);
+    return known.length === 0 ? undefined : Math.max(...known);
+  }
+
   /** As policies of KES name this server. */
   async identity(): Promise<string> {
     return (await this.#connections).identity;
@@ -97,6 +103,7 @@ export class KesServers {
       await Promise.all(
         this.#servers.map(async (server) => {
           const answer = await this.#look(server);
+          server.uptimeSeconds = typeof answer === 'string' ? undefined : uptimeOf(answer);
           return [server.url, typeof answer === 'string' ? answer : faultOf(answer)] as const;
         }),
       ),
@@ -196,6 +203,15 @@ function faultOf(answer: KesResponse): string | undefined {
   // Who may not ask for it is answered all the same.
   if (answer.status >= 500) return messageOf(answer);
   return answer.text.includes('"keystore_unreachable":true') ? 'its key store is unreachable' : undefined;
+}
+
+function uptimeOf({ text }: KesResponse): number | undefined {
+  try {
+    const { uptime } = JSON.parse(text) as { readonly uptime?: unknown };
+    return typeof uptime === 'number' ? uptime : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** In the server's own words. */
