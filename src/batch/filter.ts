@@ -40,13 +40,13 @@ export function ruleFor(
 ): ExpireRule | undefined {
   const size = latest.kind === 'object' ? clientSize(latest) : 0;
   return rules.find((rule) => {
-    const { type, name = '', tags = [], metadata = [], size: { lessThan = 0, greaterThan = 0 } = {} } = rule;
+    const { type, name, tags = [], metadata = [], size: { lessThan = Infinity, greaterThan = -1 } = {} } = rule;
     return (
       (type === 'object') === (latest.kind === 'object') &&
-      (name === '' || matchesWildcard(name, key)) &&
+      (name === undefined || matchesWildcard(name, key)) &&
       isInPeriod(rule, nsToMs(latest.modTimeNs), nowMs) &&
-      (lessThan === 0 || size < lessThan) &&
-      (greaterThan === 0 || size > greaterThan) &&
+      size < lessThan &&
+      size > greaterThan &&
       tags.every(matcher(datedVersion(latest).tags)) &&
       metadata.every(matcher(metadataOf(latest)))
     );

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { readDefinition } from '../../src/batch/definition/definition.js';
+import { ruleFor } from '../../src/batch/filter.js';
+import type { Version } from '../../src/format/index.js';
 import { TEMPLATES } from '../../src/operations/batch/templates.js';
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
@@ -26,6 +28,15 @@ describe('a job definition', () => {
       prefixes: [''],
       rules: [{ olderThan: 36 * 3_600_000, name: '010', createdBefore: NOW_MS - 86_400_000, size: { lessThan: 1536 } }],
     });
+  });
+
+  it('does not expire empty objects with greaterThan: 0', () => {
+    const { definition } = read(`${expire('size: {greaterThan: 0}')}  prefix: ""`);
+    const rules = definition.type === 'expire' ? definition.rules : [];
+    const fields = { kind: 'object', modTimeNs: 1n, metaUser: new Map(), metaSys: new Map(), parts: [] };
+    const matches = (size: number): boolean =>
+      ruleFor(rules, 'key', { ...fields, size } as unknown as Version, NOW_MS) !== undefined;
+    expect([0, 1].map(matches)).toEqual([false, true]);
   });
 
   it('merges overlapping prefixes', () => {
@@ -54,6 +65,15 @@ describe('a job definition', () => {
     [expire('tags:'), /line 6: expire\.rules\[0\]\.tags: expected/],
     [expire('metadata:'), /line 6: expire\.rules\[0\]\.metadata: expected/],
     [expire('size:'), /line 6: expire\.rules\[0\]\.size: expected/],
+    [expire('name: ""'), /line 6: expire\.rules\[0\]\.name: an empty condition would match every key/],
+    [expire('tags: []'), /tags: an empty condition/],
+    [expire('metadata: []'), /metadata: an empty condition/],
+    [expire('size: {}'), /size: an empty condition/],
+    [expire('size: {lessThan: 0}'), /lessThan: no object is smaller/],
+    [expire('size: {greaterThan: 0}').replace('object', 'deleted'), /a delete marker has no/],
+    [`${expire('name: a')}  prefix:`, /line 7: expire\.prefix: expected/],
+    [`${expire('name: a')}  prefix: []`, /prefix: an empty condition/],
+    [`${expire('name: a')}  prefix: [a, ""]`, /prefix: an empty condition/],
     [expire('createdBefore: 2029-02-31'), /expected a time/],
     [expire('createdBefore: 2031-01-01'), /in the future/],
     [expire('purge: {retainVersions: -1}'), /expected a whole number/],

@@ -149,12 +149,12 @@ function keyrotateOf({ bucket, prefix, encryption, flags }: File<'keyrotate'>): 
 }
 
 function expireOf(file: File<'expire'>, nowMs: number): ExpireDefinition {
-  for (const [index, { type, tags = [], metadata = [], size = {}, createdBefore = 0 }] of file.rules.entries()) {
+  for (const [index, { type, tags, metadata, size, createdBefore = 0 }] of file.rules.entries()) {
     const invalid = (problem: string): SchemaError => new SchemaError(problem, ['expire', 'rules', index]);
-    const { lessThan = 0, greaterThan = 0 } = size;
-    if (type === 'deleted' && tags.length + metadata.length + lessThan + greaterThan > 0)
+    const { lessThan = Infinity, greaterThan = 0 } = size ?? {};
+    if (type === 'deleted' && (tags ?? metadata ?? size) !== undefined)
       throw invalid('a delete marker has no tags, metadata or size');
-    if (lessThan > 0 && lessThan <= greaterThan) throw invalid('lessThan must be larger than greaterThan');
+    if (lessThan <= greaterThan) throw invalid('lessThan must be larger than greaterThan');
     if (createdBefore > nowMs) throw invalid('createdBefore is in the future');
   }
   return { ...commonOf(file.bucket, file.prefix, file), type: 'expire', rules: file.rules };

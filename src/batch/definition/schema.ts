@@ -75,20 +75,33 @@ function keyrotateSchema(v: SchemaBuilders, values: Values, { head, prefix, filt
   });
 }
 
-function expireSchema(v: SchemaBuilders, values: Values, { head, prefix, pairs, reporting }: Common) {
+/** MinIO ignores empty conditions. They are refused here, because one that was left empty by mistake deletes more. */
+function expireSchema(v: SchemaBuilders, values: Values, { head, pairs, reporting }: Common) {
   const { text, name, unset, duration, time, size, count } = values;
+  const empty = 'an empty condition would match every key; give it a value or remove it';
+  const somePairs = v.pipe(pairs, v.nonEmpty(empty));
+  const upperLimit = v.pipe(size, v.minValue(1, 'no object is smaller than 0 bytes; give a larger size or remove it'));
+  const sizes = v.pipe(
+    v.fields({ lessThan: v.optional(upperLimit), greaterThan: v.optional(size) }),
+    v.check(({ lessThan, greaterThan }) => (lessThan ?? greaterThan) !== undefined, empty),
+  );
+  const prefixes = v.pipe(
+    v.oneOrMany(text),
+    v.maxLength(PREFIXES_MAX),
+    v.check((all) => all.length === 1 || (all.length > 1 && !all.includes('')), empty),
+  );
   const rule = v.fields({
     type: v.oneOf(['object', 'deleted']),
-    name: v.optional(text),
+    name: v.optional(v.pipe(text, v.nonEmpty(empty))),
     olderThan: v.optional(duration),
     createdBefore: v.optional(time),
-    tags: v.optional(pairs),
-    metadata: v.optional(pairs),
-    size: v.optional(v.fields({ lessThan: v.optional(size), greaterThan: v.optional(size) })),
+    tags: v.optional(somePairs),
+    metadata: v.optional(somePairs),
+    size: v.optional(sizes),
     purge: unset(v.fields({ retainVersions: v.optional(count(RETAINED_MAX)) })),
   });
   const rules = v.pipe(v.array(rule), v.nonEmpty(), v.maxLength(RULES_MAX));
-  return v.fields({ ...head, bucket: name, prefix, rules, ...reporting });
+  return v.fields({ ...head, bucket: name, prefix: v.optional(prefixes), rules, ...reporting });
 }
 
 export const jobFileSchema = defineSchema((v) => {
