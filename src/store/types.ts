@@ -108,6 +108,8 @@ export interface TierUpload {
   readonly object: string;
   /** The key on the drives, kept as metadata of the remote object. */
   readonly key: string;
+  /** Further headers with metadata. */
+  readonly metadata?: Readonly<Record<string, string>>;
   readonly size: number;
   readonly stream: AsyncIterable<Uint8Array>;
 }

@@ -5,6 +5,7 @@ import type { Tier, TierPlace } from '../format/index.js';
 import { isBucketName, TIER_CONFIG_LOCK } from '../store/index.js';
 import { writeTierConfig } from './config-file.js';
 import { TierError } from './errors.js';
+import { locationOf, prefixesInBucket } from './location.js';
 import { unsupportedReason, type RemoteTiers } from './remote-tiers.js';
 import type { TierBucket } from './tier-bucket.js';
 
@@ -17,7 +18,7 @@ const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 const PREFIX_BYTES_MAX = 512;
 const REQUEST_MS = 20_000;
 const LOCK_MS = 60_000;
-/** Checks of one tier share the name of their probe object. */
+/** Checks of one location share the name of their probe object. */
 const PROBE_LOCK = `${TIER_CONFIG_LOCK}.probe`;
 
 export class TierAdmin {
@@ -30,16 +31,23 @@ export class TierAdmin {
     return this.tiers.current();
   }
 
-  /** @param force accept a remote prefix that already has objects */
+  /** @param force accept a remote prefix that already has objects, or that another tier uses */
   async add(name: string, tier: Tier, force: boolean): Promise<void> {
     checkName(name);
     checkPlace(tier.place);
     const requireNew = (tiers: ReadonlyMap<string, Tier>): void => {
       if (tiers.has(name)) throw new TierError('exists', `The tier ${name} already exists.`);
       if (tiers.size >= TIERS_MAX) throw new TierError('config-invalid', `At most ${TIERS_MAX} tiers are supported.`);
+      const [other] = [...tiers].find(([, known]) => locationOf(known) === locationOf(tier)) ?? [];
+      if (other !== undefined && !force)
+        throw new TierError(
+          'in-use',
+          `The tier ${other} already uses ${locationOf(tier)}. Choose another prefix, or use --force to share it.`,
+        );
     };
-    requireNew(await this.list());
-    if (!force && !(await this.#request(name, tier, (bucket, signal) => bucket.isEmpty(signal))))
+    const before = await this.list();
+    requireNew(before);
+    if (!force && !(await this.#isEmpty(name, tier, before)))
       throw new TierError(
         'in-use',
         `${locationOf(tier)} already contains objects. Choose an unused prefix, or use --force to share it.`,
@@ -91,7 +99,7 @@ export class TierAdmin {
     // Transitions commit under this lock, after their upload: none can complete once the tier was seen empty.
     await this.#change(async (tiers) => {
       const tier = existing(tiers, name);
-      if (!force && !(await this.#request(name, supported(name, tier), (bucket, signal) => bucket.isEmpty(signal))))
+      if (!force && !(await this.#isEmpty(name, supported(name, tier), tiers)))
         throw new TierError(
           'not-empty',
           `The tier ${name} is not empty: ${locationOf(tier)} contains objects. Bring them back to the drives with ` +
@@ -99,6 +107,10 @@ export class TierAdmin {
         );
       tiers.delete(name);
     });
+  }
+
+  #isEmpty(name: string, tier: Tier, tiers: ReadonlyMap<string, Tier>): Promise<boolean> {
+    return this.#request(name, tier, (bucket, signal) => bucket.isEmpty(signal, prefixesInBucket(tiers, tier)));
   }
 
   #change(edit: (tiers: Map<string, Tier>) => void | Promise<void>): Promise<void> {
@@ -112,7 +124,7 @@ export class TierAdmin {
   }
 
   #probe(name: string, tier: Tier): Promise<void> {
-    return this.#locked(`${PROBE_LOCK}.${name}`, () =>
+    return this.#locked(`${PROBE_LOCK}.${encodeURIComponent(locationOf(tier))}`, () =>
       this.#request(name, tier, (bucket, signal) => bucket.probe(signal)),
     );
   }
@@ -159,10 +171,6 @@ function supported(name: string, tier: Tier): Tier {
   const reason = unsupportedReason(tier);
   if (reason !== undefined) throw new TierError('type-unsupported', `Only MinIO can use the tier ${name}: ${reason}.`);
   return tier;
-}
-
-function locationOf({ place }: Tier): string {
-  return `${new URL(place.Endpoint).origin}/${place.Bucket}/${place.Prefix}`;
 }
 
 function checkName(name: string): void {

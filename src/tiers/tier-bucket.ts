@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { isS3Error, readText, S3, type CompletedPart, type S3Body } from '../client/index.js';
 import type { Tier } from '../format/index.js';
 import type { ByteRange, TierObject, TierUpload } from '../store/index.js';
+import { prefixOf } from './location.js';
 
 /** A part is held in memory, so that it can be sent with its MD5 and sent again. */
 const PART_BYTES_MIN = 16 * 1024 * 1024;
@@ -37,9 +38,8 @@ export class TierBucket {
     } as const;
     this.#s3 = new S3(alias, { authorities });
     if (place.Region !== '') this.#s3.setRegion(place.Bucket, place.Region);
-    const prefix = place.Prefix.replace(/\/$/, '');
     this.#bucket = place.Bucket;
-    this.#prefix = prefix === '' ? '' : `${prefix}/`;
+    this.#prefix = prefixOf(place);
     this.#storageClass = place.StorageClass || undefined;
   }
 
@@ -54,9 +54,10 @@ export class TierBucket {
   }
 
   /** Returns the remote version ID, which is empty in an unversioned bucket. The tier verifies the MD5 of each part. */
-  async write({ object, key: name, size, stream }: TierUpload, signal: AbortSignal): Promise<string> {
+  async write({ object, key: name, metadata, size, stream }: TierUpload, signal: AbortSignal): Promise<string> {
     const key = this.#prefix + object;
     const headers = {
+      ...metadata,
       'content-type': 'application/octet-stream',
       'x-amz-storage-class': this.#storageClass,
       'x-amz-meta-name': name.replace(/[^\x21-\x7e]/gu, encodeURIComponent).slice(0, NAME_LENGTH_MAX),
@@ -129,9 +130,20 @@ export class TierBucket {
     }
   }
 
-  async isEmpty(signal: AbortSignal): Promise<boolean> {
-    const page = await this.#s3.listObjects(this.#bucket, { prefix: this.#prefix, maxKeys: 2, signal });
-    return page.next === undefined && page.entries.every(({ key }) => key === this.#prefix + PROBE_OBJECT);
+  /** @param others the prefixes of other tiers in this bucket; objects of those nested in this one do not count */
+  async isEmpty(signal: AbortSignal, others: readonly string[] = []): Promise<boolean> {
+    const prefix = this.#prefix;
+    const nested = others.filter((other) => other.length > prefix.length && other.startsWith(prefix));
+    let from: { readonly startAfter?: string } = {};
+    for (let skipped = 0; skipped <= nested.length; skipped++) {
+      const page = await this.#s3.listObjects(this.#bucket, { prefix, maxKeys: 2, signal, ...from });
+      const first = page.entries.find(({ key }) => key !== prefix + PROBE_OBJECT);
+      if (first === undefined) return page.next === undefined;
+      const owner = nested.find((other) => first.key.startsWith(other));
+      if (owner === undefined) break;
+      from = { startAfter: `${owner}\u{10fffd}` };
+    }
+    return false;
   }
 
   close(): void {

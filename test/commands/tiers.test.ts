@@ -93,6 +93,7 @@ describe('the tier configuration', () => {
       ['lower', {}, 'XMinioAdminTierNameNotUpperCase'],
       ['STANDARD', {}, 'XMinioAdminTierReserved'],
       ['TAKEN', {}, 'XMinioAdminTierBackendInUse'],
+      ['NEW', { Prefix: 'FIRST', Endpoint: `${link.url}/` }, 'XMinioAdminTierBackendInUse'],
       ['NEW', { SecretKey: `${SECRET}x` }, 'XMinioAdminTierInvalidCredentials'],
       ['NEW', { SecretKey: '' }, 'XMinioAdminTierMissingCredentials'],
       ['NEW', { Bucket: 'absent' }, 'XMinioAdminTierBucketNotFound'],
@@ -114,6 +115,17 @@ describe('the tier configuration', () => {
     await expect(tiers.check('FIRST')).rejects.toMatchObject({ code: 'XMinioAdminTierNotFound' });
     await s3.createBucket('first');
     await expect(setRule('first', AT_ONCE)).rejects.toMatchObject({ code: 'InvalidStorageClass' });
+  });
+
+  it('does not count the objects of a tier whose prefix is nested in that of another', async () => {
+    await addTier('OUTER');
+    await addTier('INNER', { Prefix: 'OUTER/inner' });
+    for (const key of ['inner/a', 'inner/b', 'inner/c', 'own']) await remote.put('archive', `OUTER/${key}`, content(1));
+    const notEmpty = { code: 'XMinioAdminTierBackendNotEmpty' };
+    await expect(tiers.remove('OUTER', false)).rejects.toMatchObject(notEmpty);
+    await remote.delete('archive', 'OUTER/own');
+    await expect(tiers.remove('INNER', false)).rejects.toMatchObject(notEmpty);
+    await tiers.remove('OUTER', false);
   });
 
   it('needs admin permissions, as a restore needs s3:RestoreObject', { tags: ['long'] }, async () => {
@@ -286,6 +298,26 @@ it('transitions an object only once if the tier is its own bucket', async () => 
     await expect.poll(() => classes('loop'), SOON).toEqual(expected);
   }
   expect(await digestOf(s3, 'loop', 'a')).toBe(md5(content(100)));
+});
+
+it('stops transitioning when a cycle of tiers leads the data back to its bucket', async () => {
+  const { url: Endpoint, accessKey: AccessKey, secretKey: SecretKey } = hot.server;
+  const buckets = ['ring1', 'ring2', 'ring3'];
+  for (const bucket of buckets) await s3.createBucket(bucket);
+  for (const [index, bucket] of buckets.entries()) {
+    await addTier(bucket.toUpperCase(), { Endpoint, AccessKey, SecretKey, Bucket: buckets[(index + 1) % 3] });
+    await setRule(bucket, AT_ONCE);
+  }
+  const expected: string[][] = [[], [], []];
+  for (const key of ['a', 'b']) {
+    await s3.put('ring1', key, content(100));
+    expected[0]!.unshift('STANDARD');
+    for (const [index, bucket] of buckets.entries()) expected[index]!.push(bucket.toUpperCase());
+    await expect.poll(() => Promise.all(buckets.map(classes)), SOON).toEqual(expected);
+  }
+  expect(await digestOf(s3, 'ring1', 'a')).toBe(md5(content(100)));
+  for (const key of ['a', 'b']) await s3.delete('ring1', key);
+  await expect.poll(() => Promise.all(buckets.map(classes)), SOON).toEqual([[], [], []]);
 });
 
 it('is managed with the ilm commands, up to a recall that empties the tier', { tags: ['long'] }, async () => {

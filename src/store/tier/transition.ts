@@ -5,13 +5,14 @@
 import { isStorageError, StorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, tierOf, transitioned, type PlaceOnTier } from '../../format/index.js';
-import { createCrc, xxh3, type Crc } from '../../hash/index.js';
+import { createCrc, type Crc } from '../../hash/index.js';
 import { locate, lockName, withLock, type ObjectRef } from '../context.js';
 import { openObject } from '../read/get.js';
 import { TIER_CONFIG_LOCK, type ObjectInfo, type TierTarget } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
 import { dueActions, tierRules } from './due.js';
 import { keepRecordOnly } from './record-only.js';
+import { bucketHash, originMetadata, remoteName } from './remote-name.js';
 import type { TierContext } from './types.js';
 
 interface Transition {
@@ -28,20 +29,20 @@ export async function transition(tools: TierContext, work: Transition): Promise<
   const { context, journal } = tools;
   const { ref, tier, target, signal } = work;
   const { bucket, key, versionId } = ref;
-  // A tier can be this very bucket. Each transition of its objects would create another one, without end.
-  if (key.includes(remotePrefix(context.deployment.id, bucket))) return undefined;
+  const hash = bucketHash(context.deployment.id, bucket);
   const opened = await openObject(context, bucket, key, { versionId, signal });
   const { info } = opened;
   const { size } = info;
-  const object = remoteName(context.deployment.id, bucket, context.random.uuid());
+  const object = remoteName(hash, context.random.uuid());
   const crc = createCrc('crc32');
   let entry: string;
   let place: PlaceOnTier = { tier, object, versionId: '' };
   try {
-    if (tierOf(info) !== undefined) return undefined;
+    const metadata = originMetadata(info, hash);
+    if (tierOf(info) !== undefined || metadata === undefined) return undefined;
     entry = await journal.add({ kind: 'upload', bucket, key, place, size });
     const stream = summed(opened.read(), crc);
-    place = { ...place, versionId: await target.write({ object, key, size, stream }, signal) };
+    place = { ...place, versionId: await target.write({ object, key, metadata, size, stream }, signal) };
   } finally {
     opened.close();
   }
@@ -88,15 +89,6 @@ function commit(
   return shared(TIER_CONFIG_LOCK, () =>
     shared(`${SYSTEM_VOLUME}/buckets/${ref.bucket}`, () => withLock(context, lockName(ref), change, signal)),
   );
-}
-
-/** MinIO's scheme: `HASH/50/31/50316f25-...`. */
-function remoteName(deploymentId: string, bucket: string, uuid: string): string {
-  return `${remotePrefix(deploymentId, bucket)}${uuid.slice(0, 2)}/${uuid.slice(2, 4)}/${uuid}`;
-}
-
-function remotePrefix(deploymentId: string, bucket: string): string {
-  return `${xxh3(Buffer.from(`${deploymentId}/${bucket}`)).toString(16)}/`;
 }
 
 async function* summed(stream: AsyncIterable<Uint8Array>, crc: Crc): AsyncGenerator<Uint8Array, void> {
