@@ -1,4 +1,5 @@
 /** A running task: its checkpoint, progress, failed items and throttle. */
+import { setMaxListeners } from 'node:events';
 import { StorageError } from '../base/index.js';
 import type { ErasureSet, LockHandle } from '../cluster/index.js';
 import type { JobContext } from './context.js';
@@ -86,6 +87,8 @@ export class TaskRun<State = unknown> implements Task<State> {
     this.set = set;
     this.#pausedMs = options.throttle.pausedMs;
     this.signal = AbortSignal.any([signal, lease.signal]);
+    // Every item in progress may listen.
+    setMaxListeners(0, this.signal);
     this.position = from.position;
     this.state = from.state;
     this.#done = from.done;

@@ -17,6 +17,8 @@ export interface ThrottleOptions {
   readonly speed: () => Speed;
   /** For cheap items: a slice lasts for at least this many, or a second. */
   readonly sliceItems?: number;
+  /** The throttles of a node that have tasks. Together they take no more than the largest of their shares. */
+  readonly active?: Set<Throttle> | undefined;
 }
 
 /** Work continues for this long between pauses. */
@@ -43,9 +45,12 @@ export class Throttle {
     if (this.#tasks++ === 0) {
       this.#beginSlice();
       this.#idle = new AbortController();
+      this.options.active?.add(this);
     }
     return () => {
-      if (--this.#tasks === 0) this.#idle.abort();
+      if (--this.#tasks > 0) return;
+      this.#idle.abort();
+      this.options.active?.delete(this);
     };
   }
 
@@ -77,7 +82,17 @@ export class Throttle {
       return undefined;
     }
     this.#pauseStartMs = nowMs;
-    return (this.#pause = this.#wait(workedMs, current));
+    return (this.#pause = this.#wait(workedMs, this.#shared(current)));
+  }
+
+  /** Reduces the share in proportion to those of the other active throttles. */
+  #shared({ pauseFactor, pauseMaxMs }: Speed): Speed {
+    const shares = [...new Set(this.options.active).add(this)]
+      .map(({ options }) => options.speed().pauseFactor)
+      .filter((factor) => factor > 0)
+      .map((factor) => 1 / (1 + factor));
+    const excess = shares.reduce((sum, share) => sum + share, 0) / Math.max(...shares);
+    return { pauseFactor: (1 + pauseFactor) * excess - 1, pauseMaxMs };
   }
 
   async #wait(workedMs: number, { pauseFactor, pauseMaxMs }: Speed): Promise<void> {

@@ -137,9 +137,10 @@ export function createStore(options: StoreOptions): Store {
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
+  const activeThrottles = new Set<Throttle>();
   const jobs = new JobManager(
     { ...context, schedule, objects, node: cluster?.node ?? '', announce: async () => cluster?.announce('jobs') },
-    new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs }),
+    new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs, active: activeThrottles }),
   );
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
   const hooks: ScanHook[] = [
@@ -157,6 +158,7 @@ export function createStore(options: StoreOptions): Store {
     cycleMs: options.scannerCycleMs,
     cluster,
     isBusy,
+    activeThrottles,
     speeds,
     visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
   });

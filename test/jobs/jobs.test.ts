@@ -1,8 +1,12 @@
 import { expect, it, onTestFinished } from 'vitest';
 
 import { StorageError, silentLog } from '../../src/base/index.js';
+import type { LockHandle, Locker } from '../../src/cluster/index.js';
 import type { JobKind, JobStatus } from '../../src/jobs/index.js';
+import type { StoreContext } from '../../src/store/context.js';
 import { createStore, walkSet, type Store } from '../../src/store/index.js';
+import { NaughtyDrive } from '../doubles/naughty-drive.js';
+import { poolOf } from '../store/deployment.js';
 import { hurry, until } from '../store/heal/healing-life.js';
 import { BUCKET, Life, content } from '../store/life.js';
 
@@ -42,8 +46,8 @@ async function setUp() {
       }),
     finish: (_job, { state }) => Promise.resolve(void seen.finished.push(state)),
   };
-  const node = (): Store => {
-    const { deployment, locker, clock, random } = life.context;
+  const node = (own: Partial<Pick<StoreContext, 'deployment' | 'locker'>> = {}): Store => {
+    const { deployment, locker, clock, random } = { ...life.context, ...own };
     const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
     store.jobs.register('test', () => Promise.resolve(kind));
     store.jobs.open();
@@ -98,6 +102,46 @@ it('continues at the checkpoint after a cancellation and after a restart', async
   expect(await ended(node(), id)).toMatchObject({ state: 'completed', done: { objects: 12 } });
   expect(seen.visited).toEqual([...KEYS, 'key-03', 'key-08'].sort());
   expect(seen.finished).toEqual(['canceled', 'completed']);
+});
+
+/** The locks of a node that can die: it then loses them, and gets no others. */
+function mortal(locker: Locker): Locker & { readonly die: () => void } {
+  const dead = new AbortController();
+  const held: LockHandle[] = [];
+  const check = (): void => {
+    if (dead.signal.aborted) throw new StorageError('write-quorum', 'the node is down');
+  };
+  return {
+    async acquire(...request) {
+      check();
+      const lock = await locker.acquire(...request);
+      held.push(lock);
+      return { signal: dead.signal, check, release: () => lock.release() };
+    },
+    die() {
+      dead.abort();
+      for (const lock of held) lock.release();
+    },
+  };
+}
+
+it("continues the task of a dead node at its checkpoint, on a node that has none of the set's drives", async () => {
+  const { life, seen, node } = await setUp();
+  const { id: deploymentId, pools } = life.context.deployment;
+  const remote = pools[0]!.sets[0]!.drives.map((drive) =>
+    Object.defineProperty(new NaughtyDrive(drive!), 'isLocal', { value: false }),
+  );
+  const locker = mortal(life.context.locker);
+  const first = node({ locker });
+  seen.blockAt = 'key-06';
+  const { id } = await first.jobs.start(REQUEST);
+  await until(() => seen.visited.includes('key-06'));
+  const second = node({ deployment: { id: deploymentId, pools: [poolOf([remote], deploymentId, 0)] } });
+  await until(async () => (await second.jobs.status(id)).tasks[0]?.key === 'key-05', 30_000);
+  seen.blockAt = '';
+  locker.die();
+  expect(await ended(second, id)).toMatchObject({ state: 'completed', done: { objects: 12 } });
+  expect(seen).toMatchObject({ visited: [...KEYS, 'key-06'].sort(), finished: ['completed'] });
 });
 
 it('fails a job that skipped an item, and retries the item when it is resumed', async () => {

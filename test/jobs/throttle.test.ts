@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { SystemClock } from '../../src/base/index.js';
-import { Throttle, scheduleByTimers } from '../../src/jobs/index.js';
+import { Throttle, scheduleByTimers, type Speed } from '../../src/jobs/index.js';
 import { DEFAULT_SPEEDS } from '../../src/store/index.js';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -10,10 +10,19 @@ afterEach(() => void vi.useRealTimers());
 const TOTAL_MS = 60_000;
 
 /** The share of simulated time in which at least one of the workers is working on an item. */
-async function workingShare(itemsMs: readonly number[], isBusy: boolean): Promise<number> {
+async function workingShare(
+  itemsMs: readonly number[],
+  isBusy: boolean,
+  { speed = DEFAULT_SPEEDS.jobs, active }: { readonly speed?: Speed; readonly active?: Set<Throttle> } = {},
+): Promise<number> {
   const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
-  const speed = () => DEFAULT_SPEEDS.jobs;
-  const throttle = new Throttle({ clock, schedule: scheduleByTimers, isBusy: () => isBusy, speed });
+  const throttle = new Throttle({
+    clock,
+    schedule: scheduleByTimers,
+    isBusy: () => isBusy,
+    speed: () => speed,
+    active,
+  });
   const endMs = Date.now() + TOTAL_MS;
   let workedMs = 0;
   let coveredUntilMs = 0;
@@ -28,20 +37,35 @@ async function workingShare(itemsMs: readonly number[], isBusy: boolean): Promis
     }
     leave();
   });
-  await vi.advanceTimersByTimeAsync(2 * TOTAL_MS);
   await Promise.all(workers);
   return workedMs / TOTAL_MS;
+}
+
+async function simulated<T>(work: Promise<T>): Promise<T> {
+  await vi.advanceTimersByTimeAsync(2 * TOTAL_MS);
+  return work;
 }
 
 it.each([[[40]], [[30, 40, 70, 110]], [[900, 40]]])(
   'works for about a quarter of the time with items of %j ms',
   async (items) => {
-    const share = await workingShare(items, true);
+    const share = await simulated(workingShare(items, true));
     expect(share).toBeGreaterThan(0.2);
     expect(share).toBeLessThan(0.3);
   },
 );
 
 it('does not pause on an idle server', async () => {
-  expect(await workingShare([200], false)).toBe(1);
+  expect(await simulated(workingShare([200], false))).toBe(1);
+});
+
+it('limits a job, a drive rebuild and the scanner together to the largest of their shares', async () => {
+  const active = new Set<Throttle>();
+  const { jobs, heal, scanner } = DEFAULT_SPEEDS;
+  const shares = await simulated(
+    Promise.all([jobs, heal, scanner].map((speed) => workingShare([30], true, { speed, active }))),
+  );
+  expect(shares.reduce((sum, share) => sum + share)).toBeCloseTo(1 / 3, 1);
+  expect(Math.min(...shares)).toBeGreaterThan(0.03);
+  expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
 });

@@ -47,6 +47,8 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly speeds?: (() => Speeds) | undefined;
   /** True while foreground requests are being served; by default, those of this store. */
   readonly isBusy?: (() => boolean) | undefined;
+  /** Shared with the throttle of the node's other jobs. */
+  readonly activeThrottles?: Set<Throttle>;
   readonly cluster?: JobCluster | undefined;
   readonly context: StoreContext;
   /** Where operations tell what they notice. */
@@ -94,6 +96,7 @@ export class StoreHealing implements Healing {
     const { speeds = () => DEFAULT_SPEEDS, isBusy = () => activity.isBusy } = options;
     const node = cluster?.node ?? '';
     const { deployment, log, clock, random, locker } = context;
+    const pacing = { clock, schedule, isBusy, active: options.activeThrottles };
     const queue = this.#queue;
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
     // A mistake in the background must not take the server with it.
@@ -136,7 +139,7 @@ export class StoreHealing implements Healing {
       },
       onLosses: (set, slot) => healer.losses(set, slot, 'many objects'),
       changes: () => activity.changes,
-      throttle: new Throttle({ clock, schedule, isBusy, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
+      throttle: new Throttle({ ...pacing, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
       timing: () => ({ cycleMs: cycleMs?.(), pollMs: speeds().scanPollMs, restFactor: speeds().scanRestFactor }),
       visitorsOf: options.visitorsOf,
       random,
@@ -155,7 +158,7 @@ export class StoreHealing implements Healing {
       healBucket: (bucket) => healer.bucket(bucket),
       heal: (set, volume, path, modTimeMaxNs, signal) =>
         healer.inBackground({ set, volume, path }, { scan: 'normal', modTimeMaxNs, signal, isLikely: true }),
-      throttle: new Throttle({ clock, schedule, isBusy, speed: () => speeds().heal }),
+      throttle: new Throttle({ ...pacing, speed: () => speeds().heal }),
       workers: () => speeds().healWorkers,
       schedule,
       node,
