@@ -11,7 +11,7 @@ import {
   type Locker,
   type Pool,
 } from '../cluster/index.js';
-import type { DriveInfo } from '../drive/index.js';
+import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
 import type { DriveLanes } from './write/drive-lanes.js';
 import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
@@ -248,7 +248,11 @@ export async function setWithSpace(
   context: StoreContext,
   { bucket, key, path }: ObjectRef,
   size: number | undefined,
-  move?: { readonly preferred: readonly number[]; readonly except: number },
+  move?: {
+    readonly preferred: readonly number[];
+    readonly except: number;
+    readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
+  },
 ): Promise<ErasureSet> {
   const { pools } = context.deployment;
   const leaving = await context.leavingPools();
@@ -257,7 +261,9 @@ export async function setWithSpace(
     open.map(async (pool) => {
       const set = setFor(pool, path);
       const infos = set.drives.map((drive) =>
-        outcomeOf<DriveInfo | undefined>(drive?.info() ?? Promise.resolve(undefined)),
+        outcomeOf<DriveInfo | undefined>(
+          drive === undefined ? Promise.resolve(undefined) : (move?.infoOf?.(drive) ?? drive.info()),
+        ),
       );
       const isWaitedFor = (slot: number): boolean =>
         set.drives[slot] !== undefined && !context.lanes.isOverdue(set.drives[slot]);

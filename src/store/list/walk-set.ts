@@ -85,6 +85,8 @@ function compareRanges(a: WalkRange, b: WalkRange): number {
 
 interface RangeWalk<Result> {
   readonly concurrency: number;
+  /** How much of the concurrency a key takes; 1 by default. */
+  readonly weightOf?: (key: SetKey) => number;
   /** Called for every key that any drive has. */
   readonly work: (key: SetKey) => Promise<Result>;
   /** Called in key order, in one step with the checkpoint: what it adds to `task.state` is counted exactly once. */
@@ -97,11 +99,12 @@ interface RangeWalk<Result> {
 export async function walkRange<Result>(
   task: Task,
   { pass, bucket, prefix, from }: RemainingRange,
-  { concurrency, work, commit, drives = listableDrives(task) }: RangeWalk<Result>,
+  { concurrency, weightOf, work, commit, drives = listableDrives(task) }: RangeWalk<Result>,
 ): Promise<void> {
   const { set, signal } = task;
   const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: Math.ceil(set.size / 2), signal });
-  const results = inOrder(keys, concurrency, async (key) => ({ key, result: await task.paced(() => work(key)) }));
+  const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
+  const results = inOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {
     // Work that was cut short by the signal may have returned normally.
     if (signal.aborted) throw new StorageError('aborted', 'The job was stopped');

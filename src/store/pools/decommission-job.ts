@@ -25,13 +25,14 @@ import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../transfer/move-upload.js';
+import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { capacityOf, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updatePoolList } from './pool-list.js';
 import { copyQueueFiles } from './queue-files.js';
 import {
   ATTEMPTS,
-  KEYS_AT_ONCE,
+  MOVE_CONCURRENCY,
   drainKey,
   isForLackOfSpace,
   prepareBuckets,
@@ -138,11 +139,11 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
       recordFailures(task, pass === 0 ? failures.filter(isForLackOfSpace) : failures);
     const buckets = await prepareBuckets(context);
     for await (const failures of drainUploads(context, set, attempts, task)) report(failures);
-    const options = { signal, attempts, onMoved, pace: () => task.pace() };
+    const options = { signal, attempts, onMoved, pace: () => task.pace(), infoOf: recentDriveInfo(context.clock) };
     for (const range of remainingRanges(task, await rangesToMove(context, set, buckets), pass)) {
       const { bucket } = range;
       await walkRange(task, range, {
-        concurrency: KEYS_AT_ONCE,
+        ...MOVE_CONCURRENCY,
         work: async ({ key }) => {
           if (isToBeMoved(bucket, key)) report(await drainKey(context, { set, bucket, key }, options));
         },
@@ -194,7 +195,13 @@ async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionP
   for (const set of sources.flatMap(({ sets }) => sets)) {
     for await (const failures of drainUploads(context, set, ATTEMPTS)) refuse(failures);
     const keys = keysToMove(set, await rangesToMove(context, set, buckets));
-    const moves = inOrder(keys, KEYS_AT_ONCE, (key) => drainKey(context, { ...key, set }, { attempts: ATTEMPTS }));
+    const { concurrency, weightOf } = MOVE_CONCURRENCY;
+    const moves = inOrder(
+      keys,
+      concurrency,
+      (key) => drainKey(context, { ...key, set }, { attempts: ATTEMPTS }),
+      weightOf,
+    );
     for await (const failures of moves) refuse(failures);
   }
   const staying = pools.filter(({ index }) => states[index] !== undefined && !isDecommissioning(states[index]));

@@ -1,14 +1,11 @@
 /** How much a decommission or a rebalance would move, and whether the other pools have space for it. */
-import { isStorageError } from '../../base/index.js';
 import type { ErasureSet, Pool } from '../../cluster/index.js';
-import { decodeVersion, type XlVersionEntry } from '../../format/index.js';
 import type { LeavingPools } from '../context.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { readParts } from '../multipart/part-metas.js';
 import { uploadInfoOf } from '../multipart/upload.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf } from '../outcomes.js';
-import { storedBytes } from '../transfer/move-key.js';
-import { keysToMove, rangesToMove } from './pool-contents.js';
+import { keysToMove, listedBytes, rangesToMove } from './pool-contents.js';
 import type { MoveContext } from './set-drain.js';
 import type { MovePlan, PoolCapacity } from './types.js';
 
@@ -126,19 +123,6 @@ async function countSet(
     for (const { meta } of parts.ok ? parts.value.values() : []) counts.bytes += meta.size;
   }
   return true;
-}
-
-/** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
-export function listedBytes(versions: readonly XlVersionEntry[]): number {
-  let bytes = 0;
-  for (const entry of versions) {
-    try {
-      bytes += storedBytes(decodeVersion(entry));
-    } catch (error) {
-      if (!isStorageError(error, 'metadata-corrupt')) throw error;
-    }
-  }
-  return bytes;
 }
 
 export interface RebalanceGoal {

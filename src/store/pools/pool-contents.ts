@@ -1,11 +1,13 @@
 /** Everything in an erasure set that a decommission has to move. */
+import { isStorageError } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
-import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../format/index.js';
+import { MULTIPART_FOLDER, SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { isListingCache } from '../heal/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
 import type { WalkRange } from '../list/walk-set.js';
 import { foldersIn } from '../multipart/list-uploads.js';
+import { storedBytes } from '../transfer/move-key.js';
 import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
 
 /** The files of event queues and dead letters, on one drive of each node. */
@@ -57,4 +59,17 @@ export async function* keysToMove(
     const options = { prefix, from: '', drives, drivesMin: Math.ceil(set.size / 2), signal };
     for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
   }
+}
+
+/** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
+export function listedBytes(versions: readonly XlVersionEntry[]): number {
+  let bytes = 0;
+  for (const entry of versions) {
+    try {
+      bytes += storedBytes(decodeVersion(entry));
+    } catch (error) {
+      if (!isStorageError(error, 'metadata-corrupt')) throw error;
+    }
+  }
+  return bytes;
 }

@@ -15,12 +15,14 @@ import { PeriodicTask, type JobKind, type JobStatus, type Task } from '../../job
 import { remainingRanges, walkRange } from '../list/walk-set.js';
 import type { SetKey } from '../list/set-keys.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
+import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { isRunning } from './decommission-job.js';
-import { listedBytes, type RebalanceGoal } from './move-plan.js';
+import type { RebalanceGoal } from './move-plan.js';
+import { listedBytes } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updateRebalance } from './pool-list.js';
 import {
   ATTEMPTS,
-  KEYS_AT_ONCE,
+  MOVE_CONCURRENCY,
   drainKey,
   prepareBuckets,
   propagateState,
@@ -112,7 +114,7 @@ async function rebalanceSet(context: MoveContext, task: Task<TaskState>, params:
   saver.start({ isDelayed: true });
   try {
     for (const range of remainingRanges(task, ranges, 0))
-      await walkRange(task, range, { concurrency: KEYS_AT_ONCE, work: (key) => progress.move(range.bucket, key) });
+      await walkRange(task, range, { ...MOVE_CONCURRENCY, work: (key) => progress.move(range.bucket, key) });
   } catch (error) {
     if (!(error instanceof GoalReached)) throw error;
   } finally {
@@ -124,6 +126,7 @@ async function rebalanceSet(context: MoveContext, task: Task<TaskState>, params:
 /** Moves keys until the set has given its share, or the pool has reached its goal. */
 class SetProgress {
   readonly #shareBytes: number;
+  readonly #infoOf: MoveOptions['infoOf'];
   #poolRemainingBytes = 0;
   /** The keys in progress, with their raw bytes. */
   readonly #moving = new Map<Promise<unknown>, number>();
@@ -138,6 +141,7 @@ class SetProgress {
     const { poolIndex } = task.set;
     const setCount = context.deployment.pools[poolIndex]?.sets.length ?? 1;
     this.#shareBytes = (params.remainingBytes[poolIndex] ?? 0) / setCount;
+    this.#infoOf = recentDriveInfo(context.clock);
   }
 
   follow(rebalance: Rebalance | undefined): void {
@@ -159,7 +163,7 @@ class SetProgress {
     while (this.#moving.size > 0 && leftBytes() <= [...this.#moving.values()].reduce((sum, bytes) => sum + bytes, 0))
       await Promise.allSettled(this.#moving.keys());
     if (leftBytes() <= 0) throw new GoalReached();
-    const options = { signal, attempts: ATTEMPTS, onMoved: this.#count, pace: () => task.pace() };
+    const options = { signal, attempts: ATTEMPTS, onMoved: this.#count, pace: () => task.pace(), infoOf: this.#infoOf };
     const moving: Promise<readonly Failure[]> = drainKey(context, { set, bucket, key }, options).finally(() =>
       this.#moving.delete(moving),
     );

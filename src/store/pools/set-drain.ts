@@ -5,8 +5,10 @@ import { encodeObjectPath } from '../../format/index.js';
 import { sleep, type FailedItem, type Jobs, type Schedule, type Task } from '../../jobs/index.js';
 import { setsOf, type StoreContext } from '../context.js';
 import { healBucket } from '../heal/heal-bucket.js';
+import type { SetKey } from '../list/set-keys.js';
 import { moveKey, storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import type { BucketInfo } from '../types.js';
+import { listedBytes } from './pool-contents.js';
 import { STATE_AGE_MAX_MS } from './pool-states.js';
 
 export interface MoveContext extends StoreContext {
@@ -19,8 +21,11 @@ export interface MoveContext extends StoreContext {
   readonly adopting: Set<string>;
 }
 
-/** Keys of one set that are moved at a time. */
-export const KEYS_AT_ONCE = 16;
+/** Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. */
+const KEYS_AT_ONCE = 64;
+/** Large ones gain nothing from that, and each holds stripes in memory. */
+const LARGE_KEYS_AT_ONCE = 8;
+const LARGE_BYTES = 1024 * 1024;
 /** Attempts before a failure is final. They outlast the time that it takes to notice an offline node. */
 export const ATTEMPTS = 3;
 const RETRY_PAUSE_MS = 700;
@@ -31,6 +36,13 @@ export interface Failure extends FailedItem {
   readonly bytes: number;
   readonly error: StorageError;
 }
+
+/** How many keys a walk moves at a time. */
+export const MOVE_CONCURRENCY = {
+  concurrency: KEYS_AT_ONCE,
+  weightOf: ({ versions }: SetKey): number =>
+    Math.ceil((Math.min(listedBytes(versions) + 1, LARGE_BYTES) / LARGE_BYTES) * (KEYS_AT_ONCE / LARGE_KEYS_AT_ONCE)),
+} as const;
 
 /** Resolves when no process works with an earlier state of the pools. Throws aborted. */
 export async function propagateState(context: MoveContext, signal: AbortSignal): Promise<void> {

@@ -7,6 +7,7 @@
  */
 import { StorageError, isStorageError } from '../../base/index.js';
 import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import type { Drive, DriveInfo } from '../../drive/index.js';
 import { parseXlMetaIndex, sharesTierData, tierAloneOf, tieredObject, type Version } from '../../format/index.js';
 import { lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { onEachDrive } from '../outcomes.js';
@@ -29,6 +30,8 @@ export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called between the blocks of a copy that runs without the lock. */
   readonly pace?: () => Promise<void>;
+  /** Replaces `Drive.info` when the destination of a small version is chosen. */
+  readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Called for each version that has left the source. */
   readonly onMoved?: (version: Version, isLatest: boolean) => void;
 }
@@ -165,8 +168,10 @@ class KeyMove {
 
   async #stage(held: Held, { pools }: Elsewhere): Promise<StagedCopy> {
     const { context, ref, from, options } = this;
-    const set = await setWithSpace(context, ref, storedBytes(held.version), {
+    const size = storedBytes(held.version);
+    const set = await setWithSpace(context, ref, size, {
       preferred: pools,
+      infoOf: size > LOCKED_COPY_BYTES_MAX ? undefined : options.infoOf,
       except: from.poolIndex,
     });
     return StagedCopy.stage(context, { ref, set }, held, options.signal);

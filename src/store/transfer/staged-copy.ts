@@ -187,7 +187,7 @@ async function verifyRecord(
   // A drive drops a free version whose remote data another version still uses.
   if (isFreeVersion && meta.versions.some((other) => tieredObject(other) === tieredObject(entry))) return;
   const stored = meta.versions.find(({ header }) => header.versionId === versionId);
-  const hasData = inline === undefined || sameBytes(meta.inline.get(versionId) ?? new Uint8Array(), inline);
+  const hasData = inline === undefined || Buffer.compare(meta.inline.get(versionId) ?? new Uint8Array(), inline) === 0;
   if (stored !== undefined && sameBytes(stored.record, entry.record) && hasData) return;
   throw new StorageError('checksum-mismatch', `The copy of ${bucket}/${key} differs from what was written`, {
     drive: drive.endpoint,
