@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { sanitize, UsageError } from '../../src/base/index.js';
+import { isS3Error } from '../../src/client/index.js';
 import { loadReplicationRules } from '../../src/operations/index.js';
 import {
   argument,
@@ -71,6 +72,12 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
     const lines = [`Replication configuration rule applied to ${url} successfully.`];
     if (!(rule.deletes && rule.deleteMarkers) && !target.disableProxy)
       lines.push('Deleted objects stay on the target and can still be read through this bucket; see --disable-proxy.');
-    this.say({ op: 'add', status: 'success', url, id }, lines.join('\n'));
+    const warning = await admin.checkTargets(bucket).then(
+      () => undefined,
+      (error: unknown) =>
+        isS3Error(error) && error.code.includes('Replication') && rule.isEnabled ? sanitize(error.message) : undefined,
+    );
+    if (warning !== undefined) lines.push(`Warning: ${warning}`);
+    this.say({ op: 'add', status: 'success', url, id, warning }, lines.join('\n'));
   }
 }

@@ -9,6 +9,7 @@ export default class ReplicateStatus extends ReplicationCommand<typeof Replicate
   static override args = { target: bucketArgument };
   static override flags = {
     nodes: Flags.boolean({ char: 'n', description: 'show the queue of each node' }),
+    backlog: Flags.string({ char: 'b', description: "also list the recent failures of this node, or of 'all'" }),
   };
   static override examples = [
     { description: 'Show the status.', command: '<%= config.bin %> replicate status local/photos' },
@@ -17,7 +18,7 @@ export default class ReplicateStatus extends ReplicationCommand<typeof Replicate
   async run(): Promise<void> {
     const [url = ''] = await this.given(1, 1);
     const { admin, bucket } = await this.replicatedBucket(url);
-    const [{ getRules }, { nodesText, statusText }] = await Promise.all([
+    const [{ getRules }, { backlogLine, nodesText, statusText }] = await Promise.all([
       loadReplicationRules(),
       loadReplicationView(),
     ]);
@@ -27,9 +28,17 @@ export default class ReplicateStatus extends ReplicationCommand<typeof Replicate
       failWith('Unable to get the replication status.'),
     );
     const targets = all.filter(({ arn }) => rules.some((rule) => rule.arn === arn));
+    const { nodes, backlog: node } = this.flags;
+    const failures =
+      node === undefined
+        ? undefined
+        : await admin.failures(bucket, node).catch(failWith('Unable to fetch the recent failures.'));
+    const lines = [nodes ? nodesText(metrics) : statusText(metrics, targets, rules)];
+    if (failures !== undefined)
+      lines.push('', `Recent failures: ${failures.length}`, ...failures.map((one) => backlogLine(one)));
     this.say(
-      { op: 'status', url, status: 'success', replicationstats: metrics, remoteTargets: targets },
-      this.flags.nodes ? nodesText(metrics) : statusText(metrics, targets),
+      { op: 'status', url, status: 'success', replicationstats: metrics, remoteTargets: targets, failures },
+      lines.join('\n'),
     );
   }
 }

@@ -74,6 +74,7 @@ export {
   sentTimeNs,
   statusOf,
   wasChanged,
+  withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
   withStatus,

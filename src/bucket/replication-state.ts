@@ -135,6 +135,14 @@ export function withStatus<V extends Version>(version: V, arn: string, status: S
   return { ...version, metaSys, metaUser };
 }
 
+/** The version without the unfinished states of targets that no rule names any more, which would never change. */
+export function withoutFormerTargets<V extends Version>(version: V, arns: readonly string[]): V {
+  const statuses = targetStatuses(version);
+  const kept = [...statuses].filter(([arn, status]) => arn === '' || status === 'COMPLETED' || arns.includes(arn));
+  if (kept.length === statuses.size) return version;
+  return { ...version, metaSys: withText(version.metaSys, SENT_STATUS, formatEntries(new Map(kept))) };
+}
+
 /**
  * What remains of a deleted version until its targets have deleted it too: a hidden delete marker with the version's
  * ID. It is older than every version, so the previous one becomes current at once, and it holds no data. MinIO treats it

@@ -7,10 +7,28 @@ export type { XmlElement };
 /** The callers limit a response's size. S3 responses are about eight levels deep. */
 const RESPONSE_LIMITS: XmlLimits = { depth: 64, elements: Infinity, textLength: Infinity };
 
-/** The root element, or undefined if `source` is empty, malformed or nested too deeply. */
+/** Some services name the root after the operation, because the AWS SDKs ignore its name. */
+const STANDARD_ROOTS: ReadonlyMap<string, string> = new Map([
+  ['CompleteMultipartUploadResponse', 'CompleteMultipartUploadResult'],
+  ['CreateMultipartUploadResponse', 'InitiateMultipartUploadResult'],
+  ['DeleteObjectsResponse', 'DeleteResult'],
+  ['GetBucketLocationResponse', 'LocationConstraint'],
+  ['GetBucketVersioningResponse', 'VersioningConfiguration'],
+  ['GetObjectTaggingResponse', 'Tagging'],
+  ['ListBucketsResponse', 'ListAllMyBucketsResult'],
+  ['ListMultipartUploadsResponse', 'ListMultipartUploadsResult'],
+  ['ListObjectsResponse', 'ListBucketResult'],
+  ['ListObjectsV2Response', 'ListBucketResult'],
+  ['ListObjectVersionsResponse', 'ListVersionsResult'],
+  ['ListPartsResponse', 'ListPartsResult'],
+]);
+
+/** The root element under its standard name, or undefined if `source` is empty, malformed or nested too deeply. */
 export function parseResponse(source: string): XmlElement | undefined {
   try {
-    return parseXmlText(source, RESPONSE_LIMITS);
+    const root = parseXmlText(source, RESPONSE_LIMITS);
+    const name = STANDARD_ROOTS.get(root.name);
+    return name === undefined ? root : { ...root, name };
   } catch (error) {
     if (isStorageError(error, 'document-malformed')) return undefined;
     throw error;

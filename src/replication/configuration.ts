@@ -123,9 +123,11 @@ export class ReplicationConfiguration {
     const { checkPermissions } = await import('./target-checks.js');
     for (const arn of new Set(rules.filter((rule) => rule.isEnabled).map((rule) => rule.arn))) {
       const target = findTarget(bucket, targets, arn);
-      const deletes = rules.some((rule) => rule.isEnabled && rule.arn === arn && (rule.deletes || rule.deleteMarkers));
+      const own = rules.filter((rule) => rule.isEnabled && rule.arn === arn);
+      const deleting = own.find((rule) => rule.deletes || rule.deleteMarkers);
+      const scope = { prefix: (deleting ?? own[0])?.prefix ?? '', deletes: deleting !== undefined };
       await this.#check(target, settings);
-      await checkPermissions(await this.options.clients.of(target), target, deletes);
+      await checkPermissions(await this.options.clients.of(target), target, scope);
     }
   }
 

@@ -1,4 +1,4 @@
-/** The current, average and highest load of replication on this node, for one bucket or for all. */
+/** The current, average and highest load of replication on this node, for one target, for one bucket or for all. */
 import type { Clock } from '../base/index.js';
 import type { Amount, Level, Load } from './status.js';
 
@@ -31,7 +31,8 @@ class LevelMeter {
 }
 
 export interface LoadSample extends Amount {
-  readonly bytesPerSecond: number;
+  readonly smallBytesPerSecond: number;
+  readonly largeBytesPerSecond: number;
 }
 
 /** Transfers are counted as they start and end. The backlog and the rate are sampled. */
@@ -44,7 +45,19 @@ export class LoadMeter {
     private readonly total?: LoadMeter,
   ) {
     const level = (): LevelMeter => new LevelMeter(clock);
-    this.#levels = { transfers: level(), backlogCount: level(), backlogBytes: level(), bytesPerSecond: level() };
+    this.#levels = {
+      transfers: level(),
+      backlogCount: level(),
+      backlogBytes: level(),
+      bytesPerSecond: level(),
+      smallBytesPerSecond: level(),
+      largeBytesPerSecond: level(),
+    };
+  }
+
+  /** Of all buckets on this node. */
+  get nodeTransfers(): number {
+    return this.total?.nodeTransfers ?? this.#levels.transfers.current;
   }
 
   countTransfer(change: 1 | -1): void {
@@ -56,20 +69,24 @@ export class LoadMeter {
   /** Records the sum of the samples, and returns it. */
   record(samples: readonly LoadSample[]): LoadSample {
     const sum = (name: keyof LoadSample): number => samples.reduce((total, sample) => total + sample[name], 0);
-    const sample = { count: sum('count'), bytes: sum('bytes'), bytesPerSecond: sum('bytesPerSecond') };
+    const sample = {
+      count: sum('count'),
+      bytes: sum('bytes'),
+      smallBytesPerSecond: sum('smallBytesPerSecond'),
+      largeBytesPerSecond: sum('largeBytesPerSecond'),
+    };
     this.#levels.backlogCount.set(sample.count);
     this.#levels.backlogBytes.set(sample.bytes);
-    this.#levels.bytesPerSecond.set(sample.bytesPerSecond);
+    this.#levels.bytesPerSecond.set(sample.smallBytesPerSecond + sample.largeBytesPerSecond);
+    this.#levels.smallBytesPerSecond.set(sample.smallBytesPerSecond);
+    this.#levels.largeBytesPerSecond.set(sample.largeBytesPerSecond);
     return sample;
   }
 
   report(): Load {
-    const { transfers, backlogCount, backlogBytes, bytesPerSecond } = this.#levels;
-    return {
-      transfers: transfers.report(),
-      backlogCount: backlogCount.report(),
-      backlogBytes: backlogBytes.report(),
-      bytesPerSecond: bytesPerSecond.report(),
-    };
+    return Object.fromEntries(Object.entries(this.#levels).map(([name, level]) => [name, level.report()])) as Record<
+      keyof Load,
+      Level
+    >;
   }
 }

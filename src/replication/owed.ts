@@ -1,5 +1,5 @@
 /** What a target lacks, read from the records of versions. */
-import { owedSinceMs, type BucketSettings } from '../bucket/index.js';
+import { owedSinceMs, statusOf, type BucketSettings } from '../bucket/index.js';
 import { decodeVersion, isHidden, isPurged, type Version, type XlVersionEntry } from '../format/index.js';
 import type { Store } from '../store/index.js';
 
@@ -27,6 +27,15 @@ export function owedVersions(
     if (sinceMs !== undefined) owed.push({ version, sinceMs });
   }
   return owed.reverse();
+}
+
+/** The versions that the target has, oldest first. */
+export function completedVersions(versions: readonly XlVersionEntry[], arn: string): Version[] {
+  return versions
+    .filter((entry) => !isHidden(entry))
+    .map((entry) => decodeVersion(entry))
+    .filter((version) => statusOf(version, arn) === 'COMPLETED')
+    .reverse();
 }
 
 /** The bytes that sending the version takes. */

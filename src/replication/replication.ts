@@ -5,7 +5,7 @@ import type { VerifyLine, VerifyOptions } from '../client/index.js';
 import type { Version } from '../format/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { ReplicationConfiguration } from './configuration.js';
-import { keyPages, owedVersions } from './owed.js';
+import { completedVersions, keyPages, owedVersions } from './owed.js';
 import { TargetProxy } from './proxy.js';
 import { Resync, type ResyncOptions } from './resync.js';
 import { replicationScanHook } from './scan-hook.js';
@@ -28,6 +28,14 @@ export interface PendingVersion {
   readonly key: string;
   readonly version: Version;
   readonly arns: readonly string[];
+}
+
+export interface PendingFilter {
+  readonly arn?: string;
+  readonly prefix?: string;
+  /** Also lists the versions that a target has. */
+  readonly withCompleted?: boolean;
+  readonly signal?: AbortSignal;
 }
 
 interface Counts {
@@ -126,7 +134,7 @@ export class Replication {
   /** Lists the drives. Throws read-quorum, and the signal's reason. */
   async *pending(
     bucket: string,
-    { arn, ...range }: { readonly arn?: string; readonly prefix?: string; readonly signal?: AbortSignal } = {},
+    { arn, withCompleted = false, ...range }: PendingFilter = {},
   ): AsyncGenerator<PendingVersion, void> {
     const { store } = this.options;
     const settings = await store.bucketSettings(bucket);
@@ -135,13 +143,15 @@ export class Replication {
     for await (const page of keyPages(store, bucket, range))
       for (const listed of page) {
         const byId = new Map<string, PendingVersion>();
-        for (const one of arns)
-          for (const { version } of owedVersions(settings, listed, one))
+        for (const one of arns) {
+          const owed = owedVersions(settings, listed, one).map(({ version }) => version);
+          for (const version of withCompleted ? [...completedVersions(listed.versions, one), ...owed] : owed)
             byId.set(version.versionId, {
               key: listed.key,
               version,
               arns: [...(byId.get(version.versionId)?.arns ?? []), one],
             });
+        }
         yield* byId.values();
       }
   }

@@ -17,6 +17,9 @@ export interface Load {
   readonly backlogCount: Level;
   readonly backlogBytes: Level;
   readonly bytesPerSecond: Level;
+  /** The same for objects below 128 MiB, and for the others. */
+  readonly smallBytesPerSecond: Level;
+  readonly largeBytesPerSecond: Level;
 }
 
 export interface NodeLoad extends Load {
@@ -53,8 +56,8 @@ export interface TargetStatus {
   /** By MinIO's name of a size range: the average duration of the uploads in the minute before the last one ended. */
   readonly uploadMs: Readonly<Record<string, number>>;
   readonly activeTransfers: number;
-  /** Bytes per second: the configured limit, 0 for none, and the rate of the last seconds. */
-  readonly bandwidth: { readonly limit: number; readonly current: number };
+  /** Bytes per second: the configured limit, 0 for none, and the rate over periods of ten seconds. */
+  readonly bandwidth: Level & { readonly limit: number };
   /** Of health checks. */
   readonly latencyMs: Level;
   readonly lastOnline?: string;

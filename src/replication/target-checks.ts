@@ -94,11 +94,15 @@ export async function isPlainS3(s3: S3, target: RemoteTarget): Promise<boolean> 
   }
 }
 
-/** Throws ReplicationError unless the credentials may write replicas and, if `deletes`, delete them. */
-export async function checkPermissions(s3: S3, target: RemoteTarget, deletes: boolean): Promise<void> {
+/** Throws ReplicationError unless the credentials may write replicas below the prefix and, if `deletes`, delete them. */
+export async function checkPermissions(
+  s3: S3,
+  target: RemoteTarget,
+  { prefix, deletes }: { readonly prefix: string; readonly deletes: boolean },
+): Promise<void> {
   if (target.plainS3 === true) return;
   const signal = AbortSignal.timeout(CHECK_MS);
-  const deletion = await permissionCheck(s3, target, 'DELETE', signal);
+  const deletion = await permissionCheck(s3, target, 'DELETE', signal, prefix);
   const refuse = (actions: string): never => {
     throw new ReplicationError(
       'XMinioAdminReplicationRemoteConnectionError',
@@ -108,7 +112,7 @@ export async function checkPermissions(s3: S3, target: RemoteTarget, deletes: bo
   if (deletes && deletion === 'AccessDenied') refuse('s3:DeleteObject and s3:ReplicateDelete');
   // A release that does not know the check would store the object.
   if (deletion === '') return;
-  if ((await permissionCheck(s3, target, 'PUT', signal)) === 'AccessDenied')
+  if ((await permissionCheck(s3, target, 'PUT', signal, prefix)) === 'AccessDenied')
     refuse('s3:PutObject and s3:ReplicateObject');
 }
 
@@ -118,13 +122,14 @@ async function permissionCheck(
   target: RemoteTarget,
   method: 'PUT' | 'DELETE',
   signal: AbortSignal,
+  prefix = '',
 ): Promise<string> {
   const versionId = randomUUID();
   try {
     const { body } = await s3.request({
       method,
       bucket: target.targetbucket,
-      key: `minio/${versionId}/deleteme`,
+      key: `${prefix}minio/${versionId}/deleteme`,
       query: { versionId },
       headers: {
         'x-minio-source-replication-check': 'true',

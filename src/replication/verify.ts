@@ -5,6 +5,8 @@ import {
   decidingRules,
   isExistingFor,
   isPendingFor,
+  isReplica,
+  owedSinceMs,
   remoteVersionOf,
   REPLICATED_PROPERTIES,
   statusOf,
@@ -60,12 +62,19 @@ export async function* verifyTarget(context: VerifyContext, options: VerifyOptio
 
 function localSide(context: VerifyContext, settings: BucketSettings, { prefix, signal }: VerifyOptions): Side {
   const { store, kms, bucket, target } = context;
+  const isCovered = (key: string, version: Version): boolean => {
+    if (statusOf(version, target.arn) !== undefined) return true;
+    // The delete markers of lifecycle rules are not replicated.
+    return version.kind === 'delete-marker' && !isReplica(version)
+      ? owedSinceMs(settings, key, version, target.arn) !== undefined
+      : isExistingFor(settings, key, version, target.arn);
+  };
   const listed = (key: string, version: Version): ListedVersion => ({
     versionId: version.versionId,
     isDeleteMarker: version.kind === 'delete-marker',
     size: version.kind === 'object' ? clientSize(version) : 0,
     modifiedMs: nsToMs(version.modTimeNs),
-    isOptional: statusOf(version, target.arn) === undefined && !isExistingFor(settings, key, version, target.arn),
+    isOptional: !isCovered(key, version),
     ...(target.plainS3 === true && { targetVersionId: remoteVersionOf(version, target.arn) ?? '' }),
   });
   return {

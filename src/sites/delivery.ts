@@ -1,5 +1,5 @@
 /** Delivers the outbox. For each peer and lane, one node of the deployment sends at a time. */
-import { isStorageError } from '../base/index.js';
+import { isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { sendBucketChange } from './buckets/send.js';
@@ -13,6 +13,10 @@ import type { Site, SiteState } from './state.js';
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
 const RETRY_MAX_MS = 60_000;
+/** How long a client's change waits for a peer before it is acknowledged anyway. */
+const WAIT_MS = 5000;
+/** The same for a peer that has not responded at all. */
+const SILENCE_MS = 1500;
 
 interface Refusal {
   readonly tag: string;
@@ -25,6 +29,10 @@ interface Refusal {
 class Channel {
   /** Why the peer could not be reached at the last attempt. */
   outage: string | undefined;
+  /** True from a wait that ran out until its pass ends, so that a peer that stalls delays only the first requests. */
+  #isOverdue = false;
+  /** Counts the responses of the peer. */
+  responses = 0;
   /** By the path of the entry. One refused entry delays no other. */
   readonly refusals = new Map<string, Refusal>();
   #running: Promise<void> | undefined;
@@ -39,6 +47,20 @@ class Channel {
     }));
   }
 
+  /** Waits a short time for a pass, unless the peer is known to be offline or slow. */
+  async waitFor(pass: Promise<void>): Promise<void> {
+    if (this.outage !== undefined || this.#isOverdue) return;
+    let isDone = false;
+    const done = pass.then(() => {
+      isDone = true;
+      this.#isOverdue = false;
+    });
+    const before = this.responses;
+    await withLimit(done, SILENCE_MS);
+    if (this.responses > before) await withLimit(done, WAIT_MS - SILENCE_MS);
+    if (!isDone) this.#isOverdue = true;
+  }
+
   async idle(): Promise<void> {
     while (this.#running !== undefined) await (this.#next ?? this.#running);
   }
@@ -49,14 +71,14 @@ export class Delivery {
 
   constructor(private readonly context: SiteContext) {}
 
-  /** Sends what is pending. Resolves when the peers that were online have it; never rejects. */
+  /** Sends what is pending. Waits a short time for the peers that are online; never rejects. */
   async run({ peers }: SiteState, { waitsForAll = false } = {}): Promise<void> {
     this.reset(peers);
     const passes = peers.flatMap((site) =>
-      LANES.flatMap((lane) => {
+      LANES.map((lane) => {
         const channel = this.#channel(site, lane);
         const done = channel.run(() => this.#pass(site.deploymentID, lane, channel));
-        return waitsForAll || channel.outage === undefined ? [done] : [];
+        return waitsForAll ? done : channel.waitFor(done);
       }),
     );
     await Promise.all(passes);
@@ -137,6 +159,7 @@ export class Delivery {
       if (refusal !== undefined && clock.monotonicMs() < refusal.retryMs && !(isRetry && refusal.attempts === 1))
         continue;
       peer ??= await clients.connect(site);
+      channel.responses++;
       const entry = await outbox.read(path);
       if (entry === undefined) continue;
       try {

@@ -26,8 +26,6 @@ import { replicatesExpiry, siteSchema, timeMs, type Site, type SiteState } from 
 import { siteStatus } from './status.js';
 
 const HEAL_MS = 30_000;
-/** How long a client's change waits for the peers before it is acknowledged anyway. */
-const DELIVERY_WAIT_MS = 5000;
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
 
@@ -71,7 +69,7 @@ export class SiteService {
     const state = await this.#context.recorder.state();
     if (state === undefined) return this.#delivery.reset();
     if (newBucket !== undefined) await linkBucket(this.#context, newBucket);
-    await withLimit(this.#delivery.run(state), DELIVERY_WAIT_MS);
+    await this.#delivery.run(state);
   }
 
   async info(): Promise<object> {

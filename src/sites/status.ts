@@ -241,7 +241,7 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
   }
 }
 
-async function objectMetrics({ replication }: SiteContext, peers: readonly PeerStatus[]): Promise<object> {
+async function objectMetrics({ replication, clock }: SiteContext, peers: readonly PeerStatus[]): Promise<object> {
   const { targets, buckets, loads } = await replication.status();
   const sum = <Item>(items: readonly Item[], value: (item: Item) => number): number =>
     items.reduce((total, item) => total + value(item), 0);
@@ -285,5 +285,6 @@ async function objectMetrics({ replication }: SiteContext, peers: readonly PeerS
     replicaCount: sum(buckets, ({ received }) => received.count),
     queued: { curr: amount(all, ({ backlog }) => backlog), avg: queued('average'), max: queued('max') },
     replMetrics: Object.fromEntries(metrics),
+    uptime: Math.floor((clock.now() - replication.startedMs) / 1000),
   };
 }

@@ -36,6 +36,11 @@ const masterKey = (fill: number): Record<string, string> => ({
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, fill).toString('base64')}`,
 });
+const COMPRESSION = {
+  MINIO_COMPRESSION_ENABLE: 'on',
+  MINIO_COMPRESSION_ALLOW_ENCRYPTION: 'on',
+  MINIO_COMPRESSION_EXTENSIONS: '*',
+};
 const withKeys = ({ url }: ServerProcess): string => url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`);
 
 function clientOf({ url }: ServerProcess): S3 {
@@ -112,7 +117,11 @@ it.each(['MinIO', 'mts'])(
     for (const name of ['public.crt', 'CAs/public.crt']) writeFileSync(join(certificates, name), certificate.cert);
     writeFileSync(join(certificates, 'private.key'), certificate.key);
     const launch = (isMinio: boolean) => ({ certificates, ...(isMinio && { program: MINIO }) });
-    await using from = await ServerProcess.start([join(root, 'source')], masterKey(1), launch(sender === 'MinIO'));
+    await using from = await ServerProcess.start(
+      [join(root, 'source')],
+      { ...masterKey(1), ...(sender === 'mts' && COMPRESSION) },
+      launch(sender === 'MinIO'),
+    );
     await using to = await ServerProcess.start([join(root, 'target{1...4}')], masterKey(2), launch(sender !== 'MinIO'));
     const [source, target] = [clientOf(from), clientOf(to)];
     for (const s3 of [source, target]) await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
@@ -150,6 +159,11 @@ it.each(['MinIO', 'mts'])(
       encrypted.push(await put(`${kind}/small`, 'words', options));
       await putParts(source, `${kind}/parts`, options);
     }
+    if (sender === 'mts')
+      encrypted.push(
+        await put('sse-c/empty', '', CUSTOMER),
+        await put('sse-c/large', 'words'.repeat(20_000), CUSTOMER),
+      );
     await arrived();
     expect(await statuses(target)).toEqual(['REPLICA']);
 

@@ -31,6 +31,11 @@ const uploads = (s3: S3) => keysOf((marker) => s3.listUploads('bkt', { marker })
 const parts = async (s3: S3) => (await s3.listParts('bkt', 'k', 'u')).map(({ partNumber }) => String(partNumber));
 const buckets = async (s3: S3) => (await s3.listBuckets()).map(({ name }) => name);
 
+test('a response whose root is named after its operation is understood', async () => {
+  const reply = answer(200, `<ListObjectsV2Response>${row('a')}</ListObjectsV2Response>`);
+  await withServer([reply], async (s3) => expect(await objects(s3)).toEqual(['a']));
+});
+
 describe('a listing is the whole, or an error', () => {
   const version = (key: string, id: string): string =>
     `<Version><Key>${key}</Key><VersionId>${id}</VersionId></Version>`;

@@ -219,6 +219,27 @@ describe('the backlog', () => {
     expect([...new Set(ids)]).toEqual([first, ...later]);
   });
 
+  it('lists replicated versions on request, and refuses an unknown target or node', async () => {
+    await a.replicate(bucket, link.address, { replicationSync: true });
+    await a.put(bucket, 'note');
+    const diff = (query: Record<string, string>) => a.admin('POST', 'replication/diff', { bucket, ...query });
+    expect((await diff({})).trim()).toBe('');
+    expect(JSON.parse(await diff({ verbose: 'true' }))).toMatchObject({ object: 'note', rStatus: 'COMPLETED' });
+    await expect(diff({ arn: 'mistyped' })).rejects.toThrow(/has this ARN/);
+    await expect(a.admin('GET', 'replication/mrf', { bucket, node: 'mistyped' })).rejects.toThrow(/one of: 127/);
+  });
+
+  it('forgets the failures of a removed rule when a new rule has sent the version', async () => {
+    await a.replicate(bucket, link.address);
+    link.fate = ({ method }) => (method === 'PUT' ? 403 : 'pass');
+    await a.put(bucket, 'note');
+    await expect.poll(() => a.statusOf(bucket, 'note'), WAIT).toBe('FAILED');
+    await a.call({ method: 'DELETE', bucket, query: { replication: '' } });
+    await a.replicate(bucket, b.address);
+    await converged();
+    expect(await a.statusOf(bucket, 'note')).toBe('COMPLETED');
+  });
+
   it('keeps a bucket from being removed until its deletions are sent or its rules are removed', async () => {
     const name = `${bucket}-removed`;
     await a.makeBucket(name);
@@ -310,6 +331,18 @@ it('verifies many versions at once without a warning about abort listeners', asy
   await converged();
   expect(await a.admin('POST', 'mts/replication/verify', { bucket, bytes: 'true' })).toContain('"versions":16');
   expect(warned).not.toHaveBeenCalled();
+});
+
+it('verification does not expect the delete markers of lifecycle rules on the target', async () => {
+  await a.replicate(bucket, link.address, { replicationSync: true });
+  await a.put(bucket, 'note');
+  const expiry = '<Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>';
+  const rules = `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${expiry}</Rule></LifecycleConfiguration>`;
+  await a.putDocument(bucket, '', { lifecycle: '' }, rules);
+  await expect.poll(() => a.keys(bucket), WAIT).toEqual([]);
+  expect(await a.admin('POST', 'mts/replication/verify', { bucket, repair: 'true' })).toContain(
+    '"versions":1,"differences":0,"outsideRules":1',
+  );
 });
 
 it('replicate verify reports each difference, and queues repairs', async () => {

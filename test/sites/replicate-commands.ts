@@ -37,6 +37,8 @@ export async function replicateCommands(source: TestSite, target: TestSite): Pro
   expect((await mts('replicate', 'resync', 'start', url)).stdout).toMatch(/started for .* with ID \S+/);
   await expect.poll(async () => (await mts('replicate', 'resync', 'status', url)).stdout, WAIT).toContain('Resync ID');
 
+  expect((await mts('replicate', 'status', url, '--backlog', 'all')).stdout).toContain('Recent failures: 0');
+
   const change = ['--tags', 'a=1&b=2', '--replicate', 'existing-objects', '--priority', '7', '--sync', 'enable'];
   expect(await mts('replicate', 'update', `${url}/logs/`, '--id', 'all', ...change)).toMatchObject({ code: 0 });
   const listed = (await mts('replicate', 'list', url)).stdout;

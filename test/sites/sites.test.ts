@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { IdentityCalls } from '../../src/client/identities/calls.js';
+import { loadAdmin } from '../../src/client/index.js';
 import { ReplicationAdmin } from '../../src/client/replication/index.js';
 import { signToken } from '../../src/iam/index.js';
 import { readZip } from '../../src/zip/index.js';
@@ -97,6 +98,14 @@ describe('calls of peers', () => {
   });
 });
 
+it('reports the transfers to each peer under the metric names of MinIO', async () => {
+  const metrics = await new (await loadAdmin()).Admin(a.s3).metrics('cluster');
+  expect(metrics).toMatch(
+    new RegExp(`^minio_cluster_replication_sent_count\\{endpoint="[^"]+:${b.server.port}".* [1-9]`, 'm'),
+  );
+  expect(metrics).toMatch(/^minio_cluster_replication_received_count\{.*\} \d/m);
+});
+
 it('protects the shared service account and the site rules, and exports neither', async () => {
   await expect(a.iam.accessKeys.remove('site-replicator-0')).rejects.toThrow(/Site replication uses/);
   await expect(a.iam.accessKeys.edit('site-replicator-0', { newStatus: 'off' })).rejects.toThrow(
@@ -125,6 +134,12 @@ it('refuses to add sites with the reason, and to a user who may not read all sec
 });
 
 describe('over outages', { tags: ['long'] }, () => {
+  it('accepts changes while the peer stalls, and delivers them afterwards', async () => {
+    process.kill(b.server.pid, 'SIGSTOP');
+    const user = await a.addUser('during-stall', 'listers').finally(() => process.kill(b.server.pid, 'SIGCONT'));
+    await expectRights(b, user, ['list']);
+  });
+
   it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
 
   it('deletes a bucket on the peer unless it holds unreplicated versions', () =>

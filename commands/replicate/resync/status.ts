@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { loadReplicationRules } from '../../../src/operations/index.js';
 import {
   bucketArgument,
   EXIT_HELP,
@@ -26,6 +27,7 @@ export default class ReplicateResyncStatus extends ReplicationCommand<typeof Rep
     const [url = ''] = await this.given(1, 1);
     const { admin, bucket } = await this.replicatedBucket(url);
     const arn = this.flags['remote-bucket'];
+    if (arn !== undefined) await (await loadReplicationRules()).chosenArn(admin.s3, bucket, arn);
     const { resyncText } = await loadReplicationView();
     const resyncInfo = await admin.resyncStatus(bucket, arn).catch(failWith('Unable to get the resync status.'));
     this.say({ op: 'status', url, resyncInfo, status: 'success', targetArn: arn ?? '' }, resyncText(resyncInfo));

@@ -1,10 +1,18 @@
 /** The backlog of bucket replication. */
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/index.js';
-import { purgeStatus, purgeStatusOf, replicationStatus, sentTimeNs, statusOf } from '../../bucket/index.js';
+import {
+  purgeStatus,
+  purgeStatusOf,
+  replicationRules,
+  replicationStatus,
+  sentTimeNs,
+  statusOf,
+} from '../../bucket/index.js';
 import { isPurged, nsToMs } from '../../format/index.js';
 import { targetName, type PendingVersion } from '../../replication/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { AdminError } from '../errors.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
 
@@ -26,8 +34,12 @@ export async function replicationDiff(
   request: AdminRequest,
 ): Promise<AdminResponse> {
   const bucket = requiredParameter(request, 'bucket');
-  await store.bucketSettings(bucket);
-  const filter = { arn: request.query.get('arn') ?? '', prefix: request.query.get('prefix') ?? '' };
+  const { query } = request;
+  const arn = query.get('arn') ?? '';
+  const rules = replicationRules(await store.bucketSettings(bucket));
+  if (arn !== '' && !rules.some((rule) => rule.arn === arn))
+    throw new AdminError('XMinioAdminInvalidArgument', `No replication rule of the bucket ${bucket} has this ARN.`);
+  const filter = { arn, prefix: query.get('prefix') ?? '', withCompleted: query.get('verbose') === 'true' };
   return jsonLines(async function* (signal) {
     for await (const pending of replication.pending(bucket, { ...filter, signal })) yield diffEntry(pending);
   });
@@ -54,9 +66,14 @@ export async function replicationFailures(context: AdminContext, { query }: Admi
   const { replication, store } = context;
   const [wanted, node] = [query.get('bucket') || undefined, query.get('node') || 'all'];
   if (wanted !== undefined) await store.bucketSettings(wanted);
-  const { targets } = await replication.status(wanted);
+  const { targets, loads } = await replication.status();
+  const nodes = loads.map((load) => load.node);
+  if (node !== 'all' && !nodes.includes(node))
+    throw new AdminError('XMinioAdminInvalidArgument', `The node must be "all" or one of: ${nodes.join(', ')}.`);
   const senders = new Map(
-    targets.filter((one) => node === 'all' || one.node === node).map((one) => [one.bucket, one.node]),
+    targets
+      .filter((one) => (node === 'all' || one.node === node) && (wanted ?? one.bucket) === one.bucket)
+      .map((one) => [one.bucket, one.node]),
   );
   return jsonLines(async function* () {
     for (const [bucket, nodeName] of senders)

@@ -69,6 +69,22 @@ export class ReplicationAdmin {
     }
   }
 
+  async failures(bucket: string, node: string): Promise<BacklogEntry[]> {
+    const entries: BacklogEntry[] = [];
+    for await (const entry of this.backlog('mrf', { bucket, node })) {
+      if (entry.object) entries.push(entry);
+      else if (entry.error) throw new Error(entry.error);
+    }
+    return entries;
+  }
+
+  /** Throws S3Error unless every target of the bucket is reachable and permits what its rules send. */
+  async checkTargets(bucket: string): Promise<void> {
+    await responseBytes(
+      await this.s3.request({ method: 'GET', bucket, query: { 'replication-check': '' }, attempts: 1 }),
+    );
+  }
+
   sites(): Promise<SitesInfo> {
     return this.#site('GET', 'info', {});
   }

@@ -14,8 +14,10 @@ import {
   purgeStatusOf,
   remoteVersionOf,
   REPLICATED_PROPERTIES,
+  replicationRules,
   statusOf,
   tagsOf,
+  withoutFormerTargets,
   withPurgeStatus,
   withRemoteVersion,
   withStatus,
@@ -207,6 +209,8 @@ export class KeySync {
     const isRecorded = !isPendingFor(sent, arn) && statusOf(sent, arn) === 'COMPLETED';
     if (isRecorded && !outcome.wasSent) return true;
     let isComplete = true;
+    // Read again, because a rule may have been added during the transfer.
+    const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
     await store.records.update(bucket, key, sent.versionId, (found) => {
       if (found === undefined) {
         // The target's own deletion may have overtaken this copy, which must not survive there alone.
@@ -220,7 +224,7 @@ export class KeySync {
         isComplete = false;
         return current === found ? undefined : current;
       }
-      const next = this.#withStatus(current, 'COMPLETED');
+      const next = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
       return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
     });
     return isComplete;

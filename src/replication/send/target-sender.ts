@@ -4,7 +4,7 @@ import type { Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
 import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { reasonOf } from '../errors.js';
-import type { LoadMeter, LoadSample } from '../load-meter.js';
+import { LoadMeter, type LoadSample } from '../load-meter.js';
 import { owedVersions, totalOf } from '../owed.js';
 import type { Amount, TargetStatus } from '../status.js';
 import { checkVersioning } from '../target-checks.js';
@@ -17,6 +17,8 @@ import { TransferCounts } from './transfer-counts.js';
 
 /** Keys that are sent at a time. */
 const CONCURRENCY = 32;
+/** Beyond this many transfers on the node, each target gets only one, so that many buckets do not multiply the memory. */
+const NODE_CONCURRENCY = 128;
 const TICK_MS = 500;
 const CHECK_TIMEOUT_MS = 5000;
 /** Between health checks while the target is offline, or transfers fail or stand still. */
@@ -24,6 +26,7 @@ const CHECK_SOON_MS = 1000;
 const CHECK_IDLE_MS = 60_000;
 /** A status request causes a check if the last one is older. */
 const CHECK_FOR_STATUS_MS = 5000;
+const NEW_BUCKET_MS = 3000;
 const EARLY_RETRY_MS = 3000;
 const SCAN_RETRY_MS = 5000;
 const PARKED_SCAN_MS = 300_000;
@@ -63,6 +66,9 @@ export class TargetSender {
   #lastError: TargetStatus['lastError'];
   #loggedMs = -Infinity;
   readonly #counts: TransferCounts;
+  readonly #load: LoadMeter;
+  /** A peer site gets a new bucket just after its rules exist here, so it is not checked at once. */
+  readonly #firstCheckMs: number;
 
   constructor(
     private readonly options: TargetSenderOptions,
@@ -71,6 +77,8 @@ export class TargetSender {
     this.#startedMs = options.clock.now();
     this.#health = new TargetHealth(options.clock);
     this.#counts = new TransferCounts(options.clock);
+    this.#load = new LoadMeter(options.clock, options.load);
+    this.#firstCheckMs = options.clock.monotonicMs() + (connection.target.deploymentID ? NEW_BUCKET_MS : 0);
     this.#connection = connection;
     this.reconnect(connection);
     const onFailure = (cause: unknown): void => options.log.error('replication failed unexpectedly', { cause });
@@ -132,9 +140,10 @@ export class TargetSender {
     return this.#backlog.failedKeys();
   }
 
+  /** Measures the load, and records it. */
   sample(): LoadSample {
     const { count, bytes } = this.#backlog.totals().all;
-    return { count, bytes, bytesPerSecond: this.#counts.bytesPerSecond };
+    return this.#load.record([{ count, bytes, ...this.#counts.rates() }]);
   }
 
   status(): TargetStatus {
@@ -143,6 +152,7 @@ export class TargetSender {
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#health.checkedMs > CHECK_FOR_STATUS_MS) this.#isSuspect = true;
     const { all, failing } = this.#backlog.totals();
+    this.#load.record([{ count: all.count, bytes: all.bytes, ...this.#counts.rates() }]);
     const oldestAgeSeconds = all.count === 0 ? 0 : Math.max(0, clock.now() - all.sinceMs) / 1000;
     return {
       bucket,
@@ -158,7 +168,7 @@ export class TargetSender {
       ...(this.#lastError && { lastError: this.#lastError }),
       ...this.#counts.report(),
       activeTransfers: this.#backlog.activeCount,
-      bandwidth: { limit: bandwidthlimit, current: this.#counts.bytesPerSecond },
+      bandwidth: { limit: bandwidthlimit, ...this.#load.report().bytesPerSecond },
     };
   }
 
@@ -175,6 +185,10 @@ export class TargetSender {
     return this.#health.isOnline && !this.#isClosed;
   }
 
+  get #hasFreeTransfer(): boolean {
+    return this.#backlog.activeCount < (this.#load.nodeTransfers < NODE_CONCURRENCY ? CONCURRENCY : 1);
+  }
+
   #attempted(entry: Entry): Promise<KeyResult | undefined> {
     return new Promise((resolve) => {
       (entry.waiters ??= []).push(resolve);
@@ -183,7 +197,7 @@ export class TargetSender {
   }
 
   #pump(): void {
-    while (this.#isSending && this.#failuresLeft > 0 && this.#backlog.activeCount < CONCURRENCY) {
+    while (this.#isSending && this.#failuresLeft > 0 && this.#hasFreeTransfer) {
       const entry = this.#backlog.take();
       if (entry === undefined) return;
       if (this.#backlog.activeCount === 1) this.#progressMs = this.options.clock.monotonicMs();
@@ -197,7 +211,7 @@ export class TargetSender {
   }
 
   async #send(entry: Entry): Promise<void> {
-    const { clock, load } = this.options;
+    const { clock } = this.options;
     const { target, s3 } = this.#connection;
     const { signal } = this.#transfers;
     const destination = {
@@ -209,14 +223,14 @@ export class TargetSender {
       isThrottled: this.#limit !== undefined,
       onBytes: (bytes: number) => {
         this.#progressMs = clock.monotonicMs();
-        this.#counts.sent(bytes);
+        this.#counts.sent(bytes, entry.bytes);
         return this.#limit?.take(bytes, signal);
       },
     } as const;
     const options = { ...this.options, arn: target.arn, destination, startedMs: this.#startedMs, counts: this.#counts };
-    load.countTransfer(1);
+    this.#load.countTransfer(1);
     const result = await new KeySync(options, entry).run();
-    load.countTransfer(-1);
+    this.#load.countTransfer(-1);
     this.#backlog.finish(entry, result, clock.monotonicMs());
     this.#counts.replicated(result.done);
     if (result.failure === undefined) {
@@ -274,7 +288,8 @@ export class TargetSender {
     const isStalled = this.#backlog.activeCount > 0 && nowMs - this.#progressMs > CHECK_SOON_MS;
     const idleMs = (this.target.healthCheckDuration ?? 0) / 1e6 || CHECK_IDLE_MS;
     const intervalMs = this.#isSuspect || isStalled || !this.#health.isOnline ? 0 : idleMs;
-    if (nowMs - this.#health.checkedMs >= Math.max(intervalMs, CHECK_SOON_MS)) await this.#check(signal);
+    const checkMs = Math.max(this.#health.checkedMs + Math.max(intervalMs, CHECK_SOON_MS), this.#firstCheckMs);
+    if (nowMs >= checkMs) await this.#check(signal);
     // While the target is online, each attempt corrects the amounts. A key that cannot be read keeps its estimate.
     if (!this.#health.isOnline) await this.#backlog.recount((key) => this.#owedOf(key)).catch(() => undefined);
   }

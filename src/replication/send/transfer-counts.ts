@@ -1,10 +1,13 @@
 /** The counters of the transfers to one target. */
 import type { Clock } from '../../base/index.js';
+import type { LoadSample } from '../load-meter.js';
 import type { Amount, TargetStatus } from '../status.js';
 import { RecentSum } from './recent-sum.js';
 
 const MINUTE_MS = 60_000;
 const RATE_PERIOD_MS = 10_000;
+/** mc shows the rates of small and large objects separately. */
+const LARGE_BYTES = 128 * 1024 ** 2;
 /** MinIO's names for ranges of object sizes, each with its upper bound. */
 const SIZE_RANGES = [
   ['LESS_THAN_1_KiB', 1024],
@@ -21,18 +24,21 @@ export class TransferCounts {
   #deniedCount = 0;
   readonly #failedLastMinute = new RecentSum(MINUTE_MS);
   readonly #failedLastHour = new RecentSum(60 * MINUTE_MS);
-  readonly #sent = new RecentSum(RATE_PERIOD_MS);
+  readonly #sentSmall = new RecentSum(RATE_PERIOD_MS);
+  readonly #sentLarge = new RecentSum(RATE_PERIOD_MS);
   /** By size range. */
   readonly #uploads = new Map<string, { readonly durations: RecentSum; lastMs: number }>();
 
   constructor(private readonly clock: Clock) {}
 
-  get bytesPerSecond(): number {
-    return (this.#sent.sum(this.clock.monotonicMs()).total * 1000) / RATE_PERIOD_MS;
+  rates(): Pick<LoadSample, 'smallBytesPerSecond' | 'largeBytesPerSecond'> {
+    const rate = (sent: RecentSum): number => (sent.sum(this.clock.monotonicMs()).total * 1000) / RATE_PERIOD_MS;
+    return { smallBytesPerSecond: rate(this.#sentSmall), largeBytesPerSecond: rate(this.#sentLarge) };
   }
 
-  sent(bytes: number): void {
-    this.#sent.add(bytes, this.clock.monotonicMs());
+  /** @param totalBytes of what these bytes belong to */
+  sent(bytes: number, totalBytes: number): void {
+    (totalBytes < LARGE_BYTES ? this.#sentSmall : this.#sentLarge).add(bytes, this.clock.monotonicMs());
   }
 
   uploaded(bytes: number, durationMs: number): void {

@@ -49,15 +49,15 @@ export async function syncReplica({
   if (found === 'marker' && !isNull) return KEPT;
   const head = typeof found === 'object' ? found : undefined;
   if (head !== undefined && isNull && isNewerOriginal(head, version)) return KEPT;
-  const isThere =
-    head === undefined ? found === 'sealed' && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
+  const isSealed = found === 'sealed' || found === 'sealed-on-mts';
+  const isThere = head === undefined ? isSealed && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
   if (!isThere) {
     if (object.length === 0) await confirm();
     const outcome = await sendObject(destination, object);
     if (outcome.wasSent) return outcome;
   }
   const isOutdated = head === undefined ? hasChanges : differences(object.version, head).length > 0;
-  if (isOutdated) await updateReplica(destination, object, head);
+  if (isOutdated) await updateReplica(destination, object, found);
   return KEPT;
 }
 

@@ -4,9 +4,15 @@ import type { Destination } from './destination.js';
 
 /**
  * `marker`: a delete marker, or a version whose deletion there awaits replication. `sealed`: an SSE-C object, which
- * shows nothing without its key.
+ * shows nothing without its key; `sealed-on-mts` where the destination runs mts.
  */
-export type Found = ObjectHead | 'absent' | 'marker' | 'sealed';
+export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts';
+
+/** @param server the `Server` header of a response */
+const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
+
+export const isOnMts = (found: Found): boolean =>
+  typeof found === 'object' ? namesMts(found.headers['server']) : found === 'sealed-on-mts';
 
 /** Throws S3Error, ConnectionError. */
 export async function inspectVersion(destination: Destination, ownKey: string, versionId: string): Promise<Found> {
@@ -19,7 +25,7 @@ export async function inspectVersion(destination: Destination, ownKey: string, v
     if (!isS3Error(error)) throw error;
     if (error.status === 404) return 'absent';
     if (error.status === 405) return 'marker';
-    if (error.status === 400 && protocol !== 'plain') return 'sealed';
+    if (error.status === 400 && protocol !== 'plain') return namesMts(error.fields.Server) ? 'sealed-on-mts' : 'sealed';
     throw error;
   }
 }

@@ -53,7 +53,9 @@ export async function openOutgoing(
   const encryption = encryptionKind(version.metaSys);
   const isSealed = encryption === 'SSE-C';
   if (isSealed && isCompressed(version))
-    throw new TransferRefusal('an object that is both compressed and encrypted with SSE-C cannot be transferred');
+    throw new TransferRefusal(
+      'an object that is both compressed and encrypted with SSE-C cannot be transferred: upload it again',
+    );
   const content =
     isTransformed(version) && !isSealed ? await Content.open(version, { bucket, key }, { kms }) : undefined;
   const etag = isSealed ? (findName(version.metaUser, 'etag') ?? '') : await clientEtag(version, source, { kms });

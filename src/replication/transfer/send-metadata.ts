@@ -14,7 +14,7 @@ import { encodeStrict, md5Header, type ObjectHead } from '../../client/index.js'
 import { msToNs, nsToRfc3339, type ObjectVersion } from '../../format/index.js';
 import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
 import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
-import { inspectVersion } from './inspect.js';
+import { inspectVersion, isOnMts, type Found } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 
 /** The properties in which the destination's copy differs. */
@@ -40,18 +40,13 @@ export function differences(version: ObjectVersion, { headers }: ObjectHead): Re
  * Updates a replica in place; for each property the later change wins there. MinIO clears retention and legal hold on
  * every such request and restores only those with a strictly later time. So a lock that it has already is sent with
  * the current time, and so is one that is missing afterwards.
- *
- * @param head of the replica, where it can be seen
  */
-export async function updateReplica(
-  destination: Destination,
-  object: OutgoingObject,
-  head: ObjectHead | undefined,
-): Promise<void> {
+export async function updateReplica(destination: Destination, object: OutgoingObject, found: Found): Promise<void> {
   const { version } = object;
-  const isMts = head?.headers['server']?.toString().startsWith('mts') === true;
-  // MinIO rewrites such a replica for a copy onto itself: unencrypted, or with SSE-KMS but without tags and lock.
-  if (!isMts && (object.encryption === 'SSE-S3' || object.encryption === 'SSE-KMS'))
+  const head = typeof found === 'object' ? found : undefined;
+  const isMts = isOnMts(found);
+  // For a copy onto itself MinIO rewrites an encrypted replica, which loses its encryption, or its tags and lock.
+  if (!isMts && object.encryption !== undefined)
     return updateByS3Requests(destination, object, version.versionId, head);
   const lock = lockOf(version.metaUser);
   const held = (['retention', 'legalHold'] as const).filter((property) => lock[property] !== undefined);

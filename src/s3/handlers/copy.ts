@@ -1,6 +1,6 @@
 /** CopyObject and UploadPartCopy. */
 import { PUT_SIZE_MAX } from '../../base/index.js';
-import type { VersionLock } from '../../bucket/index.js';
+import type { BucketSettings, VersionLock } from '../../bucket/index.js';
 import { clientSize, etagOpener, NewContent, type Content, type Encryption } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { createCrc, type DigestName } from '../../hash/index.js';
@@ -99,7 +99,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
             context,
             request,
             source,
-            { metaUser, storageClass, lock, checksumName, encryption },
+            { settings, metaUser, storageClass, lock, checksumName, encryption },
             precondition,
           );
     await request.tell('s3:ObjectCreated:Copy', stored);
@@ -125,6 +125,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
 };
 
 interface CopyPlan {
+  readonly settings: BucketSettings;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly storageClass: string | undefined;
   readonly lock: VersionLock | undefined;
@@ -146,7 +147,8 @@ async function copyBytes(
       'The specified copy source is larger than the maximum allowable size for a copy source: 5 GiB.',
     );
   const digests: DigestName[] = ['md5', ALGORITHMS[plan.checksumName].digest];
-  const keeping = contentEncodingFor(context, plan.encryption, { key: request.key, metaUser: plan.metaUser, size });
+  const { settings, metaUser } = plan;
+  const keeping = contentEncodingFor(context, plan.encryption, { settings, key: request.key, metaUser, size });
   const newContent = await NewContent.ofObject(keeping, request, context.kms);
   const { body, judge } = newContent.keep(
     { size, stream: readBytes(object, content), digests },

@@ -45,7 +45,7 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   // Older sources send the ETag only with this request.
   if (claim?.isReplica === true && claim.etag !== undefined) metaUser.set('etag', claim.etag);
   const wanted = effectiveEncryption(context, settings, encryption);
-  const keeping = contentEncodingFor(context, wanted, { key, metaUser, size: undefined });
+  const keeping = contentEncodingFor(context, wanted, { settings, key, metaUser, size: undefined });
   const { metaSys } =
     sealedContent(claim, encryption) ?? (await NewContent.ofUpload(keeping, { bucket, key }, context.kms));
   const upload = await context.store.createUpload(bucket, key, {

@@ -36,6 +36,7 @@ export async function putObject(
   await precondition?.(await currentObject(context, request));
   const size = request.body.uploadSize();
   const keeping = contentEncodingFor(context, effectiveEncryption(context, settings, encryption), {
+    settings,
     key,
     metaUser,
     size,

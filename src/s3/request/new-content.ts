@@ -1,6 +1,6 @@
 /** How new objects and parts are kept: as their client asks, else as their bucket promises, else as the server does with all. */
 import { isStorageError } from '../../base/index.js';
-import { defaultEncryption, type BucketSettings } from '../../bucket/index.js';
+import { defaultEncryption, replicationRules, type BucketSettings } from '../../bucket/index.js';
 import {
   encryptionKind,
   isCompressible,
@@ -32,6 +32,7 @@ export function effectiveEncryption(
 }
 
 interface NewObject {
+  readonly settings: BucketSettings;
   readonly key: string;
   readonly metaUser: ReadonlyMap<string, string>;
   /** Undefined where it is not known yet. */
@@ -42,10 +43,12 @@ interface NewObject {
 export function contentEncodingFor(
   { compression }: S3Context,
   encryption: Encryption | undefined,
-  { key, metaUser, size }: NewObject,
+  { settings, key, metaUser, size }: NewObject,
 ): ContentEncoding {
   const rules = compression();
-  if (rules === undefined) return { encryption };
+  // An SSE-C object is replicated as it is stored, and the protocol cannot say that it is compressed.
+  if (rules === undefined || (encryption?.kind === 'SSE-C' && replicationRules(settings).length > 0))
+    return { encryption };
   const contentType = findName(metaUser, 'content-type') ?? '';
   return {
     encryption,

@@ -37,6 +37,8 @@ function queued([load]: readonly Load[]): object {
   return { curr: amount('current'), avg: amount('average'), peak: amount('max'), max: amount('max') };
 }
 
+const rate = ({ current, average, max }: Level): object => ({ currRate: current, avgRate: average, peakRate: max });
+
 function proxied(counts: BucketCounts | undefined): object {
   const names = {
     get: 'get',
@@ -71,15 +73,19 @@ export function metricsV1({ targets, buckets: [counts], loads }: ReplicationStat
 export function metricsV2(status: ReplicationStatus, uptime: number): object {
   const { targets, buckets, loads } = status;
   const nodes = loads.map((load) => {
-    const { node, transfers, bytesPerSecond: rate } = load;
+    const { node, transfers, bytesPerSecond, smallBytesPerSecond, largeBytesPerSecond } = load;
     const workers = { curr: transfers.current, avg: transfers.average, max: transfers.max };
     return {
       nodeName: node,
       uptime,
       workers,
       activeWorkers: workers,
-      transferSummary: { Total: { currRate: rate.current, avgRate: rate.average, peakRate: rate.max } },
-      tgtTransferStats: byArn(targets, ({ bandwidth }) => ({ Total: { currRate: bandwidth.current } })),
+      transferSummary: {
+        Total: rate(bytesPerSecond),
+        Small: rate(smallBytesPerSecond),
+        Large: rate(largeBytesPerSecond),
+      },
+      tgtTransferStats: byArn(targets, ({ bandwidth }) => ({ Total: rate(bandwidth) })),
       queueStats: queued([load]),
     };
   });

@@ -38,9 +38,15 @@ export function ruleText(rule: ReplicationRule, targets: readonly RemoteTarget[]
   ]);
 }
 
-export function statusText({ currStats, mts }: ReplicationMetrics, targets: readonly RemoteTarget[]): string {
+export function statusText(
+  { currStats, mts }: ReplicationMetrics,
+  targets: readonly RemoteTarget[],
+  rules: readonly ReplicationRule[],
+): string {
   const blocks = targets.map((target) => {
     const arn = target.arn ?? '';
+    if (!rules.some((rule) => rule.isEnabled && rule.arn === arn))
+      return block(targetName(target, arn), [['State', 'disabled; `mts replicate backlog --full` lists what waits']]);
     const stats = currStats?.Stats?.[arn];
     const own = mts?.find((one) => one.arn === arn);
     const { backlog, failing, lastError } = own ?? {};
