@@ -1,6 +1,6 @@
 /**
  * A zip archive of a cluster's state that can be shared. A setting's value is included only if its type cannot hold a
- * secret, and the values that were withheld are also removed from every other file.
+ * secret, and the values that were withheld are also removed from every other file. So are the paths of URLs.
  */
 import { sanitize } from '../base/index.js';
 import { loadConfiguration, type Admin, type ServerInfo } from '../client/index.js';
@@ -21,6 +21,9 @@ const SECRET_NAME = /pass|secret|token|key|credential|seed|dsn|connection|licens
 /** Shorter values would match ordinary text. */
 const SECRET_LENGTH_MIN = 6;
 
+/** The origin, then the path and query. Servers rewrite URLs, so the value of a setting does not always match. */
+const URL_WITH_PATH = /(:\/\/[^\s/?#"']+)[/?#][^\s"']+/g;
+
 export interface SupportBundle {
   readonly archive: Buffer;
   /** What is missing from it, and why. */
@@ -38,9 +41,10 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
   // First, because the certificate check needs a new connection.
   const findings = await examine(admin, { ignored: [], timeoutMs: TIMEOUT_MS, signal: interrupt });
   const signal = AbortSignal.any([interrupt, AbortSignal.timeout(TIMEOUT_MS)]);
+  const info = admin.info(signal);
   const sources: Record<string, () => Promise<unknown>> = {
     'doctor.json': () => Promise.resolve(findings),
-    'info.json': async () => withoutVariables(await admin.info(signal), withhold),
+    'info.json': async () => withoutVariables(await info, withhold),
     'storage.json': () => admin.storageInfo(signal),
     'usage.json': () => admin.dataUsage(signal),
     'settings.json': () => settingsOf(admin, withhold),
@@ -60,8 +64,15 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
     }),
   );
   const known = [...secrets].filter(({ length }) => length >= SECRET_LENGTH_MIN).sort((a, b) => b.length - a.length);
+  const nodes = await info.then(
+    ({ servers }) => new Set(servers?.map(({ endpoint }) => `://${endpoint}`)),
+    () => new Set<string>(),
+  );
   const clean = (text: string, name = ''): string =>
-    known.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), sanitize(text, { name, isJsonValue: true }));
+    known
+      .reduce((rest, secret) => rest.replaceAll(secret, REDACTED), sanitize(text, { name, isJsonValue: true }))
+      // The URLs of the nodes name their drives.
+      .replace(URL_WITH_PATH, (url, origin: string) => (nodes.has(origin) ? url : `${origin}/${REDACTED}`));
   const entries = [...files.flat(), ['omissions.txt', omissions.join('\n')] as const].map(([name, content]) => ({
     name,
     bytes: Buffer.from(

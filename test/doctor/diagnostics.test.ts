@@ -17,7 +17,12 @@ let cluster: TestCluster;
 const mts = (...words: string[]) => mtsOn(cluster.node(1), [...words, 'srv']);
 
 beforeAll(async () => {
-  const env = { MTS_REQUEST_WORKERS: '2', MINIO_NOTIFY_WEBHOOK_ENDPOINT_env: 'http://127.0.0.1:1/path-token' };
+  const env = {
+    MTS_REQUEST_WORKERS: '2',
+    MINIO_NOTIFY_WEBHOOK_ENDPOINT_env: 'http://127.0.0.1:1/path-token',
+    MINIO_LOGGER_WEBHOOK_ENABLE_env: 'on',
+    MINIO_LOGGER_WEBHOOK_ENDPOINT_env: 'http://user:url-password@127.0.0.1:1/log-token',
+  };
   cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env, startLimitMs: START_MS });
   await Promise.all(cluster.nodes.map((node) => until('the cluster is healthy', () => node.isHealthy(), WAIT.timeout)));
   await makeBucket(cluster.node(1), 'test1');
@@ -99,12 +104,13 @@ it('saves a support bundle without secrets', async () => {
     (await readZip(readFileSync(file))).map(({ name, bytes }) => [name, Buffer.from(bytes).toString()]),
   );
   expect(files.get('doctor.json')).toContain('node-loss');
+  expect(files.get('storage.json')).toContain(cluster.args[0]);
   expect(files.get('info.json')).toContain('MINIO_NOTIFY_WEBHOOK_ENDPOINT_env');
   expect(JSON.parse(files.get('settings.json') ?? '')).toMatchObject({
     site: { name: '*REDACTED*' },
     scanner: { speed: 'default' },
   });
-  for (const secret of [SECRET_KEY, 'stored-password', 'path-token'])
+  for (const secret of [SECRET_KEY, 'stored-password', 'path-token', 'url-password', 'log-token'])
     expect([...files.values()].join()).not.toContain(secret);
 });
 
