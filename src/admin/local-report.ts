@@ -99,7 +99,12 @@ function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): Dri
 /** One drive as this node sees it. Never rejects; asks the drive for at most a second. */
 export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   const { drive, condition } = status;
-  const answer = drive === undefined || condition === 'missing' ? undefined : await soon(drive.info());
+  return describeDrive(status, drive === undefined || condition === 'missing' ? undefined : await soon(drive.info()));
+}
+
+/** From what is already known of the drive, and its response if it was queried. */
+export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'): DriveReport {
+  const { drive, condition } = status;
   const info = answer === 'late' ? undefined : answer;
   // By being asked it may have found out that it is not what it was.
   const isOnline = status.isOnline && drive?.state === 'online';

@@ -10,7 +10,7 @@ import { listenLog, listenTrace, type LogOptions, type TraceOptions } from './ca
 import type { ServiceControl } from './context.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
-import { driveReport } from './local-report.js';
+import { describeDrive } from './local-report.js';
 import {
   offlineNode,
   type StreamKind,
@@ -109,7 +109,8 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       const own = statuses().filter(
         ({ drive }) => drive !== undefined && !drive.isLocal && hostOf(drive.endpoint) === peer.node,
       );
-      const drives = await Promise.all(own.map(driveReport));
+      // Querying the drives of a node that hangs would only add to the wait.
+      const drives = own.map((status) => describeDrive(status));
       const why = peer.state.why === '' ? reasonOf(error) : peer.state.why;
       return offlineNode(
         peer.node,
