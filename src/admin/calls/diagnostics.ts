@@ -1,8 +1,9 @@
 /** `top/locks`, `speedtest/drive`, `speedtest/net` and `profile`, in MinIO's formats. */
 import { writeZip } from '../../zip/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { DURATION_MAX_MS } from '../diagnostics/diagnostics.js';
+import { DURATION_MAX_MS, type Diagnostics } from '../diagnostics/diagnostics.js';
 import { AdminError } from '../errors.js';
+import { jsonLines } from '../json-lines.js';
 import { nanoseconds, wireTime } from '../wire.js';
 import { parseGoDurationMs } from './streams.js';
 
@@ -44,28 +45,30 @@ export async function topLocks(room: AdminContext, request: AdminRequest): Promi
   };
 }
 
-export async function driveSpeedTest(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export function driveSpeedTest(room: AdminContext, request: AdminRequest): AdminResponse {
   const blockBytes = integer(request, 'blocksize', 4 * MIB, SECTOR_BYTES, 64 * MIB);
   if (blockBytes % SECTOR_BYTES !== 0)
     throw new AdminError('XMinioAdminInvalidArgument', `blocksize must be a multiple of ${SECTOR_BYTES}.`);
   const fileBytes = integer(request, 'filesize', 1024 * MIB, blockBytes, 16 * 1024 * MIB);
   const query = { blockBytes, fileBytes, isSerial: request.query.get('serial') === 'true' };
-  const { results, failures } = await room.diagnostics.driveSpeed(query, request.signal);
-  const lines = [
-    ...results.map(({ node, value }) => ({ version: room.version, endpoint: node, drivePerf: value })),
+  return jsonLines(async function* (signal) {
+    const { results, failures } = await room.diagnostics.driveSpeed(query, signal);
+    for (const { node, value } of results) yield { version: room.version, endpoint: node, drivePerf: value };
     // MinIO's clients read a node's error from a member of this name.
-    ...failures.map(({ node, reason }) => ({ version: room.version, endpoint: node, string: reason })),
-  ];
-  return {
-    bytes: Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join('')),
-    contentType: 'application/json',
-  };
+    for (const { node, reason } of failures) yield { version: room.version, endpoint: node, string: reason };
+  });
 }
 
-export async function networkSpeedTest(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export function networkSpeedTest(room: AdminContext, request: AdminRequest): AdminResponse {
   if (!room.nodes.isDistributed)
     throw new AdminError('XMinioAdminInvalidArgument', 'The network test requires a cluster of several nodes.');
-  const { results, failures } = await room.diagnostics.networkSpeed(duration(request), request.signal);
+  const durationMs = duration(request);
+  return jsonLines(async function* (signal) {
+    yield networkResults(await room.diagnostics.networkSpeed(durationMs, signal));
+  });
+}
+
+function networkResults({ results, failures }: Awaited<ReturnType<Diagnostics['networkSpeed']>>): object {
   const all = results.flatMap(({ value }) => value);
   const total = (rates: typeof all): number => rates.reduce((sum, rate) => sum + rate.bytesPerSecond, 0);
   const nodeResults = results.map(({ node, value }) => {
@@ -74,7 +77,7 @@ export async function networkSpeedTest(room: AdminContext, request: AdminRequest
     return { endpoint: node, tx: total(value), rx, ...(errors.length > 0 && { error: errors.join('; ') }) };
   });
   const failed = failures.map(({ node, reason }) => ({ endpoint: node, tx: 0, rx: 0, error: reason }));
-  return { json: { nodeResults: [...nodeResults, ...failed] } };
+  return { nodeResults: [...nodeResults, ...failed] };
 }
 
 /** mc asks for several types at once, so the archive names those that only Go has. */

@@ -1,6 +1,4 @@
 /** The backlog of bucket replication. */
-import { setMaxListeners } from 'node:events';
-import { pause } from '../../base/index.js';
 import {
   purgeStatus,
   purgeStatusOf,
@@ -13,11 +11,9 @@ import { isPurged, nsToMs } from '../../format/index.js';
 import { targetName, type PendingVersion } from '../../replication/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { AdminError } from '../errors.js';
+import { jsonLines } from '../json-lines.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
-
-const KEEP_ALIVE_MS = 5000;
-const SLOW_CLIENT_PAUSE_MS = 20;
 
 export async function replicationStatusCall(
   { replication, store }: AdminContext,
@@ -103,27 +99,4 @@ export async function verifyReplication({ replication }: AdminContext, request: 
     }
     yield { isComplete: true };
   });
-}
-
-/** One JSON value per line, at the client's pace, with spaces that keep the connection open. */
-function jsonLines(values: (signal: AbortSignal) => AsyncIterable<object>): AdminResponse {
-  return {
-    contentType: 'application/json',
-    async stream(write, signal) {
-      // A verification reads many versions at once.
-      setMaxListeners(0, signal);
-      const keepAlive = setInterval(() => write(' '), KEEP_ALIVE_MS);
-      try {
-        for await (const value of values(signal)) {
-          const line = `${JSON.stringify(value)}\n`;
-          while (!signal.aborted && !write(line)) await pause(SLOW_CLIENT_PAUSE_MS, signal);
-          if (signal.aborted) return;
-        }
-      } catch (error) {
-        if (!signal.aborted) throw error;
-      } finally {
-        clearInterval(keepAlive);
-      }
-    },
-  };
 }
