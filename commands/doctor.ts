@@ -89,7 +89,8 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
 
   async #server(target: string) {
     const { admin, alias, path } = await this.target(target);
-    if (path !== '') throw new UsageError('doctor examines a whole deployment, not a bucket', `mts doctor ${alias}`);
+    if (path !== '')
+      throw new UsageError('doctor examines a whole deployment, not a bucket', `Run \`mts doctor ${alias}\``);
     return admin;
   }
 

@@ -74,4 +74,5 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   expect(onDrives.code).toBe(3);
   const mistyped = await runMts(['doctor', '--migration', join(root, 'missing')], {});
   expect([mistyped.code, mistyped.stdout]).toEqual([3, '']);
+  expect(mistyped.stderr).toContain('the directory does not exist');
 });

@@ -51,6 +51,7 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
       isErasureCoded: false,
       system: plainFiles(join(resolve(only), SYSTEM_VOLUME)),
     };
+  await requireFormat(paths);
   const opened = await openDrives(paths, true, log, await setSizeOf(paths));
   const { store } = opened;
   return {
@@ -65,6 +66,17 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
       isConsistent: (bucket, key, versionId) => isConsistent(store, bucket, key, versionId),
     },
   };
+}
+
+async function requireFormat(paths: readonly string[]): Promise<void> {
+  const sightings = await Promise.all(expandPlaces(paths).map(lookAt));
+  const [first] = sightings;
+  if (first?.failure === undefined) return;
+  if (sightings.every(({ failure }) => failure?.condition === 'missing' || failure?.condition === 'unformatted'))
+    throw new UsageError(
+      `${first.path} is not a drive of a deployment: ${first.failure.remark}`,
+      'specify the directories that the server is started with',
+    );
 }
 
 async function isConsistent(store: Store, bucket: string, key: string, versionId: string): Promise<boolean> {

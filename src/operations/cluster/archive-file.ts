@@ -7,7 +7,7 @@ export async function checkArchivePath(file: string): Promise<void> {
   const target = await stat(file).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT' || file === '') throw error;
   });
-  if (target?.isDirectory() === true || file.endsWith('/')) throw new Error('it is a directory: specify a file name');
+  if (target?.isDirectory() === true || file.endsWith('/')) throw new Error('It is a directory; specify a file name');
   const isReplaced = target === undefined || (await lstat(file)).isFile();
   await access(isReplaced ? dirname(file) : file, constants.W_OK);
 }
