@@ -3,7 +3,7 @@
  * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
  */
 import { bucketLifecycle, storedLifecycle, type BucketSettings } from '../bucket/index.js';
-import { SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
+import { isExternalGroup, SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
 import { findBucket } from './buckets/receive.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
@@ -124,8 +124,15 @@ const wireMappings = (all: ReadonlyMap<string, Attachment>, userType: number, is
     { userOrGroup: name, userType, isGroup, policy: policies.join(','), updatedAt },
   ]);
 
-const wireGroups = ({ groups, groupAttachments }: Directory): Entries =>
-  [...groups].map(([name, { isEnabled, members, updatedAt }]) => {
+/** MinIO also lists each LDAP group that has policies, without a status or members. */
+const wireGroups = ({ groups, groupAttachments }: Directory): Entries => [
+  ...[...groupAttachments]
+    .filter(([name, { policies }]) => isExternalGroup(name) && policies.length > 0)
+    .map(
+      ([name, { policies, updatedAt }]) => [name, { name, status: '', policy: policies.join(','), updatedAt }] as const,
+    ),
+  ...[...groups].map(([name, { isEnabled, members, updatedAt }]) => {
     const policy = groupAttachments.get(name)?.policies.join(',') ?? '';
-    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt }];
-  });
+    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt }] as const;
+  }),
+];

@@ -154,7 +154,10 @@ it.each(['MinIO', 'mts'])(
     const newest = await put('note', 'new', { Tagging: 'state=new' });
     const deed = await put('deed', 'signed');
     await put('empty', '');
-    const encrypted = [];
+    const encrypted = [
+      await put('sse-s3/empty', '', KINDS['sse-s3']),
+      await put('sse-kms/empty', '', KINDS['sse-kms']),
+    ];
     for (const [kind, options] of Object.entries(KINDS)) {
       encrypted.push(await put(`${kind}/small`, 'words', options));
       await putParts(source, `${kind}/parts`, options);

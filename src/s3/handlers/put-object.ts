@@ -17,7 +17,7 @@ import type { UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload, type Received } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
-import { refuseExisting, sealedContent, withReplicaState } from './replica.js';
+import { keptEtag, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
 export async function putObject(
   context: S3Context,
@@ -30,7 +30,7 @@ export async function putObject(
   const settings = await context.store.bucketSettings(bucket);
   refuseForbiddenAcl(settings, acl);
   const origin = originOf(claim, settings, key);
-  const etag = claim?.etag;
+  const etag = keptEtag(claim, encryption);
   await refuseExisting(context, request, claim, origin);
   // The store asks again under its lock; asking now spares the client a body that is refused anyway.
   await precondition?.(await currentObject(context, request));

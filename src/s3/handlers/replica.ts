@@ -7,7 +7,7 @@ import {
   withReplicaStatus,
   type ReplicatedProperty,
 } from '../../bucket/index.js';
-import { NewContent } from '../../content/index.js';
+import { encryptionKind, NewContent, type Encryption } from '../../content/index.js';
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo, Origin, UploadInfo } from '../../store/index.js';
 import { presented } from '../response/presented.js';
@@ -80,9 +80,17 @@ export function versionExists(): S3Error {
   return new S3Error('PreconditionFailed', 'A version with this id already exists.');
 }
 
+/** The ETag that a new object keeps. For an empty SSE-S3 object MinIO sends the sealed one, which only it can open. */
+export function keptEtag(claim: OriginClaim | undefined, encryption: Encryption | undefined): string | undefined {
+  const isSealed =
+    encryption?.kind === 'SSE-S3' && claim?.sealed === undefined && /^[0-9a-f]{96}$/.test(claim?.etag ?? '');
+  return isSealed ? undefined : claim?.etag;
+}
+
 /** A source sends the ETag that clients see, or for SSE-C the stored one. */
 export async function hasEtag(context: S3Context, bucket: string, info: ObjectInfo, etag: string): Promise<boolean> {
-  return etagOf(info) === etag || etagOf(await presented(context, bucket, info)) === etag;
+  const compared = encryptionKind(info.metaSys) === 'SSE-C' ? info : await presented(context, bucket, info);
+  return etagOf(compared) === etag;
 }
 
 /** Only a replication source may add parts to the upload of a replica, or complete it. @throws S3Error AccessDenied */

@@ -66,7 +66,7 @@ async function sendBucket(
   const failures: unknown[] = [];
   const fail = (error: unknown): void => void failures.push(error);
   for (const setting of sharedSettings(state, peer.isMts))
-    if (compareSetting(setting, settings, remote) === 'newer' || (isNew && differs(setting, settings, remote)))
+    if (compareSetting(setting, settings, remote) === 'newer' || (isNew && differsInBytes(setting, settings, remote)))
       await sendSetting(peer, name, settings, setting, 0).catch(fail);
   await client.bucketOperation(name, 'configure-replication').catch(fail);
   if (detail === 'resync' && (isNew || failures.length === 0)) await resyncBucket(context, name, site);
@@ -81,6 +81,14 @@ export const remoteTimeMs = ({ time }: Setting, { members }: BucketInfo): number
 const differs = (setting: Setting, settings: BucketSettings, remote: BucketInfo): boolean =>
   canonicalSetting(setting, sharedDocument(setting, settings)) !==
   canonicalSetting(setting, remoteDocument(setting, remote));
+
+/** MinIO compares XML documents byte by byte, and reports a bucket as out of sync where they differ. */
+function differsInBytes(setting: Setting, settings: BucketSettings, remote: BucketInfo): boolean {
+  const own = sharedDocument(setting, settings);
+  if (own === undefined || !setting.document.endsWith('XML') || setting.type === 'lc-config')
+    return differs(setting, settings, remote);
+  return !Buffer.from(own).equals(remoteDocument(setting, remote) ?? Buffer.alloc(0));
+}
 
 /** This site's setting against the peer's. A setting as old as its bucket is a default, which any change overrides. */
 export function compareSetting(
