@@ -10,7 +10,7 @@ import { run as benchKernel } from './kernel.js';
 import { run as benchMd5 } from './md5.js';
 import { run as benchPeer } from './peer.js';
 import { run as benchReactions, type ReactionRow } from './reactions.js';
-import { run as benchReplication } from './replication.js';
+import { run as benchReplication, runMemory as benchReplicationMemory } from './replication.js';
 import { run as benchSelect } from './select.js';
 import { run as benchServer, type ServerRow } from './server.js';
 import { run as benchStartUp } from './start-up.js';
@@ -63,6 +63,7 @@ if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
 if (wants('decommission')) await benchDecommission();
 if (wants('select')) await benchSelect();
 if (wants('replication')) await benchReplication(durationMs);
+if (wants('replication-memory')) await benchReplicationMemory(durationMs);
 if (wants('reactions')) {
   if (process.getuid?.() === 0) await benchReactions(printReactionRow);
   else console.log('latency during failures: requires root to create network namespaces');
