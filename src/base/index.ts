@@ -11,6 +11,7 @@ export * from './decode-text.js';
 export * from './ellipses.js';
 export * from './errors.js';
 export * from './free-memory.js';
+export * from './in-flight-map.js';
 export * from './key-order.js';
 export * from './limits.js';
 export * from './log.js';

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 
-import { UsageError } from '../base/index.js';
+import { InFlightMap, UsageError } from '../base/index.js';
 import type { ListenAddress } from './address.js';
 import { contextsByHost, type Certificate } from './certificates.js';
 import { TrustedProxies, trustProxies } from './client.js';
@@ -75,7 +75,7 @@ class HttpListener implements Listener {
   readonly #tls: SecureContextOptions;
   readonly #proxies: TrustedProxies | undefined;
   /** Request in progress on each connection. */
-  readonly #exchanges = new Map<Socket, Exchange>();
+  readonly #exchanges = new InFlightMap<Socket, Exchange>();
   /** Connections that are no longer HTTP. */
   readonly #upgraded = new Set<Duplex>();
   #closing: Promise<void> | undefined;

@@ -1,4 +1,5 @@
 /** The answering side of a connection: hands calls and streams to their handlers, and sends what those give. */
+import { InFlightMap } from '../../base/index.js';
 import { isExpected, PeerError } from './errors.js';
 import { DataResponse, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
 import { ChannelStream } from './stream.js';
@@ -52,7 +53,7 @@ export class InboundConnection {
   readonly #channel: Channel;
   readonly #caller: Caller;
   readonly #closed = new AbortController();
-  readonly #incoming = new Map<number, Incoming>();
+  readonly #incoming = new InFlightMap<number, Incoming>();
   #streamCount = 0;
   #heldBytes = 0;
   /** No call is taken before both sides' facts agree. */

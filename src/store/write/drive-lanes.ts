@@ -3,7 +3,7 @@
  * when a write was answered before its slowest drive was done, and a drive that does not keep up is left out instead of
  * piling up work or holding up the others.
  */
-import { StorageError, withLimit } from '../../base/index.js';
+import { InFlightMap, StorageError, withLimit } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { LONG_GRACE, gather } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
@@ -15,7 +15,7 @@ const SETTLED_WAIT_MS = 5000;
 
 /** One drive's unfinished changes, by object; the last of each object. */
 interface Lane {
-  readonly last: Map<string, Promise<void>>;
+  readonly last: InFlightMap<string, Promise<void>>;
   pending: number;
   /** Changes that were answered without this drive and are still under way on it. */
   overdue: number;
@@ -106,7 +106,7 @@ export class DriveLanes {
   #lane(drive: Drive): Lane {
     let lane = this.#lanes.get(drive);
     if (lane === undefined) {
-      lane = { last: new Map(), pending: 0, overdue: 0 };
+      lane = { last: new InFlightMap(), pending: 0, overdue: 0 };
       this.#lanes.set(drive, lane);
     }
     return lane;

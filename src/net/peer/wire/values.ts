@@ -1,5 +1,5 @@
 /** Values and failures as bytes. */
-import { decode, encode } from '@msgpack/msgpack';
+import { Decoder, Encoder } from '@msgpack/msgpack';
 
 import { STORAGE_ERROR_CODES, StorageError, type StorageErrorCode } from '../../../base/index.js';
 import { PeerError, type PeerFault } from '../errors.js';
@@ -8,15 +8,26 @@ import { ProtocolError } from './frames.js';
 /** 64-bit integers come back as bigints exactly where they went in as such. */
 const OPTIONS = { useBigInt64: true, ignoreUndefined: true } as const;
 
+/** Encoder and decoder keep their last buffer, so they are not reused after a value larger than this. */
+const REUSED_BYTES_MAX = 256 * 1024;
+
+// Reused, because a new encoder allocates a buffer outside the heap, which costs more than encoding a call.
+let encoder = new Encoder(OPTIONS);
+const decoder = new Decoder(OPTIONS);
+
 export function encodeValue(value: unknown): Uint8Array {
-  return encode(value, OPTIONS);
+  const bytes = encoder.encodeSharedRef(value);
+  if (bytes.length <= REUSED_BYTES_MAX) return Buffer.from(bytes);
+  encoder = new Encoder(OPTIONS);
+  return bytes;
 }
 
 /** Byte strings in the result are views of `bytes`. Throws a ProtocolError. */
 export function decodeValue(bytes: Uint8Array): unknown {
   try {
     // Not a Buffer: byte strings shall come out as plain as they went in.
-    return decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), OPTIONS);
+    const reader = bytes.length <= REUSED_BYTES_MAX ? decoder : new Decoder(OPTIONS);
+    return reader.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (error) {
     throw new ProtocolError(`invalid MessagePack value: ${error instanceof Error ? error.message : String(error)}`);
   }
