@@ -7,6 +7,8 @@ import { copyBytes, freeMemory } from '../../base/index.js';
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads keep a shared memory of this size, and are told of the places in it only. */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
+/** With one, the digest's lanes would run empty while a block is written, and the disk while it is hashed. */
+const HANDLING_MAX = 3;
 const WASM_PAGE_BYTES = 64 * 1024;
 
 /** Blocks that nobody uses. */
@@ -28,9 +30,10 @@ function takeBlock(): Uint8Array {
 export class Blocks {
   #filling: Uint8Array | undefined;
   #filledBytes = 0;
-  #handling: Promise<unknown> = Promise.resolve();
+  /** Oldest first. */
+  readonly #handling: Promise<unknown>[] = [];
 
-  /** @param handle is given one block at a time, while the next is filled */
+  /** @param handle is given the blocks in order, a few at a time, while the next is filled */
   constructor(private readonly handle: (block: Uint8Array) => Promise<unknown>) {}
 
   /** Takes a copy of the chunk. Throws what became of an earlier one. */
@@ -48,25 +51,26 @@ export class Blocks {
   /** Resolves when all that was added has been handled. */
   async finish(): Promise<void> {
     await this.#handOn();
-    await this.#handling;
+    await Promise.all(this.#handling);
   }
 
   /** What was not handed on yet is dropped. Resolves when nothing is being handled any more, whatever became of it. */
   async drop(): Promise<void> {
     if (this.#filling !== undefined) spare.push(this.#filling);
     this.#filling = undefined;
-    await this.#handling.catch(() => undefined);
+    await Promise.allSettled(this.#handling);
   }
 
   async #handOn(): Promise<void> {
-    await this.#handling;
+    if (this.#handling.length >= HANDLING_MAX) await this.#handling.shift();
     const block = this.#filling;
     if (block === undefined) return;
     const filled = block.subarray(0, this.#filledBytes);
     this.#filling = undefined;
     this.#filledBytes = 0;
-    this.#handling = this.handle(filled).finally(() => spare.push(block));
-    // Whoever waits for it next hears of its failure.
-    this.#handling.catch(() => undefined);
+    const handled = this.handle(filled).finally(() => spare.push(block));
+    // Its failure is thrown by the call that waits for it.
+    handled.catch(() => undefined);
+    this.#handling.push(handled);
   }
 }
