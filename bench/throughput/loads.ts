@@ -74,8 +74,8 @@ export async function oneNode({ table, folder, durationMs, minio }: BenchContext
   await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio);
   await warmUp(mts, durationMs);
   for (const [id, load] of wanted) {
-    // Deletions use up their objects, so they are the only load without a warm-up of its own.
-    if (load.op === 'delete') await compare([mts], load, durationMs);
+    // The mixed loads call the code of these too rarely to have it compiled.
+    if (id === 'node-get-10m' || id === 'node-put-4k' || id === 'node-delete') await compare([mts], load, durationMs);
     table.add(id, measurementOf(await compare(other ? [mts, other] : [mts], load, durationMs)));
   }
 }
@@ -120,6 +120,7 @@ export async function workers({ table, folder, durationMs }: BenchContext): Prom
   for (const subject of subjects) await warmUp(subject, durationMs);
   const projections: string[] = [];
   for (const [load, id, serialId] of wanted) {
+    if (load !== PUT_10M) await compare(subjects, load, durationMs);
     const row = await compare(subjects, load, durationMs);
     const measurement = measurementOf(row);
     table.add(id, measurement);
