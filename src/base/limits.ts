@@ -1,4 +1,4 @@
-/** The limits that more than one room must agree on, each with its reason. */
+/** The limits that more than one module must agree on, each with its reason. */
 
 /** S3: an object key is at most 1,024 bytes of UTF-8. */
 export const KEY_BYTES_MAX = 1024;
@@ -16,3 +16,9 @@ export const LIST_KEYS_MAX = 1000;
 export const SET_DRIVES_MAX = 16;
 /** Bytes of an object that are coded together by every server since 2021. */
 export const BLOCK_SIZE_BYTES = 1024 * 1024;
+
+/**
+ * A transfer of this size is started at once, not batched until the end of the event loop's turn. The rest of the turn
+ * may be milliseconds of socket writes, during which the other side would be idle.
+ */
+export const BULK_BYTES_MIN = 64 * 1024;

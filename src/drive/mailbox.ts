@@ -14,6 +14,7 @@ export type BatchEnvelope<Batch> = readonly (readonly [line: number, batch: Batc
 
 export class Mailbox<Batch> {
   #lines = new Map<number, () => OutgoingBatch<Batch>>();
+  #isHurried = false;
 
   constructor(private readonly port: { postMessage(post: BatchEnvelope<Batch>, transfers: ArrayBuffer[]): void }) {}
 
@@ -21,6 +22,16 @@ export class Mailbox<Batch> {
   plan(line: number, write: () => OutgoingBatch<Batch>): void {
     if (this.#lines.size === 0) setImmediate(() => this.send());
     this.#lines.set(line, write);
+  }
+
+  /** Sends as soon as the current promise callbacks have run, instead of at the end of the turn. */
+  hurry(): void {
+    if (this.#isHurried) return;
+    this.#isHurried = true;
+    process.nextTick(() => {
+      this.#isHurried = false;
+      this.send();
+    });
   }
 
   send(): void {

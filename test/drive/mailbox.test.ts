@@ -33,6 +33,17 @@ describe('a mailbox', () => {
     expect(sent).toEqual([[buffer]]);
   });
 
+  it('sends before the end of the turn when hurried, with what promise callbacks add', async () => {
+    const { box, posts } = mailbox();
+    await turnsEnd();
+    box.plan(1, () => ({ batch: 'one', transfers: [] }));
+    box.hurry();
+    await Promise.resolve();
+    box.plan(2, () => ({ batch: 'two', transfers: [] }));
+    await new Promise((resolve) => process.nextTick(resolve));
+    expect(posts.map((post) => post.length)).toEqual([2]);
+  });
+
   it('sends at once where that is asked for, and nothing twice', async () => {
     const { box, posts } = mailbox();
     box.plan(1, () => ({ batch: 'one', transfers: [] }));

@@ -114,6 +114,10 @@ class DriveLine implements DriveThread {
     this.thread.mailbox.plan(this.#line, write);
   }
 
+  hurry(): void {
+    this.thread.mailbox.hurry();
+  }
+
   terminate(): Promise<unknown> {
     return this.thread.close(this.#line);
   }

@@ -1,5 +1,5 @@
 /** The two streams of a local drive: a part file being written, and a data dir being read. */
-import { StorageError } from '../../base/index.js';
+import { BULK_BYTES_MIN, StorageError } from '../../base/index.js';
 import { arenaMemory } from '../../erasure/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
 import { ARENA, type BytesRef, type PartName } from '../messages.js';
@@ -60,6 +60,7 @@ export class LocalDataReader implements DataReader {
 
   async #read(call: 'readData' | 'readFrame', partNumber: number, offset: number, target: Uint8Array): Promise<void> {
     if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a closed data directory');
+    if (target.length >= BULK_BYTES_MIN) this.link.hurry();
     const bytes = await this.link.call(call, [this.reader, partNumber, offset, sharedRef(target) ?? target.length]);
     if (bytes !== undefined) target.set(bytes);
   }

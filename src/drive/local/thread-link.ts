@@ -1,7 +1,7 @@
 /**
  * The line between a LocalDrive and its thread: batches, deadlines, and what to answer when the thread hangs or has ended.
  */
-import { StorageError, type DriveErrorCode, type Tracer } from '../../base/index.js';
+import { InFlightMap, StorageError, type DriveErrorCode, type Tracer } from '../../base/index.js';
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
 import type { DriveState } from '../drive.js';
@@ -32,6 +32,8 @@ export interface DriveThread {
   on(event: 'exit', listener: () => void): unknown;
   /** Has `write` called for what is to be sent when this turn of the event loop ends. */
   plan(write: () => OutgoingBatch<RequestBatch>): void;
+  /** Sends what is planned without waiting for the end of the turn. */
+  hurry?(): void;
   terminate(): Promise<unknown>;
   unref(): void;
 }
@@ -46,7 +48,7 @@ interface Pending {
 }
 
 export class ThreadLink {
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new InFlightMap<number, Pending>();
   readonly #parcel = new BatchBuffer();
   readonly #meter = new CallMeter();
   #requests: Request[] = [];
@@ -99,6 +101,11 @@ export class ThreadLink {
     const refusal = this.#refusal();
     if (refusal !== undefined) return Promise.reject(refusal);
     return this.#send(name, args);
+  }
+
+  /** Sends the calls made so far without waiting for the end of the turn. */
+  hurry(): void {
+    this.worker.hurry?.();
   }
 
   /** A call that nobody waits for. */

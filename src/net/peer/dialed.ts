@@ -1,5 +1,5 @@
 /** The dialing side of a connection: the calls and streams under way on it, each of which ends. */
-import type { Clock } from '../../base/index.js';
+import { BULK_BYTES_MIN, InFlightMap, type Clock } from '../../base/index.js';
 import { PeerError } from './errors.js';
 import type { CallOptions, PeerStream } from './peer.js';
 import { ChannelStream } from './stream.js';
@@ -29,7 +29,7 @@ export interface DialedEvents {
 export class DialedConnection {
   readonly #channel: Channel;
   readonly #clock: Clock;
-  readonly #calls = new Map<number, PendingCall>();
+  readonly #calls = new InFlightMap<number, PendingCall>();
   readonly #streams = new Map<number, ChannelStream>();
   #lastId = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -78,6 +78,7 @@ export class DialedConnection {
         reject(this.#overloaded());
         return;
       }
+      if (into !== undefined && into.length >= BULK_BYTES_MIN) this.#channel.hurry();
       const deadlineAtMs = this.#clock.monotonicMs() + deadlineMs;
       const unlisten = signal === undefined ? undefined : onAbort(signal, () => this.#giveUp(id, reasonOf(signal)));
       this.#calls.set(id, { operation, deadlineMs, deadlineAtMs, into, resolve, reject, unlisten });

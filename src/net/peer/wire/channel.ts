@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 
-import { freeMemory, type Clock } from '../../../base/index.js';
+import { BULK_BYTES_MIN, freeMemory, type Clock } from '../../../base/index.js';
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
@@ -42,6 +42,7 @@ export class Channel {
   readonly #socket: Socket;
   readonly #timer: NodeJS.Timeout;
   #isPumping = false;
+  #isHurried = false;
   #isClosed = false;
   #heardMs: number;
 
@@ -89,8 +90,19 @@ export class Channel {
   send(message: OutgoingMessage): boolean {
     if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
     this.#outbox.add(message);
-    this.#schedule();
+    if (this.#outbox.bytes >= BULK_BYTES_MIN) this.hurry();
+    else this.#schedule();
     return true;
+  }
+
+  /** Sends what is queued as soon as the current promise callbacks have run, instead of at the end of the turn. */
+  hurry(): void {
+    if (this.#isHurried) return;
+    this.#isHurried = true;
+    process.nextTick(() => {
+      this.#isHurried = false;
+      this.#pump();
+    });
   }
 
   sendFrame(kind: number, id: number, body: Uint8Array): void {
