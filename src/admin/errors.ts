@@ -1,4 +1,4 @@
-/** What admin calls refuse in words of their own; everything else is in the S3 door's table. Codes are those that mc knows. */
+/** Errors of the admin API, with the codes that mc knows. All others are in the S3 error table. */
 import { isStorageError } from '../base/index.js';
 import { JobError } from '../jobs/index.js';
 import { toS3Error } from '../s3/index.js';

@@ -1,5 +1,5 @@
 /**
- * The admin door: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. A request's life: route, signature, call,
+ * The admin API: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. A request's life: route, signature, call,
  * answer; failures are JSON here.
  */
 import { promisify } from 'node:util';
@@ -39,7 +39,7 @@ const STREAM_BUFFER_MAX = 4 * 1024 * 1024;
 /** What is left of a refused body is thrown away up to this long. */
 const LINGER_MS = 1000;
 
-/** True where a path belongs to this door. */
+/** True where a path belongs to the admin API. */
 export function isAdminPath(url: string): boolean {
   return [ADMIN, KMS, METRICS_V2, METRICS_V3].some((start) => url.startsWith(start));
 }
@@ -52,11 +52,12 @@ export type AdminHandler = (
 ) => void;
 
 export function createAdminHandler(options: AdminHandlerOptions): AdminHandler {
-  const door = new AdminDoor(options);
-  return (message, response, { isUnsealed } = { isUnsealed: false }) => void door.answer(message, response, isUnsealed);
+  const handler = new AdminApi(options);
+  return (message, response, { isUnsealed } = { isUnsealed: false }) =>
+    void handler.answer(message, response, isUnsealed);
 }
 
-class AdminDoor {
+class AdminApi {
   readonly #options: AdminHandlerOptions;
   readonly #authenticate: ReturnType<typeof createAuthenticator>;
   readonly #hostId: string;

@@ -1,5 +1,5 @@
 /**
- * The one error family below the doors. A door (S3, admin, command line) turns a code into its own words with one table;
+ * The errors of the storage layers. Each interface (S3, admin, command line) maps a code to its message with one table;
  * nobody else builds messages for people from an error.
  */
 
@@ -131,7 +131,7 @@ export interface StorageErrorDetails {
   readonly cause?: unknown;
 }
 
-/** An expected failure. `message` is a sentence for people; `code` decides what every door does with it. */
+/** An expected failure. `message` is a sentence for people; `code` decides how each interface reports it. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly bucket?: string | undefined;

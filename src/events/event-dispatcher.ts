@@ -11,7 +11,7 @@ import {
   type ServerPlace,
 } from './record.js';
 
-interface EventDeskOptions {
+interface EventDispatcherOptions {
   readonly targets: Pick<EventTargets, 'names' | 'tell'>;
   /** Of a bucket; none where it is gone. */
   readonly rulesOf: (bucket: string) => Promise<readonly NotificationRule[]>;
@@ -26,7 +26,7 @@ interface EventDeskOptions {
 }
 
 export class EventDispatcher {
-  constructor(private readonly options: EventDeskOptions) {}
+  constructor(private readonly options: EventDispatcherOptions) {}
 
   /** Targets that rules of buckets may name: `primary:webhook`. */
   get targets(): readonly string[] {

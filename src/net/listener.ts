@@ -1,5 +1,5 @@
 /**
- * The HTTP door: a node server hardened against slow, dead and malformed clients, that finishes what is in flight before
+ * The HTTP listener: a node server hardened against slow, dead and malformed clients, that finishes what is in flight before
  * it closes. It knows nothing of S3 but the form of an error.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';

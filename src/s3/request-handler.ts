@@ -77,14 +77,14 @@ interface S3HandlerOptions {
 }
 
 /**
- * The S3 door. Listen with it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` is told to
+ * The S3 API. Listen with it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` is told to
  * go on only when its signature was found good and its body is wanted.
  */
 export function createS3Handler(
   options: S3HandlerOptions,
 ): (message: IncomingMessage, response: ServerResponse) => void {
-  const door = new Door(options);
-  return (message, response) => void door.answer(message, response);
+  const handler = new S3Handler(options);
+  return (message, response) => void handler.answer(message, response);
 }
 
 /** A page from a bucket may do what it does elsewhere, but for its origin. */
@@ -107,7 +107,7 @@ const NO_TARGET: RequestTarget = {
   query: Query.EMPTY,
 };
 
-class Door {
+class S3Handler {
   readonly #options: S3HandlerOptions;
   readonly #context: S3Context;
   readonly #keys = new SigningKeys();
@@ -200,7 +200,7 @@ class Door {
     const permission = this.#access.of(raw, operation, who);
     const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
     const body = new RequestBody(message, response, payload);
-    const request = new DoorRequest(raw, body, permission, response, this.#teller(raw, who, exchange));
+    const request = new HandlerRequest(raw, body, permission, response, this.#publisher(raw, who, exchange));
     const answer =
       permission === OWNER
         ? handlers[operation](this.#context, request)
@@ -218,7 +218,7 @@ class Door {
     return undefined;
   }
 
-  #teller({ target }: RawRequest, who: Requester | undefined, exchange: Exchange): Teller | undefined {
+  #publisher({ target }: RawRequest, who: Requester | undefined, exchange: Exchange): Publisher | undefined {
     const context = this.#context;
     const { events } = context;
     if (events === undefined || events.isIdle) return undefined;
@@ -254,8 +254,8 @@ class Door {
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);
       await requirePermissions(permission, neededFor(upload.raw, 'PostObject'));
-      const teller = this.#teller(upload.raw, who, exchange);
-      const request = new DoorRequest(upload.raw, upload.body, permission, response, teller);
+      const publisher = this.#publisher(upload.raw, who, exchange);
+      const request = new HandlerRequest(upload.raw, upload.body, permission, response, publisher);
       checkKey(request.key);
       return await postObject(this.#context, request, formParameters(request));
     } catch (error) {
@@ -352,10 +352,10 @@ class Door {
   }
 }
 
-type Teller = (name: EventName, about: EventSubject) => Promise<void>;
+type Publisher = (name: EventName, about: EventSubject) => Promise<void>;
 
 /** A request as handlers see it, and those who read its parameters. Its signal exists only once somebody asks for it. */
-class DoorRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
+class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
   readonly message: MessageHead;
   readonly method: string;
   readonly target: RequestTarget;
@@ -368,7 +368,7 @@ class DoorRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
     readonly body: B,
     readonly permission: Permission,
     readonly response: ServerResponse,
-    private readonly teller: Teller | undefined,
+    private readonly publisher: Publisher | undefined,
   ) {
     this.message = raw.message;
     this.method = raw.method;
@@ -378,7 +378,7 @@ class DoorRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
   }
 
   tell(name: EventName, about: EventSubject): Promise<void> | undefined {
-    return this.teller?.(name, about);
+    return this.publisher?.(name, about);
   }
 
   get signal(): AbortSignal {

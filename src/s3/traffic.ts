@@ -1,5 +1,5 @@
 /**
- * What the door has served since it opened: requests, errors, bytes and times to the first byte, by operation and by
+ * What the S3 API has served since it started: requests, errors, bytes and times to the first byte, by operation and by
  * bucket. Counting a request is a few additions; nothing is computed until somebody asks.
  */
 import type { OperationName } from './operations.js';

@@ -1,4 +1,4 @@
-/** Versions as the doors see them. */
+/** Versions as the store returns them. */
 import { StorageError } from '../base/index.js';
 import { purgeStatus, replicationStatus } from '../bucket/index.js';
 import { isPurged } from '../format/index.js';

@@ -1,4 +1,4 @@
-/** The store as the doors see it: every operation, each in a file of its own, over one context. */
+/** The object store: every operation, each in a file of its own, over one context. */
 import type { Clock, Log, Random } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';

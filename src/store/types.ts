@@ -1,5 +1,5 @@
 /**
- * What the store offers to the doors. Object codes of StorageError are all that it throws.
+ * The interface of the store. Object codes of StorageError are all that it throws.
  */
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../bucket/index.js';
 import type { DigestName } from '../hash/index.js';
@@ -41,7 +41,7 @@ export interface Body {
 
 /** Called after the last byte and before anything becomes visible; throwing aborts the write. */
 export interface BodyVerdict {
-  /** The etag to store (hex MD5, as the doors want it). */
+  /** The etag to store (hex MD5). */
   readonly etag: string;
   /** The client's bytes, where others are stored. */
   readonly clientSize?: number;

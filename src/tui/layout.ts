@@ -20,7 +20,7 @@ export interface Place {
 export type Layout = readonly (readonly Place[])[];
 
 /** Lines of a panel, its title included: never fewer than `least`, more than `wanted` only where nobody else wants them. */
-interface Wish {
+interface PaneRequest {
   readonly panel: Panel;
   readonly least: number;
   readonly wanted: number;
@@ -66,18 +66,18 @@ export function layoutOf(state: State): Layout {
 }
 
 /** Gives what is left over the least line by line, to each that still wants one, then to the last. */
-function share(height: number, width: number, wishes: readonly Wish[]): Place[] {
-  const heights = wishes.map(({ least }) => least);
+function share(height: number, width: number, requests: readonly PaneRequest[]): Place[] {
+  const heights = requests.map(({ least }) => least);
   let left = height - heights.reduce((sum, lines) => sum + lines, 0);
   while (left > 0) {
-    const wanting = wishes.flatMap(({ wanted }, index) => ((heights[index] ?? 0) < wanted ? [index] : []));
+    const wanting = requests.flatMap(({ wanted }, index) => ((heights[index] ?? 0) < wanted ? [index] : []));
     if (wanting.length === 0) break;
     for (const index of wanting.slice(0, left)) heights[index] = (heights[index] ?? 0) + 1;
     left -= Math.min(left, wanting.length);
   }
   const last = heights.length - 1;
   heights[last] = (heights[last] ?? 0) + left;
-  return wishes.map(({ panel }, index) => ({ panel, width, height: heights[index] ?? 0 }));
+  return requests.map(({ panel }, index) => ({ panel, width, height: heights[index] ?? 0 }));
 }
 
 export function placeOf(panel: Panel, state: State): Place {

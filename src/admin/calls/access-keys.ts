@@ -217,7 +217,7 @@ export async function listKeysOf(
   return sealedJson(request, Object.fromEntries(lists));
 }
 
-interface KeyListWish {
+interface KeyListOptions {
   readonly named: readonly string[];
   readonly isAll: boolean;
   /** True where somebody asks for his own. */
@@ -227,7 +227,7 @@ interface KeyListWish {
 }
 
 /** What a list of access keys is asked to have, once it is clear that who asks may see it. */
-export function keyListOptions(request: AdminRequest, parameter: string): KeyListWish {
+export function keyListOptions(request: AdminRequest, parameter: string): KeyListOptions {
   const { query, who } = request;
   const named = query.pairs.flatMap(([name, value]) => (name === parameter ? [value] : []));
   const isAll = query.get('all') === 'true';

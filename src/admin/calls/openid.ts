@@ -26,7 +26,7 @@ export async function listProvidersKeys(room: AdminContext, request: AdminReques
     const keys = hasKeys ? ofProvider(accessKeys, provider) : [];
     const stsKeys = hasTemporary ? ofProvider(temporary, provider) : [];
     const users = new Map([...keys, ...stsKeys].map(({ account, claims }) => [account.parent, claims]));
-    const ofUser = (list: readonly Told[], user: string): Account[] =>
+    const ofUser = (list: readonly ProviderAccount[], user: string): Account[] =>
       list.flatMap(({ account }) => (account.parent === user ? [account] : []));
     return {
       configName,
@@ -50,12 +50,12 @@ export async function listProvidersKeys(room: AdminContext, request: AdminReques
   return sealedJson(request, answer);
 }
 
-interface Told {
+interface ProviderAccount {
   readonly account: Account;
   readonly claims: Claims;
 }
 
-function ofProvider(accounts: ReadonlyMap<string, Account>, provider: OpenIdSource): readonly Told[] {
+function ofProvider(accounts: ReadonlyMap<string, Account>, provider: OpenIdSource): readonly ProviderAccount[] {
   return [...accounts.values()].flatMap((account) => {
     const claims = tokenClaims(account.sessionToken);
     const isFrom = textIn(claims, 'roleArn') === provider.roleArn && 'iss' in claims && 'sub' in claims;

@@ -1,4 +1,4 @@
-/** The door of a node for its peers: proves who knocks, and hands each connection to the registered operations. */
+/** Accepts connections from other nodes: authenticates them, and passes their calls to the registered operations. */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';

@@ -1,4 +1,4 @@
-/** How a bucket takes each of its documents: what a client's PUT does, and doors beside this one. */
+/** How each bucket configuration is stored, by a client's PUT or by another API. */
 import type { BucketDocumentName } from '../../format/index.js';
 import type { ApplyDocument } from './bucket-document.js';
 import { applyBucketCors } from './cors.js';

@@ -1,4 +1,4 @@
-/** Who is told of events: targets, by the rules of a bucket, and whoever listens at the moment. */
+/** Bucket notification rules, and clients that listen for events. */
 import { pause } from '../../base/index.js';
 import {
   arnOf,
@@ -50,10 +50,11 @@ export const listensForEvents = (url: string): boolean => /[?&]events(=|&|$)/.te
 const WAITING_MAX = 10_000;
 const BLANK_MS = 500;
 
-export const listenNotification: Handler<ListenParameters> = async ({ store, events: desk }, request, parameters) => {
+export const listenNotification: Handler<ListenParameters> = async ({ store, events }, request, parameters) => {
   const { bucket, signal } = request;
   if (bucket !== '') await store.bucketSettings(bucket);
-  if (desk === undefined) throw new S3Error('NotImplemented', 'Bucket notifications are not available on this server.');
+  if (events === undefined)
+    throw new S3Error('NotImplemented', 'Bucket notifications are not available on this server.');
   const isWanted = ({ eventName, s3 }: EventRecord): boolean =>
     (bucket === '' || s3.bucket.name === bucket) &&
     isEventIn(eventName, parameters.events) &&
@@ -62,21 +63,21 @@ export const listenNotification: Handler<ListenParameters> = async ({ store, eve
     status: 200,
     // Proxies hold nothing back.
     headers: { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-cache', 'X-Accel-Buffering': 'no' },
-    body: { stream: lines(desk, isWanted, parameters.pingSeconds, signal), length: undefined },
+    body: { stream: lines(events, isWanted, parameters.pingSeconds, signal), length: undefined },
   };
 };
 
 async function* lines(
-  desk: EventDispatcher,
+  events: EventDispatcher,
   isWanted: (record: EventRecord) => boolean,
   pingSeconds: number | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
   const done = new AbortController();
-  const ended = AbortSignal.any([signal, done.signal, desk.closing]);
+  const ended = AbortSignal.any([signal, done.signal, events.closing]);
   const waiting: string[] = [];
   let wake = new AbortController();
-  desk.follow((record) => {
+  events.follow((record) => {
     if (isWanted(record)) waiting.push(`${JSON.stringify({ Records: [record] })}\n`);
     if (waiting.length > WAITING_MAX) done.abort();
     wake.abort();

@@ -10,14 +10,14 @@ import { listed } from './presented.js';
 
 export function publishEvent(
   context: S3Context,
-  desk: EventDispatcher,
+  dispatcher: EventDispatcher,
   { bucket, name, about }: { readonly bucket: string; readonly name: EventName; readonly about: EventSubject },
   cause: EventSource,
 ): Promise<void> {
   const { key, versionId } = about;
   const happening = { name, bucket, key, versionId: versionId === NULL_VERSION_ID ? undefined : versionId };
-  if (!('kind' in about)) return desk.tell(happening, cause);
-  return desk.tell({ ...happening, modTimeNs: about.modTimeNs }, cause, () => contentOf(context, bucket, about));
+  if (!('kind' in about)) return dispatcher.tell(happening, cause);
+  return dispatcher.tell({ ...happening, modTimeNs: about.modTimeNs }, cause, () => contentOf(context, bucket, about));
 }
 
 /** Kept with the metadata that its client gave. */

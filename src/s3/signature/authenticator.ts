@@ -1,4 +1,4 @@
-/** The signature check for other doors beside this one: who asks, for what, and with which body. */
+/** The signature check for the other APIs: the requester, the target and the body. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../base/index.js';
 import type { Authority, Decision, Requester } from '../../iam/index.js';

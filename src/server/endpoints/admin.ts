@@ -1,4 +1,4 @@
-/** The admin door of a server, and what it can do to the server. */
+/** Assembles the admin API of a server, and its control over the server. */
 import type { Clock, Random, Tracer } from '../../base/index.js';
 import {
   clusterDeadLetters,

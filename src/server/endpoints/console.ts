@@ -37,19 +37,19 @@ const CLOSE_MS = 1000;
 export async function openConsole(settings: ConsoleSettings, services: Closing): Promise<OpenConsole> {
   const { address, certificate, trustedProxies, admin, s3Port } = settings;
   const isSecure = certificate !== undefined;
-  const door = new ConsoleHandler({
+  const handler = new ConsoleHandler({
     ...settings,
     admin: (message, response) => admin.handler(message, response, { isUnsealed: true }),
     version: VERSION,
     isSecure,
     ...(address === '' && { s3Port: undefined }),
   });
-  if (address === '') return { answer: door.answer, port: s3Port, setCertificate: () => undefined };
+  if (address === '') return { answer: handler.answer, port: s3Port, setCertificate: () => undefined };
   const listener = await listen({
     address: parseListenAddress(address),
     certificate,
     trustedProxies,
-    handler: door.answer,
+    handler: handler.answer,
   });
   services.defer(() => listener.close(CLOSE_MS));
   return {

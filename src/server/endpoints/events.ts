@@ -1,4 +1,4 @@
-/** Where the doors of a process say what happened. */
+/** Where the request handlers of a process publish their events. */
 import { isStorageError, type Clock, type Tracer } from '../../base/index.js';
 import { notificationRules, removalEvent } from '../../bucket/index.js';
 import { clientEtag, clientSize, type Kms } from '../../content/index.js';
@@ -68,8 +68,8 @@ export function lifecycleListeners(
 }
 
 /** What went by the rules of its bucket: nobody asked for it. */
-const publishExpiration = (desk: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
-  desk.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
+const publishExpiration = (dispatcher: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
+  dispatcher.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
 
 function publishTierEvent(
   dispatcher: EventDispatcher,

@@ -1,4 +1,4 @@
-/** The S3 door, the same in the node's process and in its request workers. */
+/** The S3 API, the same in the node's process and in its request workers. */
 import type { Clock, Log, Random, Tracer } from '../../base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
 import type { EventDispatcher } from '../../events/index.js';

@@ -17,7 +17,7 @@ import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
 /** How workers name it. */
 export const NODE_NAME = 'node';
 
-interface NodeDoorOptions {
+interface NodeEndpointOptions {
   /** For requests that no worker answers. */
   readonly handler: RequestHandler;
   /** For other nodes; undefined where this one is alone. */
@@ -53,7 +53,7 @@ export class NodeEndpoint {
 
   private constructor(
     readonly address: NodeAddress,
-    { handler, peers, clock, log }: NodeDoorOptions,
+    { handler, peers, clock, log }: NodeEndpointOptions,
   ) {
     this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
     // Workers have held clients to their limits.
@@ -72,13 +72,13 @@ export class NodeEndpoint {
     });
   }
 
-  static async open(options: NodeDoorOptions): Promise<NodeEndpoint> {
+  static async open(options: NodeEndpointOptions): Promise<NodeEndpoint> {
     const folder = await createSocketFolder();
-    const door = new NodeEndpoint({ socketPath: join(folder, 'socket'), key: randomBytes(32) }, options);
+    const endpoint = new NodeEndpoint({ socketPath: join(folder, 'socket'), key: randomBytes(32) }, options);
     await new Promise<void>((resolve, reject) => {
-      door.#server.once('error', reject).listen(door.address.socketPath, resolve);
+      endpoint.#server.once('error', reject).listen(endpoint.address.socketPath, resolve);
     });
-    return door;
+    return endpoint;
   }
 
   async close(): Promise<void> {

@@ -51,7 +51,7 @@ export class RequestWorkers implements Listener {
   #deployment: ServedDeployment | undefined;
 
   private constructor(
-    private readonly door: NodeEndpoint,
+    private readonly endpoint: NodeEndpoint,
     private readonly options: RequestWorkersOptions,
   ) {
     this.#settings = options.settings;
@@ -81,7 +81,7 @@ export class RequestWorkers implements Listener {
 
   /** Has them open the deployment and serve; resolves when all do. */
   async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
-    serveWorkers(this.door.service, node);
+    serveWorkers(this.endpoint.service, node);
     this.#deployment = deployment;
     await Promise.all([...this.#links.values()].map((link) => link.ask('serve', deployment)));
   }
@@ -148,7 +148,7 @@ export class RequestWorkers implements Listener {
     const timer = setTimeout(() => links.forEach((link) => link.kill()), limitMs + END_MS);
     await Promise.all(links.map(({ ended }) => ended));
     clearTimeout(timer);
-    await this.door.close();
+    await this.endpoint.close();
   }
 
   async #launch(number: number): Promise<void> {
@@ -160,7 +160,7 @@ export class RequestWorkers implements Listener {
       ...this.#settings,
       number,
       count,
-      node: this.door.address,
+      node: this.endpoint.address,
       isClustered: peers !== undefined,
     });
     await Promise.all([link.ask('freeze', !gate.isOpen), link.ask('trace', tracer.wanted)]);

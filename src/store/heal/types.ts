@@ -1,6 +1,6 @@
 /**
  * What the store offers about healing: to heal now, what the background does, what drives missed, what was put aside, and
- * how much the deployment holds. The admin door gives these their wire form.
+ * how much the deployment holds. The admin API gives these their wire form.
  */
 
 import type { StorageErrorCode } from '../../base/index.js';
