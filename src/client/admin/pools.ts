@@ -1,5 +1,5 @@
 /** Pool decommission and rebalance, on mts and MinIO. */
-import { isS3Error } from '../errors.js';
+import { S3Error, isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { responseBytes } from './answer.js';
 
@@ -148,8 +148,24 @@ export class PoolsClient {
   }
 
   async #text(method: 'GET' | 'POST', path: string, query: Readonly<Record<string, string>> = {}): Promise<string> {
-    const response = await this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, attempts: 1 });
+    const response = await this.s3
+      .request({ method, plainPath: `/minio/admin/v3/${path}`, query, attempts: 1 })
+      .catch(async (error: unknown) => {
+        throw isS3Error(error) ? await this.#explained(error, query['pool']) : error;
+      });
     return (await responseBytes(response)).toString();
+  }
+
+  /** MinIO gives no reason if the deployment has a single pool, or no pool of that name. */
+  async #explained(error: S3Error, pool: string | undefined): Promise<S3Error> {
+    const saying = (Message: string): S3Error => new S3Error(error.status, { ...error.fields, Message });
+    if (error.code === 'NotImplemented' && error.message.startsWith('A header you provided'))
+      return saying('The deployment needs at least two pools, each given with an ellipsis such as /mnt/disk{1...4}');
+    if (pool === undefined || !error.message.startsWith('Invalid arguments specified')) return error;
+    const names = (await this.list().catch(() => [])).map(({ cmdline }) => cmdline);
+    const unknown = pool.split(',').find((name) => !names.includes(name));
+    if (unknown === undefined || names.length === 0) return error;
+    return saying(`There is no pool ${JSON.stringify(unknown)}; the pools are ${names.join(' and ')}`);
   }
 }
 
