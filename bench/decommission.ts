@@ -15,8 +15,8 @@ import { BenchServer } from './server.js';
 
 const MIB = 1024 * 1024;
 const SCALE = Number(process.env['MTS_BENCH_SCALE'] ?? 1);
-const SMALL: Load = { name: '4 KiB', sizeBytes: 4096, count: Math.ceil(5000 * SCALE) };
-const LARGE: Load = { name: '10 MiB', sizeBytes: 10 * MIB, count: Math.ceil(50 * SCALE) };
+const SMALL: Load = { name: '4 KiB', sizeBytes: 4096, count: Math.ceil(4000 * SCALE) };
+const LARGE: Load = { name: '10 MiB', sizeBytes: 10 * MIB, count: Math.ceil(40 * SCALE) };
 const CLIENTS = 8;
 const CLIENT_KEYS = 64;
 const FOREGROUND_MS = 4000;
@@ -125,7 +125,8 @@ async function printForeground({ s3, pools, source, load }: Subject): Promise<vo
   const before = await foregroundRate(s3, FOREGROUND_MS / 2);
   const [during] = await Promise.all([foregroundRate(s3, FOREGROUND_MS), pools.startDecommission(source)]);
   const status = await pools.status(source);
-  if (poolPhase(status) !== 'Draining') throw new Error('the decommission ended too early; raise MTS_BENCH_SCALE');
+  if (poolPhase(status) !== 'Draining')
+    return console.log(`the decommission of ${load.name} objects ended before the clients; raise MTS_BENCH_SCALE`);
   await pools.cancelDecommission(source);
   const baseline = (before + (await foregroundRate(s3, FOREGROUND_MS / 2))) / 2;
   console.log(

@@ -21,8 +21,11 @@ export interface MoveContext extends StoreContext {
   readonly adopting: Set<string>;
 }
 
-/** Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. */
-const KEYS_AT_ONCE = 64;
+/**
+ * Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Twice as many
+ * double the time spent in garbage collection.
+ */
+const KEYS_AT_ONCE = 32;
 /** Large ones gain nothing from that, and each holds stripes in memory. */
 const LARGE_KEYS_AT_ONCE = 8;
 const LARGE_BYTES = 1024 * 1024;
