@@ -412,7 +412,8 @@ it('the pool commands of mts work with MinIO', { timeout: 400_000, tags: ['exhau
   expect(await site.mts('admin', 'decommission', 'start', 'srv', old)).toMatchObject(success);
   expect(await site.mts('admin', 'decommission', 'cancel', 'srv', old)).toMatchObject(success);
   expect(await site.decommissionInfo()).toMatchObject({ complete: false, startTime: '0001-01-01T00:00:00Z' });
-  expect(await site.mts('admin', 'decommission', 'start', 'srv', old)).toMatchObject(success);
+  // MinIO can refuse the first start after a cancellation, with a quorum error.
+  await expect.poll(() => refusal('decommission', 'start', 'srv', old), WAIT).toMatchObject(success);
   await expect.poll(() => site.decommissionInfo(), WAIT).toMatchObject({ complete: true });
   expect(await site.mts('admin', 'rebalance', 'start', 'srv')).toMatchObject(success);
   expect(await site.mts('admin', 'rebalance', 'stop', 'srv')).toMatchObject(success);
