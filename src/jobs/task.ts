@@ -130,8 +130,8 @@ export class TaskRun<State = unknown> implements Task<State> {
     const since = (this.#pausedMs = throttle.pausedMs);
     const paces = this.#paces;
     const result = await work();
-    // Work that calls `pace` has waited during the pauses, and has been charged there.
-    if (this.#paces === paces) throttle.charge(since);
+    // Work that calls `pace` has waited during the pauses, and has been charged up to its last call.
+    throttle.charge(this.#paces === paces ? since : this.#pausedMs);
     return result;
   }
 

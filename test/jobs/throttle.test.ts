@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { SystemClock } from '../../src/base/index.js';
-import { Throttle, scheduleByTimers, type Speed } from '../../src/jobs/index.js';
+import type { ErasureSet } from '../../src/cluster/index.js';
+import { TaskRun, Throttle, newRecord, scheduleByTimers, type Speed } from '../../src/jobs/index.js';
 import { DEFAULT_SPEEDS } from '../../src/store/index.js';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -68,4 +69,32 @@ it('limits a job, a drive rebuild and the scanner together to the largest of the
   expect(shares.reduce((sum, share) => sum + share)).toBeCloseTo(1 / 3, 1);
   expect(Math.min(...shares)).toBeGreaterThan(0.03);
   expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
+});
+
+it("counts the work after an item's last call of pace, such as the verification of a large copy", async () => {
+  const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
+  const timing = { clock, schedule: scheduleByTimers };
+  const throttle = new Throttle({ ...timing, isBusy: () => true, speed: () => DEFAULT_SPEEDS.jobs });
+  const { signal } = new AbortController();
+  const lease = { signal, check: () => undefined, release: () => undefined };
+  const stored = { from: newRecord('run'), write: () => Promise.resolve() };
+  const task = new TaskRun({ ...timing, ...stored, node: '', set: {} as ErasureSet, lease, signal, throttle });
+  const endMs = Date.now() + TOTAL_MS;
+  let [workedMs, coveredUntilMs] = [0, 0];
+  const work = async (ms: number): Promise<void> => {
+    workedMs += Math.max(0, Date.now() + ms - Math.max(coveredUntilMs, Date.now()));
+    coveredUntilMs = Math.max(coveredUntilMs, Date.now() + ms);
+    await new Promise((resolve) => setTimeout(resolve, ms));
+  };
+  const worker = async (tailMs: number): Promise<void> => {
+    while (Date.now() < endMs)
+      await task.paced(async () => {
+        await work(10);
+        await task.pace();
+        await work(tailMs);
+      });
+  };
+  await simulated(task.perform(async () => void (await Promise.all([worker(10), worker(150)]))));
+  expect(workedMs / TOTAL_MS).toBeGreaterThan(0.2);
+  expect(workedMs / TOTAL_MS).toBeLessThan(0.3);
 });
