@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { legalHoldDocument } from '../../src/bucket/index.js';
 import { loadAdmin } from '../../src/client/index.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
-import { MTS } from '../e2e/server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { Link, Site, WAIT, type Fate } from './site.js';
 
 const TARGET_SECRET = 'secret-of-the-target';
@@ -334,13 +334,18 @@ it('verifies many versions at once without a warning about abort listeners', asy
 });
 
 it('verification does not expect the delete markers of lifecycle rules on the target', async () => {
-  await a.replicate(bucket, link.address, { replicationSync: true });
-  await a.put(bucket, 'note');
+  using folder = temporaryFolder('expiring');
+  await using server = await ServerProcess.start([`${String(folder)}/drive`], { MINIO_SCANNER_CYCLE: '1s' });
+  const source = new Site({ url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+  onTestFinished(() => source.close());
+  await source.makeBucket(bucket);
+  await source.replicate(bucket, link.address, { replicationSync: true });
+  await source.put(bucket, 'note');
   const expiry = '<Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>';
   const rules = `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${expiry}</Rule></LifecycleConfiguration>`;
-  await a.putDocument(bucket, '', { lifecycle: '' }, rules);
-  await expect.poll(() => a.keys(bucket), WAIT).toEqual([]);
-  expect(await a.admin('POST', 'mts/replication/verify', { bucket, repair: 'true' })).toContain(
+  await source.putDocument(bucket, '', { lifecycle: '' }, rules);
+  await expect.poll(() => source.keys(bucket), WAIT).toEqual([]);
+  expect(await source.admin('POST', 'mts/replication/verify', { bucket, repair: 'true' })).toContain(
     '"versions":1,"differences":0,"outsideRules":1',
   );
 });
