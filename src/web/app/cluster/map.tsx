@@ -138,7 +138,9 @@ function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
         <b>{endpoint === '' ? t('Slot {number}', { number: drive.slot + 1 }) : endpoint}</b>{' '}
         <span class="badge">{name}</span>
         {advice !== '' && <p>{advice}</p>}
-        {missedChanges > 0 && <p>{t('Healing {count|missed write|missed writes}.', { count: missedChanges })}</p>}
+        {missedChanges > 0 && (
+          <p>{t('{count|missed write is|missed writes are} queued for healing.', { count: missedChanges })}</p>
+        )}
         {remark !== '' && missedChanges === 0 && <p class="hint">{remark}</p>}
         {healing?.percent !== undefined && (
           <Meter label={t('Healing progress')} value={healing.percent / 100} tone="good" />

@@ -117,7 +117,9 @@ function Operations({ operations }: Pick<Traffic, 'operations'>): JSX.Element {
       >
         {rows.map(([name, { requests, errors4xx, errors5xx, receivedBytes, sentBytes }]) => (
           <tr key={name}>
-            <th scope="row">{name}</th>
+            <th scope="row" class="wrap">
+              {name}
+            </th>
             <td class="number">{count(requests)}</td>
             <td class="number">{count(errors4xx)}</td>
             <td class={`number${errors5xx > 0 ? ' bad' : ''}`}>{count(errors5xx)}</td>

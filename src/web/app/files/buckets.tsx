@@ -98,7 +98,7 @@ function BucketTable({ buckets }: { readonly buckets: readonly Bucket[] }): JSX.
       columns={[
         t('Name'),
         { title: t('Size'), class: 'number' },
-        { title: t('Relative size'), class: 'share', isHidden: true },
+        { title: t('Relative size'), class: 'share narrow-out', isHidden: true },
         { title: t('Objects'), class: 'number narrow-out' },
         { title: t('Created'), class: 'narrow-out' },
         { title: t('Settings'), isHidden: true },
@@ -141,7 +141,7 @@ function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly larg
         {objects === 0 ? '–' : size(bytes)}
         {quota > 0 && <span class="hint"> / {size(quota)}</span>}
       </td>
-      <td class="share">
+      <td class="share narrow-out">
         <Meter
           label={
             quota > 0

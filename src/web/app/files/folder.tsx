@@ -287,7 +287,7 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
         <input
           type="search"
           aria-label={t('Search this folder')}
-          placeholder={t('Filter by prefix, or press Enter to search subfolders')}
+          placeholder={t('Filter by prefix; Enter searches subfolders')}
           value={text}
           onInput={(event) => find(event.currentTarget.value, false)}
         />

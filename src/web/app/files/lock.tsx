@@ -40,7 +40,14 @@ function LegalHold({ path }: { readonly path: string }): JSX.Element {
       run: () => set('OFF'),
     });
   const isOn = textIn(parse(loaded.value).documentElement, 'Status') === 'ON';
-  return <Switch label={t('Legal hold')} isOn={isOn} onEnable={() => set('ON')} onDisable={release} />;
+  return (
+    <>
+      <Switch label={t('Legal hold')} isOn={isOn} onEnable={() => set('ON')} onDisable={release} />
+      {isOn && (
+        <p class="hint">{t('While the hold is on, no user can delete this version, whatever its retention.')}</p>
+      )}
+    </>
+  );
 }
 
 interface Period {

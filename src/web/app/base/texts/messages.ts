@@ -78,7 +78,7 @@ export const MESSAGES = {
   'Existing object versions keep their retention.': '现有对象版本的保留设置不变。',
   'Existing versions are kept. Objects written from now on are lost permanently when overwritten or deleted.':
     '现有版本将保留。此后写入的对象一旦被覆盖或删除，将永久丢失。',
-  'Filter by prefix, or press Enter to search subfolders': '按前缀筛选，或按回车键搜索子文件夹',
+  'Filter by prefix; Enter searches subfolders': '按前缀筛选，或按回车键搜索子文件夹',
   'Finished work is not undone. The job can be resumed later.': '已完成的工作不会撤销。之后可以继续此任务。',
   'Finished.': '已完成。',
   'Folder objects are excluded from versioning.': '文件夹对象不受版本控制。',
@@ -87,7 +87,9 @@ export const MESSAGES = {
   'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.':
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
-  'Healing {count|missed write|missed writes}.': '正在修复 {count} 次遗漏的写入。',
+  '{count|missed write is|missed writes are} queued for healing.': '{count} 次遗漏的写入等待修复。',
+  'While the hold is on, no user can delete this version, whatever its retention.':
+    '依法保留期间，无论保留设置如何，任何用户都无法删除此版本。',
   'Healing…': '正在修复…',
   'in {objects|object|objects} across {buckets|bucket|buckets}': '共 {objects} 个对象，{buckets} 个存储桶',
   'Invalid JSON on line {line}.': '第 {line} 行的 JSON 无效。',
