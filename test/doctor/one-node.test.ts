@@ -3,13 +3,15 @@
  * @module-tag system
  */
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import { TierCalls } from '../../src/client/tiers/index.js';
+import type { Finding } from '../../src/doctor/index.js';
 import { SITE_REPLICATION_PATH } from '../../src/format/index.js';
 import { openTarget } from '../../src/offline/convert/open-drives.js';
 import { startServer } from '../../src/server/index.js';
@@ -33,6 +35,8 @@ let loop: LoopDrive;
 /** A scan that happens to meet a damaged object is a failed job. */
 const summary = async (): Promise<string[]> => (await doctor(server, ['--ignore', 'jobs'])).summary;
 const becomes = (...findings: string[]): Promise<void> => expect.poll(summary, WAIT).toEqual(findings);
+const driveFinding = (subject: string, problem: string): unknown =>
+  expect.objectContaining({ check: 'drives', subject, problem: expect.stringContaining(problem) as string });
 
 beforeAll(async () => {
   writeFileSync(file, Buffer.alloc(1_000_000, 1));
@@ -82,6 +86,9 @@ describe('a server on four file systems', () => {
     writeFileSync(join(filler, 'large'), Buffer.alloc(60 * 2 ** 20));
     while (statfsSync(drive(1)).ffree > 150) mkdirSync(join(filler, String(statfsSync(drive(1)).ffree)));
     await becomes('warning space', 'warning inodes');
+    const { bavail, bsize } = statfsSync(drive(1));
+    writeFileSync(join(filler, 'rest'), Buffer.alloc(bavail * bsize - 500_000));
+    await expect.poll(summary, WAIT).toContain('critical space');
     rmSync(filler, { recursive: true });
   });
 
@@ -116,6 +123,44 @@ describe('a server on four file systems', () => {
     } finally {
       loop.thaw();
     }
+  });
+
+  it('reports a drive that is much slower than the others', async () => {
+    const afterSlowWrite = async (): Promise<Finding[]> => {
+      loop.freeze();
+      await server
+        .mts('cp', file, 'srv/files/slow')
+        .then(() => sleep(2000))
+        .finally(() => loop.thaw());
+      return (await doctor(server)).findings;
+    };
+    await expect.poll(afterSlowWrite, WAIT).toContainEqual(driveFinding(join(loop.path, 'data'), 'is slow'));
+  });
+
+  it('reports a read-only drive', async () => {
+    await expect.poll(() => execFileSync('mount', ['-o', 'remount,ro', drive(3)]), WAIT).toBeDefined();
+    onTestFinished(() => void execFileSync('mount', ['-o', 'remount,rw', drive(3)]));
+    await server.mts('cp', file, 'srv/files/read-only');
+    await expect
+      .poll(async () => (await doctor(server)).findings, WAIT)
+      .toContainEqual(driveFinding(drive(3), 'read-only'));
+  });
+
+  it('reports a drive of another deployment', async () => {
+    const path = join(drive(1), '.minio.sys/format.json');
+    const own = readFileSync(path, 'utf8');
+    const replaceWith = async (text: string): Promise<void> => {
+      await server.end('SIGKILL');
+      writeFileSync(path, text);
+      await server.start();
+    };
+    const others = new Map<string, string>();
+    const otherId = (id: string): string => others.get(id) ?? others.set(id, randomUUID()).get(id)!;
+    await replaceWith(own.replaceAll(/[\da-f-]{36}/g, otherId));
+    onTestFinished(() => replaceWith(own), WAIT.timeout);
+    await expect
+      .poll(async () => (await doctor(server)).findings, WAIT)
+      .toContainEqual(driveFinding(drive(1), 'another deployment'));
   });
 
   it('reports a drive that is not mounted', async () => {
