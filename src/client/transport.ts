@@ -5,7 +5,7 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Duplex, Readable } from 'node:stream';
 import { trustedCaCertificates } from './authorities.js';
@@ -121,6 +121,8 @@ export class Transport {
 
   #exchange(request: HttpRequest, headers: Record<string, string>): Promise<HttpResponse> {
     const { target, method, body, signal } = request;
+    // Concurrent requests share a signal, which Node.js would report as a leak from the eleventh on.
+    if (signal !== undefined) setMaxListeners(0, signal);
     const url = target.origin;
     const isTls = url.protocol === 'https:';
     const proxy = proxyFor(url);

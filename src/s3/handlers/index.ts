@@ -7,8 +7,7 @@ import { deleteObjectsParameters, deleteParameters } from '../parameters/delete.
 import * as ofListing from '../parameters/list.js';
 import * as ofUpload from '../parameters/multipart.js';
 import { listenParameters } from '../parameters/notification.js';
-import { isReplicationRequest } from '../parameters/origin.js';
-import { withProxying } from '../parameters/origin.js';
+import { isReplicationRequest, withProxying } from '../parameters/origin.js';
 import { attributesParameters, readParameters, selectParameters, versionParameters } from '../parameters/read.js';
 import { replicaUpdateParameters } from '../parameters/replica-update.js';
 import { metricsParameters, resyncParameters } from '../parameters/replication.js';
