@@ -325,7 +325,9 @@ describe('mts server refuses to start, with 1 and what to do', () => {
       expect(run(['server', 'a{1...2}']).stderr).toMatch(/pool of 4 drives, but "a\{1\.\.\.2\}" specifies 2/);
       const mixed = run(['server', '--json', 'a1', 'a2', 'b3', 'b4']);
       expect(mixed.status).toBe(1);
-      expect(JSON.parse(mixed.stdout)).toMatchObject({
+      // A slow start logs other records first.
+      const records = mixed.stdout.trim().split('\n');
+      expect(records.map((line): unknown => JSON.parse(line)).at(-1)).toMatchObject({
         level: 'fatal',
         msg: expect.stringContaining('different deployments') as string,
         hint: expect.any(String) as string,
