@@ -81,6 +81,8 @@ export default defineConfig({
               test: {
                 name: 'beside-minio',
                 include: [besideMinio],
+                // Each test starts both servers several times.
+                testTimeout: 360_000,
                 maxWorkers: maxWorkers - 1,
                 sequence: { groupOrder: 3 },
               },
