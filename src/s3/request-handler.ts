@@ -77,8 +77,8 @@ interface S3HandlerOptions {
 }
 
 /**
- * The S3 API. Listen with it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` is told to
- * go on only when its signature was found good and its body is wanted.
+ * The S3 API. Register it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` receives
+ * `100 Continue` only after its signature is verified and a handler reads the body.
  */
 export function createS3Handler(
   options: S3HandlerOptions,

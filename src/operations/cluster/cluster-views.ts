@@ -47,7 +47,7 @@ export interface DriveView {
   /** Reads can count on it: it is online and holds what it should. */
   readonly isReadable: boolean;
   readonly remark: string;
-  /** It does not get what it lacks until somebody does what the remark says. */
+  /** Healing is blocked until the problem in `remark` is fixed. */
   readonly isHindered: boolean;
   readonly totalBytes: number | undefined;
   readonly usedBytes: number | undefined;
