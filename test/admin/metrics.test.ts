@@ -9,6 +9,7 @@ import { S3 } from '../../src/client/s3.js';
 import { parseMetrics } from '../../src/operations/cluster/prometheus.js';
 import { chooseMetrics } from '../../src/view/admin/prometheus.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { WebAddress } from '../events/services/web-address.js';
 
 const POLL = { timeout: 60_000, interval: 200 };
 const [CLUSTER, NODE, BUCKET, RESOURCE] = V2_ENDPOINTS.map((name) => `v2/metrics/${name}`) as [
@@ -22,13 +23,18 @@ const V3 = 'metrics/v3';
 const folder = temporaryFolder('metrics');
 let server: ServerProcess;
 let s3: S3;
+let webhook: WebAddress;
 beforeAll(async () => {
+  webhook = await WebAddress.start();
   server = await ServerProcess.start([`${String(folder)}/d{1...2}`], {
     MINIO_CI_CD: 'on',
     MINIO_PROMETHEUS_AUTH_TYPE: 'public',
     MINIO_SCANNER_SPEED: 'fastest',
     MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32).toString('base64')}`,
     MINIO_DEFAULT_BUCKETS: 'photos:public,deleted',
+    MINIO_AUDIT_WEBHOOK_ENABLE_main: 'on',
+    MINIO_AUDIT_WEBHOOK_ENDPOINT_main: `${webhook.settings['endpoint']}?token=secret`,
+    MINIO_AUDIT_WEBHOOK_AUTH_TOKEN_main: webhook.settings['auth_token'] ?? '',
   });
   const keys = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
   s3 = new S3({ name: 'x', url: server.url, ...keys, api: 's3v4', path: 'auto', source: '' });
@@ -36,6 +42,7 @@ beforeAll(async () => {
 afterAll(async () => {
   s3.transport.close();
   await server.end('SIGKILL');
+  await webhook[Symbol.asyncDispose]();
   folder[Symbol.dispose]();
 });
 
@@ -47,6 +54,11 @@ async function values(path: string, name: string, labels: Record<string, string>
   return samples
     .filter((sample) => Object.entries(labels).every(([label, value]) => sample.labels[label] === value))
     .map(({ value }) => value);
+}
+
+async function labelsOf(path: string, name: string): Promise<object[]> {
+  const samples = parseMetrics(await (await scrape(path)).text()).get(name)?.samples ?? [];
+  return samples.map(({ labels }) => labels);
 }
 
 const adminCall = async (
@@ -131,6 +143,27 @@ it('v3 serves the groups below a path, and lists them', async () => {
     async (path) => (await scrape(V3 + path)).status,
   );
   expect(await Promise.all(statuses)).toEqual([200, 404, 404, 404, 404]);
+});
+
+it('labels webhooks as MinIO does, but without the query of their URL', async () => {
+  const series = [
+    ...['online', 'queue_length', 'total_messages', 'failed_messages'].map((name) => [
+      CLUSTER,
+      `cluster_webhook_${name}`,
+    ]),
+    ...['queue_length', 'total_messages', 'failed_messages'].map((name) => [V3, `logger_webhook_${name}`]),
+  ] as [string, string][];
+  const labels = { name: 'audit-main', endpoint: webhook.settings['endpoint'], server: expect.any(String) as string };
+  for (const [path, name] of series) expect(await labelsOf(path, `minio_${name}`), name).toEqual([labels]);
+});
+
+it('labels the failures of proxied requests with their bucket, as it does their totals', async () => {
+  for (const operation of ['get', 'head', 'get_tagging', 'put_tagging', 'delete_tagging']) {
+    const name = `minio_bucket_replication_proxied_${operation}_requests`;
+    const labels = await labelsOf(BUCKET, `${name}_failures`);
+    expect(labels).toContainEqual({ bucket: 'photos', server: expect.any(String) as string });
+    expect(labels).toEqual(await labelsOf(BUCKET, `${name}_total`));
+  }
 });
 
 it('the CLI selects v3 endpoints as mc does', async () => {
