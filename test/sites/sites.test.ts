@@ -26,6 +26,8 @@ beforeAll(async () => {
   [a, b] = await Promise.all([TestSite.start('a'), TestSite.start('b', { env: { MTS_REQUEST_WORKERS: '2' } })]);
   await a.s3.createBucket('older');
   await a.put('unversioned', 'older');
+  await a.s3.createBucket('versioned');
+  await a.s3.setVersioning('versioned', 'Enabled');
   await joinWithData(a, b);
 });
 
@@ -51,6 +53,44 @@ it('sends the objects that were there before the sites joined', () => expectSame
 it('replicates buckets, their settings and their objects, also from a request worker', () => bucketsFollow(b, a));
 
 it('replicates users, groups, policies, access keys and temporary credentials', () => identitiesFollow(b, a));
+
+describe('the state that MinIO compares for its site status', () => {
+  async function metainfo<T>(site: TestSite, query: Record<string, string>): Promise<T> {
+    const bytes = await new IdentityCalls(site.s3).bytes('GET', 'site-replication/metainfo', { query });
+    return JSON.parse(bytes.toString()) as T;
+  }
+
+  it('has the same bytes of the versioning configuration on a site that received the bucket', async () => {
+    const documentsOf = async (site: TestSite): Promise<string[]> => {
+      type Info = { Buckets: Record<string, { versioningConfig?: string }> };
+      const { Buckets } = await metainfo<Info>(site, { buckets: 'true' });
+      return ['older', 'versioned'].map((bucket) => atob(Buckets[bucket]?.versioningConfig ?? ''));
+    };
+    const documents = await documentsOf(a);
+    for (const document of documents) expect(document).toContain('<Status>Enabled</Status>');
+    await expect.poll(() => documentsOf(b), WAIT).toEqual(documents);
+  });
+
+  it('lists an LDAP group for as long as it has policies', async () => {
+    const name = 'cn=readers,dc=example,dc=org';
+    const attach = (policy: string): Promise<Buffer> =>
+      peerCall(a.root, 'iam-item', {
+        type: 'policy-mapping',
+        policyMapping: { userOrGroup: name, userType: 1, isGroup: true, policy },
+      });
+    const group = async (): Promise<unknown> =>
+      (await metainfo<{ GroupDescMap: Record<string, unknown> }>(a, { groups: 'true' })).GroupDescMap[name];
+    await attach('listers,readonly');
+    expect(await group()).toEqual({
+      name,
+      status: '',
+      policy: 'listers,readonly',
+      updatedAt: expect.any(String) as string,
+    });
+    await attach('');
+    expect(await group()).toBeUndefined();
+  });
+});
 
 describe('calls of peers', () => {
   it('need the shared service account or the root user, whatever a policy allows', async () => {
