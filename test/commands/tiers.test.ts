@@ -1,7 +1,7 @@
 /** Tiering between two servers in this process. The remote bucket is versioned, so that every leftover shows. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import type { S3 } from '../../src/client/index.js';
 import { Identities } from '../../src/client/identities/index.js';
@@ -233,6 +233,20 @@ describe('a transition', () => {
     await expect
       .poll(async () => [await classes('offline'), await onTier('offline')], SOON)
       .toMatchObject([['OFFLINE'], [{ sizeBytes: 2 }]]);
+  });
+
+  it('is not delayed by another tier that stalls, nor is a deletion', async () => {
+    for (const bucket of ['stalled', 'healthy']) await tieredBucket(bucket);
+    const hold = link.hold(({ url = '' }) => url.includes('STALLED'));
+    onTestFinished(hold.release);
+    for (let key = 0; key < 10; key++) await s3.put('stalled', String(key), content(1));
+    await expect.poll(hold.count, SOON).toBeGreaterThanOrEqual(4);
+    await s3.put('healthy', 'a', content(1));
+    await expect.poll(() => classes('healthy'), SOON).toEqual(['HEALTHY']);
+    await s3.delete('healthy', 'a');
+    await expect.poll(() => onTier('healthy'), SOON).toEqual([]);
+    hold.release();
+    await expect.poll(() => classes('stalled'), SOON).toEqual(Array(10).fill('STALLED'));
   });
 });
 

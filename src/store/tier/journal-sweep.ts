@@ -16,6 +16,8 @@ const LATE_UPLOAD_MS = 60_000;
 export class JournalSweep {
   /** By entry, when its remote object was first deleted. */
   #deletedMs = new Map<string, number>();
+  /** The tiers that failed in this sweep. They are left to the next one, because each attempt can take a timeout. */
+  readonly #failedTiers = new Set<string>();
 
   constructor(
     private readonly tools: KeyWorkTools,
@@ -26,6 +28,7 @@ export class JournalSweep {
   async run(signal: AbortSignal): Promise<number> {
     const { journal, onFailure } = this.tools;
     const remaining = new Set<string>();
+    this.#failedTiers.clear();
     const resolve = async (path: string): Promise<void> => {
       try {
         const entry = await journal.read(path);
@@ -33,7 +36,7 @@ export class JournalSweep {
         if (await this.#resolve(path, entry, signal)) return await journal.remove(path);
       } catch (error) {
         if (signal.aborted) throw error;
-        if (!isStorageError(error, 'timed-out', 'tier-away')) onFailure({ bucket: SYSTEM_VOLUME, key: path }, error);
+        if (!isStorageError(error, 'timed-out')) onFailure({ bucket: SYSTEM_VOLUME, key: path }, error);
       }
       remaining.add(path);
     };
@@ -77,6 +80,7 @@ export class JournalSweep {
     signal: AbortSignal,
   ): Promise<'deleted' | 'kept' | 'undecided'> {
     const { context, health } = this.tools;
+    if (this.#failedTiers.has(place.tier)) return 'undecided';
     const references = await RemoteReferences.read(context, objectRef(bucket, key), signal);
     const usage = references.usage(place, size === undefined ? 'quorum' : 'all');
     if (usage !== 'unused') return usage === 'used' ? 'kept' : 'undecided';
@@ -86,6 +90,10 @@ export class JournalSweep {
       );
       return 'deleted';
     } catch (error) {
+      if (isStorageError(error, 'tier-away')) {
+        this.#failedTiers.add(place.tier);
+        return 'undecided';
+      }
       if (!isStorageError(error, 'object-on-tier')) throw error;
       context.log.warn('the data of a deleted object remains on a tier', { ...place, reason: error.message });
       return 'kept';

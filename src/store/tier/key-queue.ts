@@ -2,7 +2,7 @@
 import type { Schedule } from '../../jobs/index.js';
 
 const KEYS_MAX = 100_000;
-/** Keys that are processed concurrently. Each may hold one part of an upload in memory. */
+/** Keys that are processed concurrently for one tier. Each may hold one part of an upload in memory. */
 export const KEYS_AT_ONCE = 4;
 const RETRY_MS = 1000;
 
@@ -15,15 +15,21 @@ export interface Obstacle {
 }
 
 interface KeyQueueOptions {
-  /** Never rejects. */
-  readonly process: (bucket: string, key: string) => Promise<Obstacle | undefined>;
+  /** Does the key's work on `tier`, or without one, the work that needs no tier. Never rejects. */
+  readonly process: (bucket: string, key: string, tier: string | undefined) => Promise<Obstacle | undefined>;
   readonly onOverflow: () => void;
   readonly schedule: Schedule;
 }
 
-/** Items are `BUCKET/KEY`. */
+interface Lane {
+  readonly ready: Set<string>;
+  running: number;
+}
+
+/** Each tier has its own lane, so one that stalls does not delay the others. Items are `BUCKET/KEY`. */
 export class KeyQueue {
-  readonly #ready = new Set<string>();
+  /** By tier. New and retried keys start in the lane without one. */
+  readonly #lanes = new Map<string | undefined, Lane>();
   readonly #waiting = new Map<string, { readonly obstacle: Obstacle; readonly items: Set<string> }>();
   readonly #running = new Map<string, Promise<void>>();
   #cancelRetry: (() => void) | undefined;
@@ -31,9 +37,9 @@ export class KeyQueue {
 
   constructor(private readonly options: KeyQueueOptions) {}
 
-  add(bucket: string, key: string): void {
+  add(bucket: string, key: string, tier?: string): void {
     if (this.#isFull()) return;
-    this.#ready.add(`${bucket}/${key}`);
+    this.#lane(tier).ready.add(`${bucket}/${key}`);
     this.#next();
   }
 
@@ -53,7 +59,8 @@ export class KeyQueue {
 
   /** Excludes the keys that are being processed. */
   get length(): number {
-    let count = this.#ready.size;
+    let count = 0;
+    for (const { ready } of this.#lanes.values()) count += ready.size;
     for (const { items } of this.#waiting.values()) count += items.size;
     return count;
   }
@@ -64,14 +71,26 @@ export class KeyQueue {
     return isFull;
   }
 
+  #lane(tier: string | undefined): Lane {
+    const lane = this.#lanes.get(tier) ?? { ready: new Set(), running: 0 };
+    this.#lanes.set(tier, lane);
+    return lane;
+  }
+
   #next(): void {
-    for (const item of this.#ready) {
-      if (this.#isClosed || this.#running.size >= KEYS_AT_ONCE) return;
+    for (const [tier, lane] of this.#lanes) this.#fill(tier, lane);
+  }
+
+  #fill(tier: string | undefined, lane: Lane): void {
+    for (const item of lane.ready) {
+      if (this.#isClosed || lane.running >= KEYS_AT_ONCE) return;
       if (this.#running.has(item)) continue;
-      this.#ready.delete(item);
+      lane.ready.delete(item);
+      lane.running++;
       const slash = item.indexOf('/');
       const [bucket, key] = [item.slice(0, slash), item.slice(slash + 1)];
-      const work = this.options.process(bucket, key).then((obstacle) => {
+      const work = this.options.process(bucket, key, tier).then((obstacle) => {
+        lane.running--;
         this.#running.delete(item);
         if (obstacle !== undefined) this.postpone(bucket, key, obstacle);
         this.#next();
@@ -85,7 +104,7 @@ export class KeyQueue {
       const isOver = obstacle.isOver();
       for (const item of items) {
         items.delete(item);
-        this.#ready.add(item);
+        this.#lane(undefined).ready.add(item);
         if (!isOver) break;
       }
       if (items.size === 0) this.#waiting.delete(name);

@@ -51,16 +51,25 @@ export async function withWorkLock<T>(
   }
 }
 
-/** Does what is due. Returns why the key must be processed again, if it must. Never rejects. */
+/** Whether to do an operation that is due on a tier now. If not, the caller must queue it. */
+export type TierFilter = (operation: TierOperation, tier: string) => boolean;
+
+export const outage = (health: TierHealth, operation: TierOperation, tier: string): Obstacle => ({
+  name: `a ${operation} waits for tier ${tier}`,
+  isOver: () => !health.isFailing(operation, tier),
+});
+
+/** Does what is due and passes the filter. Returns why the key must be processed again, if it must. Never rejects. */
 export async function processKey(
   tools: KeyWorkTools,
   { bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>,
+  filter: TierFilter,
   signal: AbortSignal,
 ): Promise<Obstacle | undefined> {
   try {
     const ref = objectRef(bucket, key);
     return await withWorkLock(tools.context, ref, { signal }, (lock, held) =>
-      new KeyWork(tools, ref, lock, held).run(),
+      new KeyWork(tools, ref, lock, held).run(filter),
     );
   } catch (error) {
     if (isStorageError(error, 'timed-out')) return BUSY;
@@ -87,7 +96,7 @@ class KeyWork {
     private readonly signal: AbortSignal,
   ) {}
 
-  async run(): Promise<Obstacle | undefined> {
+  async run(filter: TierFilter): Promise<Obstacle | undefined> {
     const { context, settings } = this.tools;
     const { ref } = this;
     const rules = await settings
@@ -95,8 +104,11 @@ class KeyWork {
       .then(tierRules)
       // The scanner reports rules that cannot be read. Restores and deletions do not depend on them.
       .catch(() => NO_TIER_RULES);
-    for (const action of dueActions(context, rules, ref.key, await keyVersions(context, ref))) await this.#act(action);
-    await this.#free((tier, remove) => this.#attempt('deletion', tier, remove));
+    for (const action of dueActions(context, rules, ref.key, await keyVersions(context, ref)))
+      if (filter(action.kind === 'transition' ? 'transition' : 'restore', action.tier)) await this.#act(action);
+    await this.#free(async (tier, remove) => {
+      if (filter('deletion', tier)) await this.#attempt('deletion', tier, remove);
+    });
     return this.#obstacle;
   }
 
@@ -199,11 +211,7 @@ class KeyWork {
     try {
       await health.using(operation, tier, this.signal, work);
     } catch (error) {
-      if (isStorageError(error, 'tier-away'))
-        this.#obstacle = {
-          name: `a ${operation} waits for tier ${tier}`,
-          isOver: () => !health.isFailing(operation, tier),
-        };
+      if (isStorageError(error, 'tier-away')) this.#obstacle = outage(health, operation, tier);
       else this.#failed(error);
       if (!(error instanceof TierPaused) && !isGone(error)) await onError?.(error).catch(() => undefined);
     }

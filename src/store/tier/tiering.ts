@@ -11,8 +11,8 @@ import type { ObjectStore } from '../types.js';
 import { dueActions, NO_TIER_RULES, tierRules, type TierRules } from './due.js';
 import { JournalSweep } from './journal-sweep.js';
 import { TierJournal } from './journal.js';
-import { KeyQueue } from './key-queue.js';
-import { processKey, recallKey, type KeyWorkTools } from './key-work.js';
+import { KeyQueue, type Obstacle } from './key-queue.js';
+import { outage, processKey, recallKey, type KeyWorkTools, type TierFilter } from './key-work.js';
 import { requestRestore } from './restore.js';
 import { TierHealth } from './tier-health.js';
 import type { RecallRequest, TierActivity, TierContext, TierEvent, Tiering, TransitionCount } from './types.js';
@@ -68,7 +68,7 @@ export class StoreTiering implements Tiering {
     setMaxListeners(0, this.#stopped.signal);
     this.#queue = new KeyQueue({
       schedule,
-      process: (bucket, key) => processKey(this.#tools, { bucket, key }, this.#stopped.signal),
+      process: (bucket, key, lane) => this.#processQueued(bucket, key, lane),
       onOverflow: () => {
         this.#tools.totals.missed++;
         options.rescan();
@@ -139,7 +139,15 @@ export class StoreTiering implements Tiering {
         // Another cycle would not help with a tier that this server cannot use.
         if (!isStorageError(error, 'object-on-tier')) fail({ bucket, key, reason: reasonOf(error) });
       };
-      const obstacle = await processKey({ ...this.#tools, onFailure }, { bucket, key }, signal);
+      const { health } = this.#tools;
+      let skipped: Obstacle | undefined;
+      // The queue retries a failing tier. A retry here could stall the scan.
+      const filter: TierFilter = (operation, tier) => {
+        if (!health.isFailing(operation, tier)) return true;
+        skipped = outage(health, operation, tier);
+        return false;
+      };
+      const obstacle = (await processKey({ ...this.#tools, onFailure }, { bucket, key }, filter, signal)) ?? skipped;
       if (obstacle === undefined) return;
       this.#queue.postpone(bucket, key, obstacle);
       if (!obstacle.isOver()) fail({ bucket, key, reason: obstacle.name });
@@ -153,6 +161,15 @@ export class StoreTiering implements Tiering {
       },
     };
   };
+
+  #processQueued(bucket: string, key: string, lane: string | undefined): Promise<Obstacle | undefined> {
+    const filter: TierFilter = (_, tier) => {
+      // Only the first lane passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
+      if (lane === undefined) this.#queue.add(bucket, key, tier);
+      return tier === lane;
+    };
+    return processKey(this.#tools, { bucket, key }, filter, this.#stopped.signal);
+  }
 
   #hasWork(rules: TierRules, { key, versions }: Pick<SetKey, 'key' | 'versions'>): boolean {
     try {
