@@ -5,7 +5,7 @@ import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuck
 import { checkDrives } from './checks/drives.js';
 import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
-import { checkClocks, checkNodes, checkVersions, type ClockOffset } from './checks/nodes.js';
+import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
 import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
 import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
 import { probe } from './requests.js';
@@ -19,6 +19,8 @@ export interface ExamineOptions {
 const ORDER: readonly Severity[] = ['critical', 'unknown', 'warning'];
 /** The Date header has whole seconds. */
 const DATE_RESOLUTION_MS = 1000;
+/** While it starts, mts holds admin requests and then rejects them. */
+const STARTING_INFO_MS = 2000;
 
 /** The findings, most severe first. Throws if the server is unreachable or rejects the credentials. */
 export async function examine(admin: Admin, options: ExamineOptions): Promise<Finding[]> {
@@ -55,6 +57,8 @@ class Examination {
       if (this.options.ignored.includes('certificate')) throw error;
       return [certificateFinding(s3.alias.url, this.#alias)];
     }
+    if (connection.isStarting && !this.options.ignored.includes('nodes'))
+      return [...connection.findings, ...(await this.#starting())];
     const rest = await Promise.all([
       this.#cluster(),
       this.#tiers(),
@@ -62,23 +66,37 @@ class Examination {
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
-    return [...connection, ...rest.flat()];
+    return [...connection.findings, ...rest.flat()];
   }
 
-  async #connection(): Promise<Finding[]> {
+  async #connection(): Promise<{ findings: Finding[]; isStarting: boolean }> {
     const { s3 } = this.admin;
     const {
       offsetMs = 0,
       durationMs,
       certificateExpiresMs,
+      isStarting,
     } = await probe(s3, this.#signal).catch((error: unknown) => {
       throw this.deadline.aborted ? new Error(`${s3.alias.url} ${this.#lateness}`) : error;
     });
     const subject = new URL(s3.alias.url).host;
-    return [
+    const findings = [
       ...checkCertificate(certificateExpiresMs, Date.now(), s3),
       ...checkClocks([{ subject, reference: 'this machine', offsetMs, errorMs: durationMs + DATE_RESOLUTION_MS }]),
     ];
+    return { findings, isStarting };
+  }
+
+  /** No other check can run yet. MinIO already reports the state of its nodes. */
+  async #starting(): Promise<Finding[]> {
+    const soon = new AbortController();
+    const timer = setTimeout(() => soon.abort(), STARTING_INFO_MS);
+    const [{ clusterState }, info] = await Promise.all([
+      loadCluster(),
+      this.admin.info(AbortSignal.any([this.#signal, soon.signal])).catch(() => undefined),
+    ]).finally(() => clearTimeout(timer));
+    const nodes = info === undefined ? [] : clusterState({ info, nowMs: Date.now() }).nodes;
+    return [startingFinding(this.#alias), ...checkNodes(nodes, this.#alias)];
   }
 
   async #cluster(): Promise<Finding[]> {
@@ -129,14 +147,13 @@ class Examination {
       return await this.admin.info(this.#signal);
     } catch (error) {
       if (isS3Error(error, 'RequestTimeTooSkewed')) return this.#unknown('nodes', error);
-      if (!this.deadline.aborted && !isS3Error(error, 'XMinioServerNotInitialized')) throw error;
+      if (isS3Error(error, 'XMinioServerNotInitialized')) return startingFinding(this.#alias);
+      if (!this.deadline.aborted) throw error;
       return {
         check: 'nodes',
         severity: 'critical',
         subject: this.#alias,
-        problem: this.deadline.aborted
-          ? `the cluster status ${this.#lateness}, which usually means that a node or drive hangs`
-          : 'the server is still waiting for other nodes or drives',
+        problem: `the cluster status ${this.#lateness}, which usually means that a node or drive hangs`,
         advice: 'Find the node or drive, with a longer timeout.',
         command: shell`mts doctor --timeout 60 ${this.#alias}`,
       };

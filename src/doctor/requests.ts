@@ -24,6 +24,8 @@ export interface Probe {
   readonly durationMs: number;
   /** undefined without TLS. */
   readonly certificateExpiresMs: number | undefined;
+  /** The server listens, but still waits for other nodes or drives. */
+  readonly isStarting: boolean;
 }
 
 /**
@@ -43,5 +45,6 @@ export async function probe({ alias, transport }: S3, signal: AbortSignal): Prom
     offsetMs: Number.isNaN(serverMs) ? undefined : serverMs - startedMs,
     durationMs,
     certificateExpiresMs: validTo === undefined ? undefined : Date.parse(validTo),
+    isStarting: headers['x-minio-server-status'] !== undefined,
   };
 }

@@ -13,21 +13,32 @@ type Remedy = Pick<Finding, 'severity' | 'problem' | 'advice' | 'command'>;
 export function checkDrives(state: ClusterState, reported: readonly WireDrive[], alias: string): Finding[] {
   const offline = new Set(state.nodes.filter((node) => node.state !== 'online').map(({ endpoint }) => endpoint));
   const byEndpoint = new Map(reported.map((drive) => [drive.endpoint, drive]));
-  return [...state.sets.flatMap(({ drives }) => drives), ...state.strays]
+  const drives = [...state.sets.flatMap((set) => set.drives), ...state.strays];
+  const deviceOf = ({ node, endpoint }: DriveView): string => {
+    const { major = 0, minor = 0 } = byEndpoint.get(endpoint) ?? {};
+    return `${node} ${major}:${minor}`;
+  };
+  const devicesInUse = new Set(drives.filter(({ isReadable }) => isReadable).map(deviceOf));
+  // A drive with a format.json is no bare mount point, and the root file system is intended if it holds other drives.
+  const isUnmounted = (drive: DriveView): boolean =>
+    byEndpoint.get(drive.endpoint)?.rootDisk === true &&
+    (drive.state === 'unformatted' || drive.state === 'offline') &&
+    !devicesInUse.has(deviceOf(drive));
+  return drives
     .filter(({ node, endpoint }) => !offline.has(node) && endpoint !== '')
     .flatMap((drive) => {
-      const wire = byEndpoint.get(drive.endpoint);
-      const capacity = checkCapacity(drive, wire, alias);
-      const remedy = drive.state === 'full' && capacity.length > 0 ? undefined : remedyFor(drive, wire, alias);
+      const capacity = checkCapacity(drive, byEndpoint.get(drive.endpoint), alias);
+      const remedy =
+        drive.state === 'full' && capacity.length > 0 ? undefined : remedyFor(drive, isUnmounted(drive), alias);
       if (remedy === undefined) return capacity;
       const problem = drive.remark === '' ? remedy.problem : `${remedy.problem} (${drive.remark})`;
       return [{ check: 'drives', subject: drive.endpoint, ...remedy, problem } as const, ...capacity];
     });
 }
 
-function remedyFor(drive: DriveView, wire: WireDrive | undefined, alias: string): Remedy | undefined {
+function remedyFor(drive: DriveView, isUnmounted: boolean, alias: string): Remedy | undefined {
   const { path, state } = drive;
-  if (wire?.rootDisk === true && wire.state !== 'ok')
+  if (isUnmounted)
     return {
       severity: 'critical',
       problem: 'the drive is not mounted: its path is on the root file system',
@@ -52,6 +63,7 @@ function remedyFor(drive: DriveView, wire: WireDrive | undefined, alias: string)
     advice,
     command: shell`mts admin heal -r ${alias}`,
   });
+  const formatFile = `${path}/.minio.sys/format.json`;
   const remedies: Record<DriveState, Remedy | undefined> = {
     online: drive.missedChanges > 0 || drive.isHindered ? heal('the drive lacks recent writes', 'Heal it.') : undefined,
     healing: {
@@ -61,7 +73,12 @@ function remedyFor(drive: DriveView, wire: WireDrive | undefined, alias: string)
     offline: failed('the drive is offline'),
     unformatted: failed('the drive is empty or not mounted'),
     faulty: failed('the drive returns I/O errors or does not respond'),
-    corrupt: failed('the drive has a damaged format.json'),
+    corrupt: {
+      severity: 'critical',
+      problem: 'the drive has a damaged format.json',
+      advice: 'If the right drive is mounted there, move the file aside. The server recreates it and heals the drive.',
+      command: shell`mv ${formatFile} ${`${formatFile}.damaged`}`,
+    },
     unknown: failed('the drive is not usable'),
     foreign: wrong('the drive belongs to another deployment'),
     doubled: wrong('the drive has the identity of another drive'),

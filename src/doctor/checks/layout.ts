@@ -60,7 +60,7 @@ export function checkNodeLoss({ nodes, sets }: ClusterState, alias: string): Fin
         subject: nameOf(set),
         problem: `${affected} would fail without ${node}, which has ${lost} of the set's ${set.size} drives (EC:${set.parity})`,
         advice: isFixedByParity
-          ? 'Raise the parity. Existing objects keep theirs until they are rewritten.'
+          ? 'Raise the parity, in MINIO_STORAGE_CLASS_STANDARD if that is set. Existing objects keep theirs until they are rewritten.'
           : 'No parity is enough for this layout. Add a pool that spans more nodes, then decommission this one.',
         command: isFixedByParity
           ? shell`mts admin config set ${alias} storage_class ${`standard=EC:${lost}`}`

@@ -7,6 +7,16 @@ const SKEW_WARNING_MS = 2000;
 /** Signatures expire at 15 minutes, and nodes refuse each other earlier. */
 const SKEW_CRITICAL_MS = 300_000;
 
+const WAITING_REMEDY = {
+  advice: 'Start the other nodes and mount all drives. The log of the server names those that it waits for.',
+  command: 'journalctl -n 50 -u mts -u minio',
+};
+
+export function startingFinding(alias: string): Finding {
+  const problem = 'the server is still waiting for other nodes or drives';
+  return { check: 'nodes', severity: 'critical', subject: alias, problem, ...WAITING_REMEDY };
+}
+
 export function checkNodes(nodes: readonly NodeView[], alias: string): Finding[] {
   return nodes.flatMap(({ endpoint, state, reason, isClockSkewed }): Finding[] => {
     if (state === 'online' && (reason === '' || isClockSkewed === true)) return [];
@@ -21,6 +31,7 @@ export function checkNodes(nodes: readonly NodeView[], alias: string): Finding[]
         command: isOnline
           ? shell`mts admin logs ${alias} ${endpoint}`
           : 'systemctl restart mts || systemctl restart minio',
+        ...(state === 'initializing' && WAITING_REMEDY),
       },
     ];
   });
