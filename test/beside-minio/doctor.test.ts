@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readZip } from '../../src/zip/index.js';
 import { runMts } from '../../test/commands/mts.js';
-import { doctor, featureRows, mtsOn } from '../doctor/run-doctor.js';
+import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
+import { TestCluster } from '../e2e/cluster/harness.js';
 import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { MINIO } from './servers.js';
 
@@ -75,4 +76,18 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   const mistyped = await runMts(['doctor', '--migration', join(root, 'missing')], {});
   expect([mistyped.code, mistyped.stdout]).toEqual([3, '']);
   expect(mistyped.stderr).toContain('the directory does not exist');
+});
+
+// In a container, MinIO does not accept loopback addresses for its nodes.
+it('reports a MinIO node that is initializing, and the node that it waits for', async () => {
+  await using cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, network: 'namespaces', minio: MINIO });
+  const [started, absent] = [cluster.node(1), cluster.node(2)];
+  started.launch();
+  await expect
+    .poll(async () => (await findingsOf(started)).map(lineOf), WAIT)
+    .toEqual([
+      'critical nodes srv: the server is still waiting for other nodes or drives',
+      `critical nodes ${started.host}:${cluster.port}: the node is initializing`,
+      `critical nodes ${absent.host}:${cluster.port}: the node is offline`,
+    ]);
 });

@@ -21,7 +21,7 @@ import { LoopDrive } from '../e2e/loop-drive.js';
 import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';
 import { clientOf, hostOf } from '../tiers/clients.js';
-import { doctor, mtsOn, WAIT } from './run-doctor.js';
+import { doctor, lineOf, mtsOn, WAIT } from './run-doctor.js';
 
 const folder = temporaryFolder('doctor');
 const root = folder.toString();
@@ -323,12 +323,16 @@ it('reports a certificate that expires soon or has expired, and a wrong local cl
       problem: expect.stringContaining(new Date(validTo).toISOString().slice(0, 10)) as unknown,
     },
   ]);
-  const ahead = encodeURIComponent('const { now } = Date; Date.now = () => now() + 20 * 86400000;');
-  const later = await doctor(soon, [...ANY_DISK, '--insecure'], {
-    NODE_OPTIONS: `--import data:text/javascript,${ahead}`,
-  });
-  expect(later.summary.slice(0, 2)).toEqual(['critical clock', 'critical certificate']);
-  expect(later.findings[1]?.problem).toContain('expired on');
+  const inDays = async (days: number): Promise<string[]> => {
+    const ahead = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${days} * 86400000;`);
+    const environment = { NODE_OPTIONS: `--import data:text/javascript,${ahead}` };
+    return (await doctor(soon, [...ANY_DISK, '--insecure'], environment)).findings.map(lineOf);
+  };
+  expect((await inDays(10)).slice(0, 2)).toEqual([
+    expect.stringMatching(/^critical clock .*: its clock is \d+ s behind that of this machine/),
+    expect.stringMatching(/^critical certificate .* expires on/),
+  ]);
+  expect(await inDays(20)).toContainEqual(expect.stringMatching(/^critical certificate .* expired on/));
   sign(-1);
   await using expired = await startServer(keys);
   expect(await doctor(expired)).toMatchObject({ code: 2, summary: ['critical certificate'] });

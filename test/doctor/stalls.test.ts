@@ -3,17 +3,15 @@
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { Admin } from '../../src/client/admin/admin.js';
 import type { S3 } from '../../src/client/index.js';
+import { ReplicationAdmin } from '../../src/client/replication/index.js';
 import { TierCalls } from '../../src/client/tiers/index.js';
-import { examine } from '../../src/doctor/examine.js';
-import type { Finding } from '../../src/doctor/index.js';
+import type { Check, Finding } from '../../src/doctor/index.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { clientOf, hostOf, versionsIn } from '../tiers/clients.js';
-import { mtsOn, WAIT } from './run-doctor.js';
+import { findingsOf, KEYS, mtsOn, WAIT } from './run-doctor.js';
 
-const KEYS = { accessKey: 'operator', secretKey: 'operator-secret' };
 let server: RunningServer;
 let remote: RunningServer;
 let link: RemoteLink;
@@ -38,15 +36,38 @@ afterAll(async () => {
 });
 
 /** `severity check: problem`. A server that is too busy for a short timeout gives none. */
-async function findings(timeoutMs = 60_000, url = server.url): Promise<string[]> {
-  const client = clientOf({ url, ...KEYS });
-  const options = { timeoutMs, ignored: [], signal: new AbortController().signal };
-  const found = await examine(new Admin(client), options).catch((): Finding[] => []);
-  client.transport.close();
+async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] = []): Promise<string[]> {
+  const found = await findingsOf({ url }, { timeoutMs, ignored }).catch((): Finding[] => []);
   return found.map(({ severity, check, problem }) => `${severity} ${check}: ${problem}`);
 }
 
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
+
+/** Until the end of the test. Timers are not affected. */
+function advanceClock(minutes: number): void {
+  if (!vi.isFakeTimers()) {
+    vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+  }
+  vi.setSystemTime(Date.now() + minutes * 60_000);
+}
+
+/** Adds the tier COLD at `url`, and transitions an object of the bucket `tiered` to it. */
+async function withTieredObject(client: S3, url: string): Promise<TierCalls> {
+  const tiers = new TierCalls(client);
+  const MinIO = { Endpoint: url, AccessKey: KEYS.accessKey, SecretKey: KEYS.secretKey, Bucket: 'tiered' };
+  await tiers.add({ Version: 'v1', Type: 'minio', Name: 'COLD', MinIO }, false);
+  const transition = '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition>';
+  const body = Buffer.from(
+    `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${transition}</Rule></LifecycleConfiguration>`,
+  );
+  const lifecycle = { bucket: 'tiered', query: { lifecycle: '' } };
+  (await client.request({ method: 'PUT', ...lifecycle, body })).body.resume();
+  await client.put('tiered', 'object', Buffer.from('text'));
+  await expect.poll(() => versionsIn(client, 'tiered'), WAIT).toMatchObject([{ storageClass: 'COLD' }]);
+  (await client.request({ method: 'DELETE', ...lifecycle })).body.resume();
+  return tiers;
+}
 
 it('reports a status and a check that do not arrive in time', async () => {
   await using proxy = await RemoteLink.open(server.url);
@@ -62,18 +83,7 @@ it('reports a status and a check that do not arrive in time', async () => {
 });
 
 it('reports a tier, a job and a replication target that hang', async () => {
-  const tiers = new TierCalls(s3);
-  const MinIO = { Endpoint: link.url, AccessKey: KEYS.accessKey, SecretKey: KEYS.secretKey, Bucket: 'tiered' };
-  await tiers.add({ Version: 'v1', Type: 'minio', Name: 'COLD', MinIO }, false);
-  const transition = '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition>';
-  const body = Buffer.from(
-    `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${transition}</Rule></LifecycleConfiguration>`,
-  );
-  const lifecycle = { bucket: 'tiered', query: { lifecycle: '' } };
-  (await s3.request({ method: 'PUT', ...lifecycle, body })).body.resume();
-  await s3.put('tiered', 'object', Buffer.from('text'));
-  await expect.poll(() => versionsIn(s3, 'tiered'), WAIT).toMatchObject([{ storageClass: 'COLD' }]);
-  (await s3.request({ method: 'DELETE', ...lifecycle })).body.resume();
+  const tiers = await withTieredObject(s3, link.url);
   const target = `${hostOf({ url: link.url, ...KEYS })}/replicated`;
   expect((await mtsOn(server, ['replicate', 'add', 'srv/replicated', '--remote-bucket', target])).code).toBe(0);
 
@@ -81,18 +91,46 @@ it('reports a tier, a job and a replication target that hang', async () => {
   onTestFinished(hold.release);
   await tiers.recall('COLD');
   await s3.put('replicated', 'object', Buffer.from('text'));
+  await expect.poll(hold.count, WAIT).toBeGreaterThanOrEqual(2);
   await expect.poll(() => findings(2000), WAIT).toContainEqual(matching(/^warning tiers: the tier is slow/));
 
   // Every attempt moves the clock, because the job may not have recorded its last progress before the first.
-  vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
-  onTestFinished(() => void vi.useRealTimers());
-  const later = (): Promise<string[]> => (vi.setSystemTime(Date.now() + 8 * 60_000), findings(2000));
+  const later = (): Promise<string[]> => (advanceClock(8), findings(60_000, server.url, ['tiers']));
   await expect
     .poll(later, WAIT)
     .toEqual(
       expect.arrayContaining([
-        matching(/^warning jobs: the tier-recall job (has made no progress|is stalled)/),
-        matching(/^warning queues: the replication target (lags|does not accept|is offline)/),
+        matching(/^warning jobs: the tier-recall job has made no progress for \d+ minutes/),
+        matching(/^warning queues: the replication target lags; changes queued: 1, the oldest for \d+ min/),
       ]),
     );
+});
+
+it('reports a job that waits for an offline tier', async () => {
+  await using source = await startServer(KEYS);
+  await using cold = await startServer(KEYS);
+  const [own, other] = [clientOf(source), clientOf(cold)];
+  onTestFinished(() => [own, other].forEach(({ transport }) => transport.close()));
+  for (const client of [own, other]) await client.createBucket('tiered');
+  const tiers = await withTieredObject(own, cold.url);
+  await cold.close();
+  await tiers.recall('COLD');
+  await expect
+    .poll(() => findings(60_000, source.url, ['tiers']), WAIT)
+    .toContainEqual(matching(/^warning jobs: the tier-recall job is stalled: ./));
+});
+
+it('reports a site that has lacked changes for a minute', async () => {
+  await using first = await startServer(KEYS);
+  await using second = await startServer(KEYS);
+  const client = clientOf(first);
+  onTestFinished(() => client.transport.close());
+  const sites = Object.entries({ first, second }).map(([name, { url }]) => ({ name, endpoints: url, ...KEYS }));
+  await new ReplicationAdmin(client).addSites(sites, { replicateILMExpiry: false, force: false });
+  await second.close();
+  await client.createBucket('missed');
+  advanceClock(2);
+  await expect
+    .poll(() => findings(60_000, first.url), WAIT)
+    .toContainEqual(matching(/^warning site-replication: site "second" lacks \d+ changes .* the oldest for \d+ min/));
 });
