@@ -153,7 +153,7 @@ describe('health probes', () => {
       ask(port, '/minio/health/cluster'),
       ask(port, '/bucket/key', { method: 'PUT', body: 'hello' }),
     ]);
-    expect([live.status, live.headers.get('x-minio-server-status')]).toEqual([200, 'unavailable']);
+    expect([live.status, live.headers.get('x-minio-server-status')]).toEqual([200, 'offline']);
     expect(cluster.status).toBe(503);
     expect([s3.status, await s3.text()]).toEqual([403, expect.stringContaining('<Code>AccessDenied</Code>')]);
     const server = await opening;

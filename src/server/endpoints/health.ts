@@ -47,10 +47,10 @@ async function answer(
   switch (probe) {
     case 'live':
     case 'ready':
-      return end(response, 200, deployment === undefined ? { 'x-minio-server-status': 'unavailable' } : {});
+      return end(response, 200, deployment === undefined ? { 'x-minio-server-status': 'offline' } : {});
     case 'cluster':
     case 'cluster/read': {
-      if (deployment === undefined) return end(response, 503, { 'x-minio-server-status': 'unavailable' });
+      if (deployment === undefined) return end(response, 503, { 'x-minio-server-status': 'offline' });
       await lookAtDrives(deployment);
       // Before maintenance it is asked whether the others can do without this server.
       const isMaintenance = query.get('maintenance') === 'true';
