@@ -1,4 +1,7 @@
-/** CORSConfiguration: which pages of other origins may use a bucket. Rules and limits are Amazon's; MinIO's servers have none for buckets. */
+/**
+ * CORSConfiguration: the cross-origin requests that a bucket allows. Rules and limits follow AWS; MinIO has no
+ * per-bucket CORS.
+ */
 import { matchesWildcard, shortened, StorageError, suggestion } from '../base/index.js';
 import {
   childText,
@@ -15,18 +18,18 @@ import type { BucketSettings } from './settings.js';
 
 export interface CorsRule {
   readonly id?: string | undefined;
-  /** With one `*` at most, for any text. */
+  /** Each may contain at most one `*` wildcard. */
   readonly origins: readonly string[];
   readonly methods: readonly string[];
-  /** Of requests; with one `*` at most. */
+  /** Allowed request headers, each with at most one `*`. */
   readonly headers: readonly string[];
-  /** Of answers, for pages to read. */
+  /** Response headers that scripts may read. */
   readonly exposedHeaders: readonly string[];
-  /** How long a browser may go by the answer to its question. */
+  /** How long a browser may cache the preflight response. */
   readonly maxAgeSeconds?: number | undefined;
 }
 
-/** What a page of another origin wants to do. */
+/** A cross-origin request. */
 export interface CorsRequest {
   readonly origin: string;
   readonly method: string;
@@ -110,7 +113,7 @@ export function corsDocument(rules: readonly CorsRule[]): string {
   return xmlDocument('CORSConfiguration', elements.join(''));
 }
 
-/** The first rule that allows all of it. */
+/** The first rule that allows the origin, the method and all headers. */
 export function corsRuleFor(rules: readonly CorsRule[], wish: CorsRequest): CorsRule | undefined {
   return rules.find(
     ({ origins, methods, headers }) =>
@@ -122,10 +125,10 @@ export function corsRuleFor(rules: readonly CorsRule[], wish: CorsRequest): Cors
   );
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly CorsRule[]>();
 
-/** The rules of a bucket, undefined where it has none. Throws what parseCors throws. */
+/** The rules of a bucket, undefined if it has none. Throws what parseCors throws. */
 export function bucketCors({ documents }: Pick<BucketSettings, 'documents'>): readonly CorsRule[] | undefined {
   const bytes = documents.get('CorsConfigXML');
   if (bytes === undefined || bytes.length === 0) return undefined;

@@ -1,4 +1,4 @@
-/** ServerSideEncryptionConfiguration: how new objects are encrypted whose clients do not say. */
+/** ServerSideEncryptionConfiguration: default encryption for new objects whose request specifies none. */
 import { StorageError } from '../base/index.js';
 import {
   child,
@@ -15,7 +15,7 @@ import type { BucketSettings } from './settings.js';
 
 export interface DefaultEncryption {
   readonly algorithm: 'AES256' | 'aws:kms';
-  /** Of the KMS key, with or without `arn:aws:kms:` before it: always with `aws:kms`, never without. */
+  /** The KMS key, with or without the `arn:aws:kms:` prefix. Set if and only if the algorithm is `aws:kms`. */
   readonly keyId: string | undefined;
 }
 
@@ -31,7 +31,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Throws document-malformed for what MinIO would not read, document-unserved. */
+/** Throws document-malformed for a document that MinIO would reject, document-unserved. */
 export function parseEncryption(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultEncryption {
   const rules = parseDocument(bytes, SCHEMA, source).children.filter(({ name }) => name === 'Rule');
   const [rule] = rules;
@@ -56,13 +56,13 @@ export function encryptionDocument({ algorithm, keyId }: DefaultEncryption): str
   );
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, DefaultEncryption>();
 
-/** Undefined where objects are kept as their clients say. Throws document-malformed. */
+/** Undefined if the bucket has no default encryption. Throws document-malformed. */
 export function defaultEncryption({ documents }: Pick<BucketSettings, 'documents'>): DefaultEncryption | undefined {
   const bytes = documents.get('EncryptionConfigXML');
-  // MinIO takes a rule that names no algorithm, and encrypts nothing by it.
+  // MinIO accepts a rule without an algorithm, which encrypts nothing.
   if (bytes === undefined || !Buffer.from(bytes).includes('SSEAlgorithm')) return undefined;
   let found = known.get(bytes);
   if (found === undefined) {

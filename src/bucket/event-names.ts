@@ -1,4 +1,4 @@
-/** What can happen to objects and buckets, by the names that rules and records give it. */
+/** Object and bucket event types, as named in notification rules and event records. */
 
 const KINDS = {
   ObjectCreated: [
@@ -31,7 +31,7 @@ const KINDS = {
 type Kind = keyof typeof KINDS;
 export type EventName = { [K in Kind]: `s3:${K}:${(typeof KINDS)[K][number]}` }[Kind];
 
-/** MinIO reads no rule that names all of these at once. */
+/** MinIO rejects the `*` wildcard for these kinds. */
 const ONE_BY_ONE: readonly string[] = ['LifecycleDelMarkerExpiration', 'Scanner'];
 
 const NAMES: ReadonlySet<string> = new Set(
@@ -41,17 +41,17 @@ const NAMES: ReadonlySet<string> = new Set(
   ]),
 );
 
-/** What a deletion is, by its outcome. */
+/** The event type for the result of a deletion. */
 export function removalEvent(
   { isDeleteMarker, wasMissing }: { readonly isDeleteMarker: boolean; readonly wasMissing?: true },
-  /** Of the version that was to go; undefined: the object. */
+  /** The version ID in the request; undefined if the object was deleted without one. */
   versionId: string | undefined,
 ): EventName {
   if (wasMissing === true) return 's3:ObjectRemoved:NoOP';
   return isDeleteMarker && versionId === undefined ? 's3:ObjectRemoved:DeleteMarkerCreated' : 's3:ObjectRemoved:Delete';
 }
 
-/** One event, or with a `*` at its end several. */
+/** True for an event name, or a pattern that ends in `*`. */
 export const isEventPattern = (text: string): boolean => NAMES.has(text);
 
 export const isEventIn = (name: EventName, patterns: readonly string[]): boolean =>

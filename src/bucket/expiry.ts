@@ -1,16 +1,16 @@
-/** What of an object is due by the rules of its bucket. */
+/** Lifecycle expiration: which versions of an object expire, and when. */
 import { findName, nsToMs, type Version } from '../format/index.js';
 import { bucketLifecycle } from './lifecycle-xml.js';
 import type { LifecycleFilter, LifecycleRule } from './lifecycle.js';
 import type { BucketSettings } from './settings.js';
 
-/** How long a day of the rules lasts. Trials of rules have shorter ones. */
+/** The length of a lifecycle day. Tests use shorter days. */
 export const DAY_MS = 24 * 3_600_000;
 
 export interface DatedVersion {
   readonly modTimeMs: number;
   readonly isDeleteMarker: boolean;
-  /** This and the tags are looked at only where the time has come. */
+  /** The size and tags are read only once the version is due. */
   readonly size: number;
   readonly tags: ReadonlyMap<string, string>;
   /** True while a replication target lacks the version: it does not expire until then. */
@@ -37,12 +37,12 @@ export function expiryRules(
   );
 }
 
-/** A version as its metadata tells of it. */
+/** Builds a DatedVersion from a version's metadata. */
 export function datedVersion(version: Version): DatedVersion {
   const { modTimeNs } = version;
   if (version.kind === 'delete-marker')
     return { modTimeMs: nsToMs(modTimeNs), isDeleteMarker: true, size: 0, tags: new Map() };
-  // Kept form-encoded, as the header has them.
+  // Tags are stored form-encoded, as in the header.
   const tags = new Map(new URLSearchParams(findName(version.metaUser, 'x-amz-tagging') ?? ''));
   return { modTimeMs: nsToMs(modTimeNs), isDeleteMarker: false, size: version.size, tags };
 }
@@ -51,11 +51,13 @@ export interface Expiry<V extends DatedVersion = DatedVersion> {
   readonly version: V;
   readonly ruleId: string;
   readonly dueMs: number;
-  /** object: deleted as clients do it, which leaves a delete marker where the bucket keeps versions. */
+  /** `object`: an ordinary delete, which leaves a delete marker in a versioned bucket. */
   readonly takes: 'object' | 'version' | 'all versions';
 }
 
-/** Whatever goes at some time, or only what is due at the time given; soonest first. `versions` are all of the key, newest first. */
+/**
+ * All expirations, or only those due at `nowMs`; earliest first. `versions` is every version of the key, newest first.
+ */
 export function expiries<V extends DatedVersion>(
   rules: readonly LifecycleRule[],
   key: string,
@@ -76,13 +78,13 @@ export function expiries<V extends DatedVersion>(
       const affected = plan.takes === 'all versions' ? versions : [version];
       if (!affected.some((one) => one.awaitsReplication === true)) found.push({ version, ruleId: rule.id, ...plan });
     }
-    // What goes with the same walk is none of the newer versions that are to stay.
+    // A version that expires in this pass does not count among the newer versions to retain.
     if (index > 0 && (nowMs === undefined || found.length === before)) newerCount++;
   }
   return found.sort((a, b) => a.dueMs - b.dueMs);
 }
 
-/** What is to be removed now: each version once, older ones first, so that work that is cut off begins again. */
+/** The versions to delete now, each once. Oldest first, so that interrupted work is picked up again. */
 export function dueNow<V extends DatedVersion>(
   rules: readonly LifecycleRule[],
   key: string,
@@ -103,7 +105,7 @@ export function dueNow<V extends DatedVersion>(
     .reverse();
 }
 
-/** When an upload in parts is given up that began then; Infinity where no rule says so. */
+/** When a multipart upload started at `startedMs` is aborted; Infinity if no rule applies. */
 export function uploadDueMs(rules: readonly LifecycleRule[], key: string, startedMs: number, dayMs = DAY_MS): number {
   const days = rules
     .filter(({ isEnabled, filter }) => isEnabled && key.startsWith(filter.prefix ?? ''))
@@ -118,7 +120,7 @@ function planOfCurrent(
   [current, older]: readonly DatedVersion[],
   dayMs: number,
 ): Plan | undefined {
-  // Of what has no time nobody knows how old it is.
+  // The age of a version without a modification time is unknown.
   if (current === undefined || current.modTimeMs <= 0) return undefined;
   const { modTimeMs } = current;
   const { days, dateMs } = expiration;
@@ -148,10 +150,10 @@ function planOfOlder(
   return { dueMs: midnightAfter(replacedMs, noncurrent.days ?? 0, dayMs), takes: 'version' };
 }
 
-/** The last that a Date can tell: rules name days beyond it for never. */
+/** The maximum Date value. Rules use day counts beyond it to mean "never". */
 const LAST_MS = 8.64e15;
 
-/** The midnight in UTC that ends the last of these whole days; without days the time itself. */
+/** The UTC midnight after `days` full days have passed; `ms` itself for 0 days. */
 export function midnightAfter(ms: number, days: number, dayMs: number): number {
   if (days === 0 || days === Infinity) return days === 0 ? ms : days;
   return Math.min(Math.floor(ms / dayMs + days + 1) * dayMs, LAST_MS);

@@ -1,4 +1,4 @@
-/** LegalHold: a version of an object must stay as it is until somebody says otherwise. */
+/** LegalHold: protects an object version until the hold is removed. */
 import {
   childText,
   element,

@@ -46,7 +46,7 @@ export function lifecycleDate(text: string | undefined): number | undefined {
   const [, day, time = '00:00', zone = 'Z'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:?\d\d)?)?$/.exec(text) ?? [];
   const dateMs = Date.parse(`${day}T${time}${zone}`);
-  // Date.parse takes February 31 for a day in March.
+  // Date.parse accepts February 31 as a day in March.
   if (day === undefined || Number.isNaN(dateMs) || !new Date(day).toISOString().startsWith(day))
     throw contradictory(`Date must be in ISO 8601 format, such as 2030-01-31T00:00:00Z, not "${shortened(text)}".`);
   if (dateMs % DAY_MS !== 0) throw contradictory(`'Date' must be at midnight GMT.`);

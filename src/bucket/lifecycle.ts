@@ -8,13 +8,13 @@ import type { Tag } from './tags.js';
 export interface LifecycleFilter {
   readonly prefix?: string | undefined;
   readonly tags: readonly Tag[];
-  /** Bytes; objects of this size are left out. */
+  /** Bytes, exclusive. */
   readonly sizeAbove?: number | undefined;
-  /** Bytes; objects of this size are left out. */
+  /** Bytes, exclusive. */
   readonly sizeBelow?: number | undefined;
 }
 
-/** Days or a date, at whose midnight in UTC it is due. */
+/** A number of days or a date. The action is due at midnight UTC. */
 interface Term {
   readonly days?: number | undefined;
   readonly dateMs?: number | undefined;
@@ -28,28 +28,28 @@ export interface LifecycleRule {
   readonly id: string;
   readonly isEnabled: boolean;
   readonly filter: LifecycleFilter;
-  /** The rule has its prefix without a filter around it, as before 2016. */
+  /** The rule has a Prefix outside a Filter, as before 2016. */
   readonly isOldForm: boolean;
-  /** Of the current version. */
+  /** Applies to the current version. */
   readonly expiration?:
     | (Term & {
         /** Removes a delete marker that has no version below it. */
         readonly deleteMarker?: boolean | undefined;
-        /** Takes the older versions along. */
+        /** Also deletes the noncurrent versions. */
         readonly allVersions?: boolean | undefined;
       })
     | undefined;
-  /** Days after which a delete marker goes, with all versions below it. */
+  /** Days after which a delete marker and all older versions are deleted. */
   readonly deleteMarkerDays?: number | undefined;
   readonly noncurrent?:
     | {
-        /** Since the version was replaced. */
+        /** Days since the version became noncurrent. */
         readonly days?: number | undefined;
-        /** So many of them stay, whatever their age. */
+        /** The number of noncurrent versions to retain regardless of age. */
         readonly newerVersions?: number | undefined;
       }
     | undefined;
-  /** Days after which an upload in parts is given up. */
+  /** Days after which an incomplete multipart upload is aborted. */
   readonly abortUploadDays?: number | undefined;
   readonly transitions: readonly Transition[];
   readonly noncurrentTransitions: readonly (Transition & { readonly newerVersions?: number | undefined })[];
@@ -57,11 +57,11 @@ export interface LifecycleRule {
 
 export interface Lifecycle {
   readonly rules: readonly LifecycleRule[];
-  /** As MinIO writes it. Clients are not shown it. */
+  /** In MinIO's format. Not returned to clients. */
   readonly expiryUpdatedAt?: string | undefined;
 }
 
-/** The document as it is kept. */
+/** The document in its stored form. */
 export function storedLifecycle(lifecycle: Lifecycle): string {
   return xmlRoot(
     'LifecycleConfiguration',

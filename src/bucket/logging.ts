@@ -1,4 +1,4 @@
-/** BucketLoggingStatus: where it is written down who asked what of a bucket. */
+/** BucketLoggingStatus: the server access logging configuration of a bucket. */
 import {
   child,
   childText,
@@ -16,17 +16,17 @@ import type { BucketSettings } from './settings.js';
 const DATE_SOURCES = ['EventTime', 'DeliveryTime'] as const;
 type DateSource = (typeof DATE_SOURCES)[number];
 
-/** The objects with the lines are in another bucket. */
+/** Log objects are written to another bucket. */
 export interface BucketLogging {
   readonly targetBucket: string;
-  /** What their keys begin with. */
+  /** The key prefix of the log objects. */
   readonly targetPrefix: string;
-  /** Folders for the source and the day come behind the prefix; whose day it is. undefined: no folders. */
+  /** The date source for keys partitioned by source bucket and day after the prefix; undefined if not partitioned. */
   readonly partitionedBy: DateSource | undefined;
 }
 
 interface AskedLogging extends BucketLogging {
-  /** Ids of those who are to get rights of their own. */
+  /** The grantee IDs in TargetGrants. */
   readonly grantees: readonly string[];
 }
 
@@ -47,7 +47,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** undefined: nothing is to be written down. Throws document-malformed. */
+/** Returns undefined if logging is disabled. Throws document-malformed. */
 export function parseLogging(bytes: Uint8Array, source: DocumentSource = 'new'): AskedLogging | undefined {
   const enabled = child(parseDocument(bytes, SCHEMA, source), 'LoggingEnabled');
   if (enabled === undefined) return undefined;
@@ -93,10 +93,10 @@ export function loggingDocument({ targetBucket, targetPrefix, partitionedBy }: B
   );
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, BucketLogging | undefined>();
 
-/** That of a bucket, undefined where it has none. Throws document-malformed. */
+/** The logging configuration of a bucket, undefined if it has none. Throws document-malformed. */
 export function bucketLogging({ documents }: Pick<BucketSettings, 'documents'>): BucketLogging | undefined {
   const bytes = documents.get('LoggingConfigXML');
   if (bytes === undefined) return undefined;

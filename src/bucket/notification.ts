@@ -1,4 +1,4 @@
-/** NotificationConfiguration: who is told which events of a bucket. */
+/** NotificationConfiguration: which events of a bucket are sent to which targets. */
 import { matchesWildcard, StorageError } from '../base/index.js';
 import {
   checkChildren,
@@ -27,7 +27,7 @@ export interface NotificationRule extends KeyFilter {
   readonly target: string;
 }
 
-/** Amazon's words, by which clients see that a rule is there already: `mc event add --ignore-existing`. */
+/** The AWS message, by which clients detect an existing rule: `mc event add --ignore-existing`. */
 const OVERLAP =
   'An object key name filtering rule defined with overlapping prefixes, overlapping suffixes, or overlapping combinations of prefixes and suffixes for the same event types.';
 
@@ -43,7 +43,7 @@ const QUEUE: XmlChildren = {
   Filter: { S3Key: { 'FilterRule*': { Name: 'text', Value: 'text' } } },
 };
 
-/** @param region of the server; empty: any. Throws document-malformed, document-contradictory */
+/** Throws document-malformed, document-contradictory. @param region the server's region; empty accepts any */
 export function parseNotification(bytes: Uint8Array, region = ''): readonly NotificationRule[] {
   const root = parseRoot(bytes, 'NotificationConfiguration');
   const other = root.children.find(({ name }) => name !== 'QueueConfiguration');
@@ -94,7 +94,7 @@ function filterIn(rules: readonly XmlElement[]): KeyFilter {
 
 const FILTER_LENGTH_MAX = 1024;
 
-/** Throws document-contradictory for a start or end that no key has. */
+/** Throws document-contradictory for a prefix or suffix that no valid key has. */
 export function checkFilterValue(value: string): string {
   const isOdd = value.includes('\\') || value.split('/').some((name) => name === '.' || name === '..');
   if (isOdd || value.length > FILTER_LENGTH_MAX)
@@ -104,7 +104,7 @@ export function checkFilterValue(value: string): string {
 
 const contradictory = (message: string): StorageError => new StorageError('document-contradictory', message);
 
-/** In the order in which MinIO writes and reads it. */
+/** Elements are in the order in which MinIO writes and reads them. */
 export function notificationDocument(rules: readonly NotificationRule[], region: string): string {
   const filterRule = (name: string, value: string): string =>
     value === '' ? '' : wrap('FilterRule', element('Name', name) + element('Value', value));
@@ -121,16 +121,16 @@ export function notificationDocument(rules: readonly NotificationRule[], region:
   return xmlDocument('NotificationConfiguration', entries.join(''));
 }
 
-/** Prefix and suffix may hold `*`, as MinIO takes them. */
+/** Prefix and suffix may contain `*` wildcards, as in MinIO. */
 export function isKeyIn(key: string, { prefix, suffix }: KeyFilter): boolean {
   if (prefix.includes('*') || suffix.includes('*')) return matchesWildcard(`${prefix}*${suffix}`, key);
   return key.length >= prefix.length + suffix.length && key.startsWith(prefix) && key.endsWith(suffix);
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly NotificationRule[]>();
 
-/** Without those that make no sense, such as MinIO takes with a prefix that no key has: nobody could be told by them. */
+/** Skips invalid stored rules, which could never match: MinIO accepts a prefix that no key can have, for example. */
 export function notificationRules({ documents }: Pick<BucketSettings, 'documents'>): readonly NotificationRule[] {
   const bytes = documents.get('NotificationConfigXML');
   if (bytes === undefined) return [];
@@ -154,7 +154,7 @@ function sensible<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Each once. */
+/** The targets of the matching rules, without duplicates. */
 export function targetsOf(rules: readonly NotificationRule[], event: EventName, key: string): readonly string[] {
   if (rules.length === 0) return [];
   const told = rules.filter((rule) => isEventIn(event, rule.events) && isKeyIn(key, rule));

@@ -1,4 +1,4 @@
-/** ObjectLockConfiguration: versions of the bucket can be locked, and new ones are for a time, where it says so. */
+/** ObjectLockConfiguration: enables object lock for a bucket, optionally with a default retention for new versions. */
 import { StorageError } from '../base/index.js';
 import {
   child,
@@ -26,7 +26,7 @@ export interface DefaultRetention {
   readonly count: number;
 }
 
-/** What a bucket gets that is made with object lock. */
+/** The document of a bucket that is created with object lock. */
 export const OBJECT_LOCK_DOCUMENT = xmlRoot('ObjectLockConfiguration', element('ObjectLockEnabled', 'Enabled'));
 
 const SCHEMA: XmlSchema = {
@@ -39,7 +39,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Undefined: new objects get none. Throws document-malformed, retention-period-invalid. */
+/** Returns undefined if there is no default retention. Throws document-malformed, retention-period-invalid. */
 export function parseObjectLock(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultRetention | undefined {
   const root = parseDocument(bytes, SCHEMA, source);
   if (childText(root, 'ObjectLockEnabled') !== 'Enabled') throw malformed('ObjectLockEnabled must be Enabled.');
@@ -68,10 +68,10 @@ export function objectLockDocument(retention: DefaultRetention | undefined): str
   );
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, DefaultRetention | 'none'>();
 
-/** What an object that comes at this time gets by default. Throws as parseObjectLock. */
+/** The default retention of an object created at `fromMs`. Throws what parseObjectLock throws. */
 export function defaultRetention(
   { documents }: Pick<BucketSettings, 'documents'>,
   fromMs: number,
@@ -83,15 +83,15 @@ export function defaultRetention(
   return found === 'none' ? undefined : { mode: found.mode, untilMs: retentionEnd(found, fromMs) };
 }
 
-/** By the calendar, in milliseconds since 1970. */
+/** Adds calendar days or years. Returns milliseconds since 1970. */
 export function retentionEnd({ unit, count }: DefaultRetention, fromMs: number): number {
   const end = new Date(fromMs);
   return unit === 'Days' ? end.setUTCDate(end.getUTCDate() + count) : end.setUTCFullYear(end.getUTCFullYear() + count);
 }
 
 /**
- * A bucket with object lock keeps it, and all versions; one without gets it only where it keeps them already.
- * Throws bucket-locked for new documents that say otherwise.
+ * Object lock can be enabled only if all keys are versioned, and neither can be disabled afterwards. Throws
+ * bucket-locked for new documents that violate this.
  */
 export function checkObjectLock(
   bucket: string,

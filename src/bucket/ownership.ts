@@ -1,4 +1,4 @@
-/** OwnershipControls: whose the objects of a bucket are, and whether it has access control lists at all. */
+/** OwnershipControls: who owns the objects of a bucket, and whether ACLs are enabled. */
 import {
   childText,
   element,
@@ -12,7 +12,7 @@ import {
 import type { BucketSettings } from './settings.js';
 
 const OWNERSHIPS = ['BucketOwnerEnforced', 'BucketOwnerPreferred', 'ObjectWriter'] as const;
-/** BucketOwnerEnforced: without access control lists. */
+/** BucketOwnerEnforced disables ACLs. */
 export type ObjectOwnership = (typeof OWNERSHIPS)[number];
 
 export function isObjectOwnership(text: string | undefined): text is ObjectOwnership {
@@ -36,7 +36,7 @@ export function ownershipDocument(ownership: ObjectOwnership): string {
   return xmlDocument('OwnershipControls', wrap('Rule', element('ObjectOwnership', ownership)));
 }
 
-/** That of a bucket, undefined where it has none. Throws document-malformed. */
+/** The ownership setting of a bucket, undefined if it has none. Throws document-malformed. */
 export function objectOwnership({ documents }: Pick<BucketSettings, 'documents'>): ObjectOwnership | undefined {
   const bytes = documents.get('OwnershipControlsXML');
   return bytes === undefined ? undefined : parseOwnership(bytes, 'stored');

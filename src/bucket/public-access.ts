@@ -1,4 +1,4 @@
-/** PublicAccessBlockConfiguration: what keeps a bucket from becoming public, whatever its policy and access control lists say. */
+/** PublicAccessBlockConfiguration: blocks public access to a bucket regardless of its policy and ACLs. */
 import {
   childText,
   element,
@@ -13,7 +13,7 @@ import type { BucketSettings } from './settings.js';
 const SWITCHES = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets'] as const;
 type Switch = (typeof SWITCHES)[number];
 
-/** The switches that are on. */
+/** The settings that are enabled. */
 export type PublicAccessBlock = ReadonlySet<Switch>;
 
 const OPEN: PublicAccessBlock = new Set();
@@ -42,7 +42,7 @@ export function publicAccessBlockDocument(block: PublicAccessBlock): string {
   );
 }
 
-/** That of a bucket; nothing is on where it has none. Throws document-malformed. */
+/** The public access block of a bucket; empty if it has none. Throws document-malformed. */
 export function publicAccessBlock({ documents }: Pick<BucketSettings, 'documents'>): PublicAccessBlock {
   const bytes = documents.get('PublicAccessBlockXML');
   return bytes === undefined ? OPEN : parsePublicAccessBlock(bytes, 'stored');

@@ -1,8 +1,8 @@
 /** How many bytes a bucket may hold. The document is MinIO's, in JSON. */
 
-/** As MinIO keeps and tells it. 0: no limit. */
+/** As MinIO stores and returns it. 0 means no limit. */
 export interface Quota {
-  /** What releases before 2024 call `size`, and mc still sets. */
+  /** The name of `size` in releases before 2024; mc still sets it. */
   readonly quota: number;
   readonly size: number;
   readonly rate: number;
@@ -23,7 +23,7 @@ export function bucketQuota(document: Uint8Array | undefined): Quota {
   };
 }
 
-/** 0: as many as come. */
+/** 0 means no limit. */
 export function quotaBytes(document: Uint8Array | undefined): number {
   const { size, quota } = bucketQuota(document);
   return size || quota;

@@ -14,7 +14,7 @@ import { lockOf, replicatedLock, withLock, type ExpiryContext, type VersionLock 
 export interface ReplicaUpdate {
   /** Content headers and user metadata, without tags and lock. */
   readonly metaUser: ReadonlyMap<string, string>;
-  /** Form-encoded and empty for no tags; undefined where the source does not mention them. */
+  /** Form-encoded and empty for no tags; undefined if the source does not send them. */
   readonly tags: string | undefined;
   /** Only the members that the source mentions. A `retention` that is present and undefined was removed. */
   readonly lock: { readonly retention?: Retention | undefined; readonly legalHold?: LegalHold };
@@ -29,7 +29,7 @@ const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
 /**
  * The metadata of the version after the update. Tags, retention and legal hold each keep their value if it changed here
  * later than on the source. An equal time is accepted: MinIO sends the removal of tags with the time they were set.
- * Throws object-locked where the update would weaken a retention that cannot be bypassed.
+ * Throws object-locked if the update would weaken a retention that cannot be bypassed.
  */
 export function updatedReplica(
   current: Metadata & Pick<ObjectVersion, 'modTimeNs'>,
@@ -55,7 +55,7 @@ export function updatedReplica(
   return { metaUser: withReplicaStatus(withLock(overlaid(current.metaUser, sent), lock)), metaSys };
 }
 
-/** User metadata is replaced as a whole where any is sent. Other entries stay unless sent: MinIO omits `Expires`. */
+/** User metadata is replaced as a whole if any is sent. Other entries stay unless sent: MinIO omits `Expires`. */
 function overlaid(stored: Metadata['metaUser'], sent: Metadata['metaUser']): Map<string, string> {
   const names = new Set([...sent.keys()].map((name) => name.toLowerCase()));
   const replacesUserMetadata = [...names].some((name) => USER_METADATA.test(name));

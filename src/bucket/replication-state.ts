@@ -53,7 +53,7 @@ export function replicationStatus(version: StoredVersion): ReplicationStatus | u
   return sent === 'COMPLETED' && wasReceivedLater ? 'REPLICA' : sent;
 }
 
-/** The status of a version's deletion on its targets; undefined where the version is not deleted. */
+/** The status of a version's deletion on its targets; undefined if the version is not deleted. */
 export function purgeStatus({ metaSys }: StoredVersion): ReplicationStatus | undefined {
   return combined(parseStatuses(textOf(metaSys, PURGE_STATUS) ?? ''));
 }
@@ -63,7 +63,7 @@ export function isReplica({ metaSys, metaUser }: StoredVersion): boolean {
   return (textOf(metaSys, REPLICA_STATUS) ?? (metaUser && findName(metaUser, USER_STATUS))) === 'REPLICA';
 }
 
-/** True where a target that the bucket still replicates to has not received the version, or its last change. */
+/** True if a target that the bucket still replicates to has not received the version, or its last change. */
 export function awaitsReplication(version: StoredVersion, { documents }: Pick<BucketSettings, 'documents'>): boolean {
   const document = documents.get('ReplicationConfigXML');
   if (document === undefined || document.length === 0) return false;
@@ -83,7 +83,7 @@ export function withReplicaStatus(metaUser: ReadonlyMap<string, string>): Map<st
 
 type TimedVersion = StoredVersion & { readonly modTimeNs: bigint };
 
-/** When a property last changed; the time of the version where it never did. */
+/** When a property last changed; the time of the version if it never did. */
 export function changeTimeNs({ metaSys, modTimeNs }: TimedVersion, property: ReplicatedProperty): bigint {
   return timeOf(metaSys, CHANGE_TIMES[property]) ?? modTimeNs;
 }
@@ -102,7 +102,7 @@ export function afterLocalChange(version: TimedVersion, property: ReplicatedProp
   return withChangeTime(version.metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
 }
 
-/** True where the property was changed after the version was written. */
+/** True if the property was changed after the version was written. */
 export function wasChanged(version: TimedVersion, property: ReplicatedProperty): boolean {
   return changeTimeNs(version, property) !== version.modTimeNs;
 }

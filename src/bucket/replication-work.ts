@@ -44,7 +44,7 @@ export function tagsOf(version: Version): string {
   return (version.kind === 'object' && findName(version.metaUser, 'x-amz-tagging')) || '';
 }
 
-/** A new object version, PENDING for the targets of its rules. A replica is never sent on, which prevents loops. */
+/** A new object version, PENDING for the targets of its rules. A replica is never forwarded, which prevents loops. */
 export function afterCreation(
   settings: BucketSettings,
   key: string,
@@ -116,12 +116,12 @@ export function awaitsDeletion(settings: Pick<BucketSettings, 'documents'>, vers
 
 const isOpen = (status: string | undefined): boolean => status === 'PENDING' || status === 'FAILED';
 
-/** True where the version's own state says that the target lacks it, a change of it, or its deletion. */
+/** True if the version's own state says that the target lacks it, a change of it, or its deletion. */
 export function isPendingFor(version: Version, arn: string): boolean {
   return isOpen(isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn));
 }
 
-/** Since when the target lacks something of this version; undefined where it lacks nothing. */
+/** Since when replication of this version to the target has been pending; undefined if nothing is pending. */
 export function owedSinceMs(settings: BucketSettings, key: string, version: Version, arn: string): number | undefined {
   if (isPendingFor(version, arn)) {
     const times = isPurged(version.metaSys)
@@ -137,7 +137,7 @@ export function owedSinceMs(settings: BucketSettings, key: string, version: Vers
   return isLocalObject || arrivedMs <= rulesMs ? Math.max(rulesMs, arrivedMs) : undefined;
 }
 
-/** True where a rule for existing objects covers the version. */
+/** True if a rule for existing objects covers the version. */
 export function isExistingFor(settings: BucketSettings, key: string, version: Version, arn: string): boolean {
   if (isPurged(version.metaSys)) return false;
   const tags = version.kind === 'delete-marker' && statusOf(version, arn) !== undefined ? undefined : tagsOf(version);

@@ -24,7 +24,7 @@ export interface ReplicationRule {
   readonly arn: string;
   readonly prefix: string;
   readonly tags: readonly Tag[];
-  /** Of the replicas; empty keeps that of the source. */
+  /** The storage class of the replicas; empty keeps that of the source. */
   readonly storageClass: string;
   readonly deleteMarkers: boolean;
   /** Permanent deletions of versions and delete markers. */

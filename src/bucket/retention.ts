@@ -1,4 +1,7 @@
-/** Retention: until when a version of an object must stay as it is. Under governance some may bypass it, under compliance nobody may. */
+/**
+ * Retention: protects an object version until a date. Privileged users can bypass governance mode; no user can bypass
+ * compliance mode.
+ */
 import { StorageError } from '../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../format/index.js';
 import {
@@ -33,7 +36,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Undefined for a document that takes the retention away. Throws document-malformed. */
+/** Returns undefined for a document that removes the retention. Throws document-malformed. */
 export function parseRetention(bytes: Uint8Array, source: DocumentSource = 'new'): Retention | undefined {
   const root = parseDocument(bytes, SCHEMA, source);
   if (source === 'new' && childText(root, 'EventHold')?.trim() === 'ON')
@@ -48,14 +51,14 @@ export function parseRetention(bytes: Uint8Array, source: DocumentSource = 'new'
   return { mode, untilMs };
 }
 
-/** Without a retention: the document that takes one away. */
+/** For undefined, returns the document that removes a retention. */
 export function retentionDocument(retention: Retention | undefined): string {
   if (retention === undefined) return xmlDocument('Retention', '');
   const until = new Date(retention.untilMs).toISOString();
   return xmlDocument('Retention', element('Mode', retention.mode) + element('RetainUntilDate', until));
 }
 
-/** Milliseconds since 1970; undefined for what is no time of ISO 8601. */
+/** Milliseconds since 1970; undefined if the text is not an ISO 8601 timestamp. */
 export function retentionTime(text: string): number | undefined {
   const ns = rfc3339ToNs(text);
   return ns === undefined ? undefined : nsToMs(ns);

@@ -1,4 +1,4 @@
-/** All that is set for a bucket. */
+/** The complete configuration of a bucket. */
 import { nsToMs, ZERO_TIME_NS, type BucketDocumentName, type BucketMetadata } from '../format/index.js';
 import { versioningStatus, type VersioningSettings } from './versioning.js';
 
@@ -9,7 +9,7 @@ export interface BucketSettings extends VersioningSettings {
   readonly updatedMs: ReadonlyMap<BucketDocumentName, number>;
 }
 
-/** Undefined: the bucket has no metadata. */
+/** `metadata` is undefined if the bucket has none. */
 export function settingsOf(metadata: BucketMetadata | undefined): BucketSettings {
   const documents = new Map<BucketDocumentName, Uint8Array>();
   const updatedMs = new Map<BucketDocumentName, number>();
@@ -24,7 +24,7 @@ export function settingsOf(metadata: BucketMetadata | undefined): BucketSettings
   };
 }
 
-/** The settings once documents are replaced; an empty one unsets it. */
+/** The settings with the `changed` documents replaced; an empty document is removed. */
 export function withDocuments(settings: BucketSettings, changed: BucketSettings['documents']): BucketSettings {
   const documents = new Map([...settings.documents, ...changed].filter(([, bytes]) => bytes.length > 0));
   return { ...settings, ...inForce(settings.objectLockEnabled, documents) };

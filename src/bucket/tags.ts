@@ -1,6 +1,6 @@
 /**
- * Tagging: tags of buckets, and of objects, whose document is the same. Limits are Amazon's; letters are those that MinIO reads: it does
- * not open a bucket that has others in its tags.
+ * Tagging: the document for both bucket and object tags. Limits follow AWS. The allowed characters follow MinIO, which
+ * cannot load a bucket whose tags contain others.
  */
 import { StorageError } from '../base/index.js';
 import {
@@ -42,7 +42,7 @@ export function taggingDocument(tags: readonly Tag[]): string {
   return xmlDocument('Tagging', wrap('TagSet', entries.join('')));
 }
 
-/** The tags, sorted: they are a set, and S3 shows it so. Throws tags-too-many, tag-invalid. */
+/** Returns the tags sorted, as S3 does, since they are a set. Throws tags-too-many, tag-invalid. */
 export function checkTags(tags: readonly Tag[], of: 'object' | 'bucket'): readonly Tag[] {
   if (tags.length > COUNT_MAX[of])
     throw new StorageError('tags-too-many', `At most ${COUNT_MAX[of]} tags are allowed.`);

@@ -1,6 +1,6 @@
 /**
- * What locks a version of an object: its retention and its legal hold, as its metadata keeps them, and what they forbid. The rules are
- * for whoever changes versions; time is told by who asks.
+ * The object lock of a version: how its retention and legal hold are stored in metadata, and what they forbid. Code
+ * that modifies versions applies these rules and supplies the current time.
  */
 import { StorageError } from '../base/index.js';
 import { findName } from '../format/index.js';
@@ -29,7 +29,7 @@ export function lockOf(metaUser: Metadata): VersionLock {
   };
 }
 
-/** The metadata with this lock, whatever lock it had. */
+/** The metadata with its lock replaced by this one. */
 export function withLock(metaUser: Metadata, { retention, legalHold }: VersionLock): Map<string, string> {
   const locked = new Map([...metaUser].filter(([name]) => !KEYS.has(name.toLowerCase())));
   if (retention !== undefined) {
@@ -42,18 +42,18 @@ export function withLock(metaUser: Metadata, { retention, legalHold }: VersionLo
 
 export interface ExpiryContext {
   readonly nowMs: number;
-  /** True where who asks may bypass governance, and wants to. */
+  /** True if the request asks to bypass governance mode and is permitted to. */
   readonly mayBypass?: boolean | undefined;
 }
 
-/** Whether a version must stay as it is. */
+/** True if a legal hold or a retention protects the version. */
 export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypass = false }: ExpiryContext): boolean {
   return (
     legalHold === 'ON' || (retention !== undefined && holds(retention, nowMs) && !isBypassed(retention, mayBypass))
   );
 }
 
-/** The lock with what is said anew of it. Throws retention-past, and object-locked where that would shorten a retention that holds. */
+/** Applies `change`. Throws retention-past, and object-locked if it would shorten an active retention. */
 export function changedLock(current: VersionLock, change: VersionLock, asking: ExpiryContext): VersionLock {
   if (change.retention !== undefined && !holds(change.retention, asking.nowMs))
     throw new StorageError('retention-past', 'The retain until date must be in the future.');

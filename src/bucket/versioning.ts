@@ -1,6 +1,6 @@
 /**
- * VersioningConfiguration, with what MinIO adds to it: folders, and keys that begin in a certain way, can be left out. They are kept as in a
- * bucket whose versioning is suspended.
+ * VersioningConfiguration, with MinIO's extensions for excluding folders and prefixes. Excluded keys behave as if
+ * versioning were suspended.
  */
 import { matchesWildcard, StorageError } from '../base/index.js';
 import {
@@ -16,7 +16,7 @@ import {
 } from '../xml/index.js';
 import type { BucketDocumentName } from '../format/index.js';
 
-/** What becomes of what was there when an object is written or deleted. */
+/** The versioning state, which decides what happens to existing versions on a write or delete. */
 export type Versioning = 'unversioned' | 'enabled' | 'suspended';
 
 /** The bucket settings that decide whether a key is versioned. */
@@ -27,7 +27,7 @@ export interface VersioningSettings {
   readonly documents: ReadonlyMap<BucketDocumentName, Uint8Array>;
 }
 
-/** MinIO opens no bucket with more. */
+/** MinIO cannot load a bucket with more. */
 const PREFIXES_MAX = 10;
 
 interface VersioningDocument {
@@ -49,7 +49,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Throws document-malformed for what MinIO would not read, document-unserved. */
+/** Throws document-malformed for a document that MinIO would reject, document-unserved. */
 export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new'): VersioningDocument {
   const root = parseDocument(bytes, SCHEMA, source);
   const status = childText(root, 'Status');
@@ -69,7 +69,7 @@ export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new
   return { status, excludedPrefixes, excludesFolders: folders === 'true' };
 }
 
-/** What a bucket gets that is made with versioning. */
+/** The documents for a bucket that is created with versioning. */
 export const NEW_VERSIONING_DOCUMENTS = {
   enabled: xmlRoot('VersioningConfiguration', element('Status', 'Enabled')),
   suspended: xmlRoot('VersioningConfiguration', element('Status', 'Suspended')),
@@ -84,18 +84,20 @@ export function versioningDocument({ status, excludedPrefixes, excludesFolders }
   );
 }
 
-/** What the document says of most keys, also where MinIO would not read all of it. */
+/** The bucket-wide status, even from a document that MinIO would reject. */
 export function versioningStatus(document: Uint8Array | undefined): Versioning {
   const status = /<Status>\s*(\w+)\s*<\/Status>/.exec(Buffer.from(document ?? []).toString('utf8'))?.[1];
   return status === 'Enabled' ? 'enabled' : status === 'Suspended' ? 'suspended' : 'unversioned';
 }
 
-/** What becomes of a key's versions. */
+/** The versioning state that applies to a key. */
 export function keyVersioning(settings: VersioningSettings, key: string): Versioning {
   return isExcludedFromVersioning(settings, key) ? 'suspended' : settings.versioning;
 }
 
-/** True for a key that has no versions where others have: folders never have, as with MinIO, but where they can be locked. */
+/**
+ * True for an excluded key of a versioned bucket. As in MinIO, folders are always excluded, except with object lock.
+ */
 export function isExcludedFromVersioning(settings: VersioningSettings, key: string): boolean {
   if (settings.versioning === 'unversioned' || settings.objectLockEnabled) return false;
   return key.endsWith('/') || hasExcludedPrefix(settings, key);
@@ -106,7 +108,7 @@ export function hasExcludedPrefix({ documents, objectLockEnabled }: VersioningSe
   return !objectLockEnabled && excludedPrefixes(documents).some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
 
-/** By the document, which is the same bytes as long as the bucket's settings are. */
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly string[]>();
 
 function excludedPrefixes(documents: VersioningSettings['documents']): readonly string[] {
