@@ -1,4 +1,4 @@
-/** What `require('mts')` gives where modules are told apart: the same as `import`. */
+/** Types of `require('mts')` for resolvers that distinguish CommonJS from ES modules: the same as `import`. */
 import type * as mts from '../dist/src/index.js' with { 'resolution-mode': 'import' };
 
 export type { Log, RunningServer, StartServerOptions } from '../dist/src/index.js' with { 'resolution-mode': 'import' };

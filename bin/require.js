@@ -1,5 +1,5 @@
 'use strict';
-// What `require('mts')` gives. Jest runs tests in a context of its own, whose `require` and `import()` know no ES modules: node's own
-// `require` does, and is to be had in node's own context.
+// Entry point of `require('mts')`. Jest runs tests in its own context, whose `require` and `import()` cannot load ES
+// modules. Node's own `require` can, and is available in Node's main context.
 const { getBuiltinModule } = require('node:vm').runInThisContext('process');
 module.exports = getBuiltinModule('node:module').createRequire(__filename)('../dist/src/index.js');

@@ -6,12 +6,13 @@ if (process.argv[2] === 'server') {
   // libuv reads this at the pool's first use, and loading an ES module already uses it. The drives share the pool for their
   // concurrent fdatasync calls; four threads would make drives wait for each other.
   process.env.UV_THREADPOOL_SIZE ??= '32';
-  // Until the server is up: what its start leaves behind would stay in every thread. src/server/process/heap-limits.ts takes over then.
+  // Keeps startup garbage from staying in every thread. src/server/process/heap-limits.ts takes over once the server is
+  // up.
   require('node:v8').setFlagsFromString('--optimize-for-size');
 }
 
-// Else libraries check what their authors want checked: React does three times the work, and with `test`, as test suites have it that
-// start a server, a TypeScript compiler is loaded first.
+// Otherwise libraries run development checks: React does three times the work, and with `test`, which test suites that
+// start a server set, a TypeScript compiler is loaded first.
 process.env.NODE_ENV = 'production';
 // npm checked the engine when it installed.
 process.env.OCLIF_DISABLE_ENGINE_WARNING ??= '1';
@@ -23,7 +24,7 @@ function refuseFewFiles() {
   try {
     limits = require('node:fs').readFileSync('/proc/self/limits', 'utf8');
   } catch {
-    return; // No Linux.
+    return; // Not Linux.
   }
   const files = Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? filesMin);
   if (files >= filesMin) return;
@@ -34,7 +35,7 @@ function refuseFewFiles() {
   process.exit(1);
 }
 
-// Answered without the framework, whose loading takes longer than the answer.
+// Handled without the framework, which takes longer to load than this takes to run.
 if (process.argv.length === 3 && ['--version', '-v', '-version'].includes(process.argv[2])) {
   process.stdout.write(
     `mts version ${require('../package.json').version} (node ${process.version}, ${process.platform}-${process.arch})\n`,

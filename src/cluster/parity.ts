@@ -19,19 +19,19 @@ interface StorageClassRequest extends StorageClassOptions {
   readonly setSizes: readonly number[];
 }
 
-/** Parity shards of new objects in a set of this size, when nothing else is configured. As servers since 2021 choose. */
+/** Default parity of new objects in a set of this size, as in MinIO since 2021. */
 export function defaultParity(setSize: number): number {
   if (setSize < 2) return 0;
   if (setSize < 8) return Math.floor(setSize / 2);
   return 4;
 }
 
-/** Parity of what the server keeps for itself (settings, users): as much as there can be. */
+/** Parity of system objects (settings, users): the maximum. */
 export function systemParity(setSize: number): number {
   return Math.floor(setSize / 2);
 }
 
-/** The parity of both storage classes, the same for all pools. Throws a UsageError where a set cannot carry it. */
+/** The parity of both storage classes, the same for all pools. Throws a UsageError if it is too high for a set. */
 export function storageClasses(request: StorageClassRequest): StorageClasses {
   const smallest = Math.min(...request.setSizes);
   const largestParity = Math.floor(smallest / 2);
@@ -68,13 +68,13 @@ function parityOf(variable: string, text: string | undefined): number | undefine
 interface WriteShape {
   readonly dataShards: number;
   readonly parityShards: number;
-  /** The parity it would have had with all drives there, where drives are offline and it was raised. */
+  /** The original parity, if it was raised because drives are offline. */
   readonly upgradedFrom?: number;
 }
 
 /**
  * Shards of a new object: each drive that is offline adds one parity shard, up to half of the set, so that the object
- * tolerates as many further losses as others. undefined where half of the drives or more are offline: no write quorum.
+ * tolerates as many further losses as others. undefined if half of the drives or more are offline: no write quorum.
  */
 export function writeShape(setSize: number, parity: number, offlineCount: number): WriteShape | undefined {
   if (offlineCount >= (setSize + 1) / 2) return undefined;
@@ -88,7 +88,7 @@ export function writeQuorum(dataShards: number, parityShards: number): number {
   return dataShards === parityShards ? dataShards + 1 : dataShards;
 }
 
-/** Drives that must agree before a version is believed. */
+/** Drives that must agree before a version is trusted. */
 export function readQuorum(dataShards: number): number {
   return dataShards;
 }

@@ -29,25 +29,25 @@ export function hashOrder(name: string, driveCount: number): number[] {
   return Array.from({ length: driveCount }, (_, slot) => 1 + ((start + slot + 1) % driveCount));
 }
 
-/** What is known of a pool when a new object looks for a place. */
+/** The state of a pool that is used to place a new object. */
 export interface PoolSpace {
   readonly index: number;
   readonly setCount: number;
-  /** Drives of the set that the object's key hashes to; undefined where a drive gave no answer. */
+  /** Drives of the set that the object's key hashes to; undefined for a drive that did not respond. */
   readonly drives: readonly (DriveInfo | undefined)[];
-  /** Being emptied: takes no new objects. */
+  /** Being drained: accepts no new objects. */
   readonly isSuspended: boolean;
 }
 
 const UNKNOWN_SIZE_BYTES = 1024 ** 3;
 const FREE_INODES_MIN = 1000;
 const USED_FRACTION_MAX = 0.99;
-/** A pool with a fuller drive is left alone while another has room. */
+/** A pool with a fuller drive is avoided while another pool has free space. */
 const USED_FRACTION_PREFERRED = 0.85;
 
 /**
- * Index of the pool for a new object: at random, weighted by free space. undefined where none has room (storage-full).
- * `size` is undefined where the client did not say; `fraction` is a random number in [0, 1).
+ * Index of the pool for a new object: random, weighted by free space. undefined if none has space (storage-full).
+ * `size` is undefined if the client did not send it; `fraction` is a random number in [0, 1).
  */
 export function choosePool(
   pools: readonly PoolSpace[],

@@ -1,6 +1,6 @@
 /**
- * What a deployment is made of once it runs: pools, their erasure sets, and the drive in each slot. The store fans out over
- * `drives` and counts by itself; slots change hands here when a drive goes and comes back.
+ * The topology of a running deployment: pools, their erasure sets, and the drive in each slot. The store fans out over
+ * `drives` and counts quorums itself; slots are reassigned here when a drive goes offline and comes back.
  */
 import type { Drive } from '../drive/index.js';
 import type { StorageClasses } from './parity.js';
@@ -9,20 +9,20 @@ import type { SetChooser } from './placement.js';
 export interface ErasureSet {
   readonly poolIndex: number;
   readonly setIndex: number;
-  /** Slots of the set: drives that erasure-code together, whether they are there or not. */
+  /** Number of slots: the drives that erasure-code together, whether online or not. */
   readonly size: number;
   /** Parity shards of the STANDARD storage class. */
   readonly defaultParity: number;
   /** Parity shards of the REDUCED_REDUNDANCY storage class. */
   readonly reducedParity: number;
   /**
-   * By slot. undefined where no drive was given for the slot; a drive that is there but not `online` refuses its calls.
-   * Take a new look for each operation: a drive that comes back under another path is put into its slot here.
+   * By slot. undefined if no drive was given for the slot; a drive that is present but not `online` rejects calls. Read
+   * it again for each operation: a drive that comes back under another path is put into its slot here.
    */
   readonly drives: readonly (Drive | undefined)[];
-  /** True for a drive whose healing tracker is not finished: what it does not have proves nothing. */
+  /** True for a drive whose healing tracker is not finished: data missing on it proves nothing. */
   isHealing(drive: Drive): boolean;
-  /** Said by whoever wrote or finished a tracker on the drive. */
+  /** Called after a tracker on the drive is written or finished. */
   setHealing(drive: Drive, isHealing: boolean): void;
 }
 
@@ -31,7 +31,7 @@ export interface Pool {
   /** The drives as they were typed; it names the pool in messages and in pool.bin. */
   readonly commandLine: string;
   readonly sets: readonly ErasureSet[];
-  /** Index of the set that keeps a key. */
+  /** Index of the set that stores a key. */
   readonly setIndexOf: SetChooser;
 }
 
@@ -41,14 +41,14 @@ export interface Deployment {
   readonly pools: readonly Pool[];
 }
 
-/** The set of a pool that keeps a key. The key is the object's name as it is on the drive (`dir__XLDIR__`), without the bucket. */
+/** The set of a pool that stores a key. The key is the on-disk object name (`dir__XLDIR__`), without the bucket. */
 export function setFor(pool: Pool, key: string): ErasureSet {
   const set = pool.sets[pool.sets.length === 1 ? 0 : pool.setIndexOf(key)];
   if (set === undefined) throw new Error(`assertion failed: pool ${pool.index + 1} has a set for every key`);
   return set;
 }
 
-/** The set with the drives that are in its slots now, for work that comes back to them: a slot may be given to another drive meanwhile. */
+/** A snapshot of the set's current drives, for multi-step work during which a slot may be reassigned. */
 export function withCurrentDrives(set: ErasureSet): ErasureSet {
   const { poolIndex, setIndex, size, defaultParity, reducedParity } = set;
   return {
@@ -68,7 +68,7 @@ export function allSets(deployment: Deployment): ErasureSet[] {
   return deployment.pools.flatMap((pool) => pool.sets);
 }
 
-/** An erasure set whose slots can be given to drives; only this room changes them. */
+/** An erasure set with assignable slots; only this module changes them. */
 export class SlottedSet implements ErasureSet {
   readonly drives: (Drive | undefined)[];
   readonly #healing = new Set<Drive>();

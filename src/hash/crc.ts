@@ -1,6 +1,6 @@
 /**
- * The CRCs of S3's additional checksums: CRC-32, CRC-32C and CRC-64/NVME, in one go, in pieces, and of joined parts from the
- * parts' own. Values are big-endian bytes, as the checksum headers carry them in base64.
+ * The CRCs of S3's additional checksums (CRC-32, CRC-32C and CRC-64/NVME): one-shot, incremental, or combined from the
+ * CRCs of parts. Values are big-endian bytes, as the checksum headers carry them in base64.
  */
 import { crc32 } from 'node:zlib';
 import bundle32 from 'hash-wasm/dist/crc32.umd.min.js';
@@ -39,7 +39,7 @@ class ZlibCrc implements Crc {
   #value = 0;
 
   update(chunk: Uint8Array): void {
-    // zlib takes the null pointer of an empty array for a request to start anew.
+    // zlib treats the null pointer of an empty array as a request to reset the CRC.
     if (chunk.length > 0) this.#value = crc32(chunk, this.#value);
   }
 
@@ -48,7 +48,7 @@ class ZlibCrc implements Crc {
   }
 }
 
-/** All CRCs of one kind share one hasher; what lies between two pieces is its state of a few bytes. */
+/** All CRCs of one kind share one hasher; each saves its few bytes of state between chunks. */
 class WasmCrc implements Crc {
   readonly #name: 'crc32c' | 'crc64nvme';
   #state: Uint8Array;

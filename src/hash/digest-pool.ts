@@ -14,7 +14,7 @@ export type DigestRequest =
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
 
-/** A thread's answer to one `update` (without values) or `finish` (with them), in the order of the requests of the stream. */
+/** The response to one `update` (without values) or `finish` (with them), in the stream's request order. */
 export interface DigestResponse {
   readonly stream: number;
   readonly values?: DigestValues;
@@ -23,7 +23,7 @@ export interface DigestResponse {
 /** One core is the event loop's; more than four threads outrun any drive. */
 const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 
-/** Its garbage is a message for each chunk. */
+/** The thread's only garbage is one message per chunk. */
 const YOUNG_HEAP_MB = 3;
 
 const threads = new Set<DigestThread>();
@@ -32,12 +32,12 @@ export function openThreadedDigest(names: readonly DigestName[]): Digest {
   return new ThreadedDigest(pickThread(), names);
 }
 
-/** Ends all digest threads; digests under way fail. The next threaded digest starts new ones. */
+/** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
 export async function closeDigestThreads(): Promise<void> {
   await Promise.all([...threads].map((thread) => thread.terminate()));
 }
 
-/** The thread with the fewest bodies; a new one as long as all are busy and there may be more. */
+/** The thread with the fewest bodies, or a new one if all are busy and the limit is not reached. */
 function pickThread(): DigestThread {
   let best: DigestThread | undefined;
   for (const thread of threads) if (!best || thread.streamCount < best.streamCount) best = thread;
@@ -49,7 +49,7 @@ function pickThread(): DigestThread {
 
 /** One body on its thread. */
 interface Stream {
-  /** Its unanswered requests, oldest first. */
+  /** Its pending requests, oldest first. */
   readonly waiters: Waiter[];
   /** True from `finish` or `close` on. */
   isEnded: boolean;
@@ -97,7 +97,7 @@ class DigestThread {
     if (chunk.buffer instanceof SharedArrayBuffer) {
       await this.#ask({ kind: 'update', stream, chunk: this.#places.placeOf(chunk) });
     } else {
-      // A copy: the memory of a Buffer may belong to a pool and cannot be given away.
+      // Copy, because a Buffer's memory may belong to a pool and cannot be transferred.
       const copy = new Uint8Array(chunk);
       await this.#ask({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
     }

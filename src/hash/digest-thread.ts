@@ -1,7 +1,7 @@
 /**
- * Entry of a digest thread: computes what the pool hands it. MD5, the slowest of the digests, is computed for several bodies side by side.
- * The state of a native MD5 cannot be handed over, so a body keeps the way it began: natively where it was alone, and its chunks are
- * answered one after the other; in the lanes of the kernel where there were others.
+ * Entry point of a digest thread. MD5, the slowest digest, is computed for several bodies in parallel. The state of a
+ * native MD5 cannot be exported, so a body keeps the method it started with: native, one chunk after another, if it was
+ * the only body, and otherwise the kernel's SIMD lanes.
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, PlaceReceiver } from '../base/index.js';
@@ -77,7 +77,7 @@ function startWork(): void {
   setImmediate(work);
 }
 
-/** Between two stretches of work the messages that came meanwhile are taken: their chunks join those under way. */
+/** Yields between slices of work, so that the chunks of newly arrived messages join those in progress. */
 function work(): void {
   lanes?.work();
   sendAnswers();

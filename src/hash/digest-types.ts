@@ -8,12 +8,12 @@ export type DigestValues = ReadonlyMap<DigestName, Uint8Array>;
 
 export interface Digest {
   /**
-   * Takes the next bytes. What it returns tells when the memory is free for reuse; where that is a promise, wait for it before too many
-   * chunks are under way. Chunks may be handed over without waiting for each other; they count in the order of the calls.
+   * Adds the next bytes. The memory can be reused once the call returns or its promise resolves; await the promise to
+   * limit the chunks in flight. Calls need not wait for each other: chunks are hashed in call order.
    */
   update(chunk: Uint8Array): Promise<void> | void;
   /** The values over all chunks. Called once, after which no chunk may follow. */
   finish(): Promise<DigestValues>;
-  /** Gives up a digest that will not be finished. Harmless after `finish`; chunks under way are still awaited by their promises. */
+  /** Abandons an unfinished digest. Harmless after `finish`; the promises of chunks in flight still settle. */
   close(): void;
 }

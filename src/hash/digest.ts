@@ -43,7 +43,7 @@ export class InlineDigest implements Digest {
   }
 
   close(): void {
-    // Nothing is held but memory.
+    // There is nothing to release.
   }
 }
 

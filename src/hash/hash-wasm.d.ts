@@ -1,4 +1,4 @@
-/** The package's bundles of one algorithm each: its main module holds the code of all thirty, in every thread that loads it. */
+/** The package's single-algorithm bundles. Its main module would load all thirty algorithms into every thread. */
 declare module 'hash-wasm/dist/xxhash64.umd.min.js' {
   import type { createXXHash64 } from 'hash-wasm';
 

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { assert } from '../base/index.js';
 
 export const MD5_BLOCK_SIZE = 64;
-/** So many streams at most are hashed together. */
+/** Maximum number of streams hashed together. */
 export const MD5_LANES_MAX = 8;
 
 /** One of the streams that are hashed together. */
@@ -47,13 +47,13 @@ export class Md5Kernel {
     this.#states = new Uint32Array(memory.buffer, states.value, 4 * MD5_LANES_MAX);
   }
 
-  /** Undefined where this machine's WebAssembly has no SIMD. */
+  /** Returns undefined if this machine's WebAssembly has no SIMD. */
   static open(): Md5Kernel | undefined {
     const bytes = readKernel();
     return WebAssembly.validate(bytes) ? new Md5Kernel(new WebAssembly.Module(bytes)) : undefined;
   }
 
-  /** Takes the first `byteCount` bytes of each lane into its state: whole blocks, at most a window. One to eight lanes. */
+  /** Hashes the first `byteCount` bytes of each of one to eight lanes: whole blocks, at most a window. */
   hash(lanes: readonly Md5Lane[], byteCount: number): void {
     assert(lanes.length >= 1 && lanes.length <= MD5_LANES_MAX, 'the kernel hashes one to eight streams at a time');
     assert(
@@ -76,7 +76,7 @@ export class Md5Kernel {
   }
 }
 
-/** Words of four streams lie side by side. */
+/** The words of four streams are interleaved. */
 function placeOf(lane: number, word: number): number {
   return (lane >> 2) * 16 + word * 4 + (lane & 3);
 }

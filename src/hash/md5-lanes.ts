@@ -1,8 +1,8 @@
-/** Who is hashed beside whom: the chunks of several MD5 streams take their turns in the lanes of the kernel, those of one stream in order. */
+/** Schedules the chunks of several MD5 streams onto the kernel's lanes, keeping each stream's chunks in order. */
 import { MD5_LANES_MAX, type Md5Kernel } from './md5-kernel.js';
 import type { Md5Stream } from './md5-stream.js';
 
-/** Windows of the kernel that `work` hashes at a stretch: some 200 microseconds. */
+/** Kernel windows hashed per call of `work`: about 200 microseconds. */
 const STRETCH_WINDOWS = 4;
 
 interface Job {
@@ -15,7 +15,7 @@ export class Md5Lanes {
   readonly #kernel: Md5Kernel;
   /** First come, first served. */
   #waiting: Job[] = [];
-  /** At most one for a stream. */
+  /** At most one per stream. */
   #active: Job[] = [];
 
   constructor(kernel: Md5Kernel) {
@@ -31,7 +31,7 @@ export class Md5Lanes {
     this.#waiting.push({ stream, chunk, done });
   }
 
-  /** Gives up a stream; what is under way of it is done at once. */
+  /** Abandons a stream and calls `done` for its pending chunks immediately. */
   drop(stream: Md5Stream): void {
     const dropped = [...this.#active, ...this.#waiting].filter((job) => job.stream === stream);
     this.#active = this.#active.filter((job) => job.stream !== stream);
@@ -39,7 +39,7 @@ export class Md5Lanes {
     for (const { done } of dropped) done();
   }
 
-  /** Hashes a stretch of the chunks whose turn it is, as long as the shortest of them. */
+  /** Hashes one slice of the active chunks, in steps no longer than the shortest of them. */
   work(): void {
     this.#fillLanes();
     for (let window = 0; window < STRETCH_WINDOWS; window++) {

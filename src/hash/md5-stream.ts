@@ -1,4 +1,4 @@
-/** The MD5 (RFC 1321) of one stream of chunks, whose whole blocks are hashed by whoever holds it, beside those of other streams. */
+/** The MD5 (RFC 1321) state of one stream. The caller hashes its whole blocks, together with those of other streams. */
 import { assert } from '../base/index.js';
 import { MD5_BLOCK_SIZE, type Md5Kernel, type Md5Lane } from './md5-kernel.js';
 
@@ -7,10 +7,10 @@ const LENGTH_OFFSET = MD5_BLOCK_SIZE - 8;
 
 export class Md5Stream implements Md5Lane {
   readonly state = Uint32Array.of(0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476);
-  /** What of the chunk is left to hash: whole blocks. */
+  /** The whole blocks of the chunk that remain to be hashed. */
   bytes: Uint8Array = new Uint8Array(0);
   readonly #kernel: Md5Kernel;
-  /** The last bytes that came, less than a block. */
+  /** The trailing bytes, less than a block. */
   readonly #rest = new Uint8Array(MD5_BLOCK_SIZE);
   #restLength = 0;
   #length = 0;
@@ -37,7 +37,7 @@ export class Md5Stream implements Md5Lane {
     this.#restLength = chunk.length - end;
   }
 
-  /** So many bytes of `bytes` are in the state. */
+  /** Marks the first `byteCount` bytes of `bytes` as hashed. */
   advance(byteCount: number): void {
     this.bytes = this.bytes.subarray(byteCount);
   }

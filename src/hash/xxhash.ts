@@ -1,6 +1,6 @@
 /**
  * XXH64 and XXH3-64, both with seed 0: the checksum and the signatures inside xl.meta, over some hundred bytes each.
- * hash-wasm's hashers are synchronous once they exist, so they are made when the module loads.
+ * hash-wasm's hashers are synchronous once they exist, so they are created when the module loads.
  */
 import bundle3 from 'hash-wasm/dist/xxhash3.umd.min.js';
 import bundle64 from 'hash-wasm/dist/xxhash64.umd.min.js';

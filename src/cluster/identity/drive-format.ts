@@ -17,12 +17,12 @@ import { anyObject, slotEvidence } from './slot-evidence.js';
 
 const FORMAT_PATH = 'format.json';
 const TRACKER_PATH = 'buckets/.healing.bin';
-/** Where the format.json of an old release is kept when it is written anew; nobody else looks there. */
+/** Backup of an old release's format.json, made before it is rewritten. Only mts uses this path. */
 const KEPT_PATH = 'mts/format.json.before';
 const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
-/** Asks a drive that has no identity attached what it is. Never rejects. */
+/** Reads the format of a drive that has no identity attached. Never rejects. */
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const isRootDevice = (await drive.info()).isRootDevice;
@@ -38,7 +38,7 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   }
 }
 
-/** What format.json says of a drive; whether it is empty is not known from that. */
+/** Interprets a drive's format.json, which does not show whether the drive is empty. */
 export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): FormatResponse {
   let format: FormatJson;
   try {
@@ -55,34 +55,34 @@ export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): Form
   return { kind: 'formatted', format, driveId, isEmpty: false, isRootDevice, ...(!isCurrent && { oldGeneration }) };
 }
 
-/** True where a drive holds no bucket. */
+/** True if the drive has no buckets. */
 export async function isEmptyDrive(drive: Drive): Promise<boolean> {
   const volumes = await drive.listVolumes().catch(() => undefined);
   return volumes?.length === 0;
 }
 
-/** Gives an empty drive its identity. Throws drive-foreign where another disk, which has one, is in its place by now. */
+/** Formats an empty drive. Throws drive-foreign if a formatted disk has replaced it in the meantime. */
 export async function formatDrive(drive: Drive, format: PoolFormat, driveId: string): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, encodeFormatJson({ ...format, driveId }), { isFormatting: true });
 }
 
-/** Writes the identity of a drive anew, in today's form. The drive has none attached. */
+/** Rewrites format.json in the current format. The drive has no identity attached. */
 export async function rewriteFormat(drive: Drive, format: PoolFormat, driveId: string): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, encodeFormatJson({ ...format, driveId }));
 }
 
-/** Keeps the format.json of an old release beside it; what an earlier try kept stays. */
+/** Backs up an old release's format.json. A backup from an earlier attempt is preserved. */
 export async function keepOldFormat(drive: Drive): Promise<void> {
   if ((await readIfThere(drive, KEPT_PATH)) !== undefined) return;
   await drive.writeFile(SYSTEM_VOLUME, KEPT_PATH, await drive.readFile(SYSTEM_VOLUME, FORMAT_PATH));
 }
 
-/** Puts the kept format.json back. */
+/** Restores format.json from its backup. */
 export async function restoreOldFormat(drive: Drive): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, await drive.readFile(SYSTEM_VOLUME, KEPT_PATH));
 }
 
-/** Takes back an identity given a moment ago. */
+/** Removes a format.json that was just written. */
 export async function removeFormat(drive: Drive): Promise<void> {
   await drive.remove(SYSTEM_VOLUME, FORMAT_PATH).catch(() => undefined);
 }
@@ -92,7 +92,7 @@ interface TrackerFacts extends SlotPlace {
   readonly poolIndex: number;
 }
 
-/** Marks an empty drive as one to heal, for us and for real MinIO, before it is formatted. */
+/** Marks an empty drive for healing, by mts or MinIO, before it is formatted. */
 export async function writeTracker(drive: Drive, facts: TrackerFacts, clock: Clock): Promise<void> {
   const tracker = newHealingTracker({
     ...facts,
@@ -103,7 +103,10 @@ export async function writeTracker(drive: Drive, facts: TrackerFacts, clock: Clo
   await drive.writeFile(SYSTEM_VOLUME, TRACKER_PATH, encodeHealingTracker(tracker), { isFormatting: true });
 }
 
-/** True where the drive carries an unfinished tracker of its own. One that cannot be read counts: to heal a whole drive costs time, to trust an empty one data. */
+/**
+ * True if the drive has its own unfinished tracker, or an unreadable one: healing a healthy drive only costs time, but
+ * trusting an empty one loses data.
+ */
 export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promise<boolean> {
   try {
     const bytes = await readIfThere(drive, TRACKER_PATH);
@@ -117,14 +120,14 @@ export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promi
 
 const PROBE_PATH = 'tmp/.writable-check';
 
-/** Writes and removes a small file; gives the reason where that is not possible. */
+/** Writes and removes a small file. Returns the reason if that fails. */
 export async function checkWritable(drive: Drive): Promise<string | undefined> {
   try {
     await drive.writeFile(SYSTEM_VOLUME, PROBE_PATH, new Uint8Array(1));
     await drive.remove(SYSTEM_VOLUME, PROBE_PATH);
     return undefined;
   } catch (error) {
-    // Another node may tidy the work area at any time, and the file with it. A drive that went in this moment is no read-only one.
+    // Another node may clean up the temporary directory at any time. A drive that just went offline is not read-only.
     if (isStorageError(error, 'file-not-found', 'drive-not-found', 'drive-foreign', 'drive-unformatted'))
       return undefined;
     return error instanceof Error ? error.message : String(error);
@@ -141,8 +144,9 @@ async function readIfThere(drive: Drive, path: string): Promise<Uint8Array | und
 }
 
 /**
- * Over several sets a new deployment looks for keys elsewhere, and in one set drives in another order read as damaged: what is on drives
- * that all lost their identity would be hidden, or healed into rubbish. Throws a UsageError where that would be so.
+ * Throws a UsageError if formatting drives that all lost their identity would hide their objects or let healing corrupt
+ * them. With several sets, a new deployment hashes keys to different sets; within one set, reordered drives appear
+ * corrupted.
  */
 export async function refuseHiding(drives: readonly Drive[], format: PoolFormat): Promise<void> {
   for (const [position, drive] of drives.entries()) {

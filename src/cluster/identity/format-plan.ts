@@ -1,11 +1,10 @@
 /**
- * What to do with the drives of a pool, from what their format.json say: a pure function, used when the server starts and
- * again whenever a drive comes back. A drive's slot is decided by its identity, never by its place in the arguments; what
- * is not known for certain is never written.
+ * Plans what to do with a pool's drives, based on their format.json. This pure function runs at startup and whenever a
+ * drive comes back online. A drive's ID determines its slot, never its argument position. Nothing uncertain is written.
  *
- * Agreement means the same deployment id, table of drives and algorithm (real MinIO compares the number of drives only,
- * and so adopts drives of other deployments). The reference is what a strict majority of the readable formats and at
- * least half of the pool's drives say.
+ * Formats agree if they have the same deployment ID, drive table and algorithm (MinIO compares only the drive count, so
+ * it adopts drives of other deployments). The reference format needs a strict majority of the readable formats and at
+ * least half of the pool's drives.
  */
 import { UsageError } from '../../base/index.js';
 import { unifyOldFormats } from './old-formats.js';
@@ -27,14 +26,17 @@ export type PoolPlan =
       readonly format: PoolFormat;
       /** In the order of the arguments. */
       readonly drives: readonly DrivePlan[];
-      /** True where a first formatting was interrupted: the drives to format are new and need no healing. */
+      /** True if the initial formatting was interrupted: the drives to format are new and need no healing. */
       readonly isFirstFormatting: boolean;
     };
 
-/** Not yet enough drives can be read: where they are on several nodes, the others may still come. */
+/** Too few drives are readable so far. In a cluster, the others may still come online. */
 export class DrivesMissingError extends UsageError {}
 
-/** True where more than half of the drives that were given, or that a format names, agree: no further answer can change what they are. */
+/**
+ * True if more than half of the given drives, or of those a format lists, agree: further responses cannot change the
+ * result.
+ */
 export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[]): boolean {
   const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer.format] : []));
   return formats.some((format) => {
@@ -43,7 +45,7 @@ export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[
   });
 }
 
-/** Decides for one pool; `answers` in the order of the arguments. Throws a UsageError where the pool must not be started. */
+/** Plans one pool from the responses in argument order. Throws a UsageError if the pool must not be started. */
 export function planPool(layout: NamedLayout, given: readonly FormatResponse[], options: PlanOptions): PoolPlan {
   const answers = unifyOldFormats(given);
   const readable = answers.filter((answer) => answer.kind === 'formatted');

@@ -1,6 +1,6 @@
 /**
- * Are the pools that were given all that the deployment has? One whose path is mistyped looks like a new one, or is not there at all:
- * a server beside its data would say that objects do not exist, and take uploads that are hidden later.
+ * Checks that all pools of the deployment were specified. A pool with a mistyped path looks new or absent, so the
+ * server would report its objects as missing and accept uploads that are hidden later.
  */
 import { UsageError } from '../../base/index.js';
 import type { PoolState } from '../../format/index.js';
@@ -9,19 +9,19 @@ import type { PoolFormat } from './pool-format.js';
 export interface GivenPool {
   /** As typed. */
   readonly commandLine: string;
-  /** undefined for a pool whose drives hold nothing yet. */
+  /** undefined for a pool whose drives are still empty. */
   readonly format: PoolFormat | undefined;
 }
 
-/** What a pool keeps of the deployment's pools: how each was given when a server last started on them. */
+/** The list of the deployment's pools that each pool stores, as they were specified at the last server start. */
 export interface PoolList {
   readonly pools: readonly PoolState[];
   readonly writtenNs: bigint;
 }
 
 /**
- * Throws a UsageError where one is missing. Pools may be added, stand in another order and lie under other paths; one that MinIO has emptied
- * (decommissioned) may be left out, and so may those `without` names as the list has them.
+ * Throws a UsageError if a pool is missing. Pools may be added, reordered or moved to other paths. A decommissioned
+ * pool may be omitted, as may those that `without` names exactly as in the list.
  */
 export function checkPools(
   given: readonly GivenPool[],

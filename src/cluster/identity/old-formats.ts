@@ -1,14 +1,14 @@
 /**
- * Pools formatted before every drive had a deployment id (2016 to 2018-08), and drives whose identity a release of 2025 blanked:
- * what they are in today's terms. A pure function of the answers, so that all nodes, and the next start after a crash half way
- * through, come to the same.
+ * Converts to the current format the pools that predate deployment IDs (2016 to 2018-08) and the drives whose ID a 2025
+ * release erased. It is a pure function of the responses, so all nodes, and a restart after a crash midway, get the
+ * same result.
  */
 import { createHash } from 'node:crypto';
 import type { FormatResponse } from './pool-format.js';
 
 type Formatted = Extract<FormatResponse, { kind: 'formatted' }>;
 
-/** The answers with a deployment id and a drive id in each, as far as both can be known. */
+/** Fills in the deployment ID and drive ID of each response, if they can be determined. */
 export function unifyOldFormats(answers: readonly FormatResponse[]): FormatResponse[] {
   return answers.map((answer, position) => {
     if (answer.kind !== 'formatted' || (answer.format.deploymentId !== '' && answer.driveId !== '')) return answer;
@@ -30,7 +30,7 @@ export function unifyOldFormats(answers: readonly FormatResponse[]): FormatRespo
   });
 }
 
-/** A blanked drive that holds nothing: the slot at its place in the arguments, where the others prove that they are in order. */
+/** The slot of an empty drive with an erased ID: its argument position, if the other drives are provably in order. */
 function emptyPlace(
   answers: readonly FormatResponse[],
   position: number,
@@ -50,7 +50,7 @@ function tableOf({ format }: Formatted): string {
   return JSON.stringify(format.sets);
 }
 
-/** The same id whenever and wherever it is made up: from the table of drives, which is random itself. */
+/** Derives a deterministic ID from the drive table, which is itself random. */
 function derivedId(sets: readonly (readonly string[])[]): string {
   const hex = createHash('sha256').update(JSON.stringify(sets)).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;

@@ -1,8 +1,8 @@
 /**
- * The root device rule. Real MinIO never uses a drive on the device of `/`, because an empty mount point whose mount has
- * vanished looks like that and would be formatted and filled. But `mts server ./data{1...4}` on a laptop is all on the
- * root device, and meant. So: a drive without a format on the root device is refused only where other drives of its
- * set lie on devices of their own, which is what a vanished mount looks like.
+ * The root device rule. MinIO never uses a drive on the device of `/`, because the empty mount point of an unmounted
+ * disk would be formatted and filled. But `mts server ./data{1...4}` on a laptop is intentionally on the root device.
+ * So an unformatted drive on the root device is rejected only if other drives of its set are on separate devices, which
+ * suggests a missing mount.
  */
 import { UsageError } from '../../base/index.js';
 import type { FormatResponse, NamedLayout } from './pool-format.js';
@@ -12,7 +12,7 @@ export interface PlanOptions {
   readonly allowRootDrive: boolean;
 }
 
-/** Throws a UsageError where one of the new drives looks like that. */
+/** Throws a UsageError if a new drive looks like a missing mount. */
 export function refuseVanishedMounts(
   layout: NamedLayout,
   answers: readonly FormatResponse[],
@@ -34,7 +34,7 @@ export function isOnOwnDevice(answer: FormatResponse): boolean {
   return (answer.kind === 'unformatted' || answer.kind === 'formatted') && !answer.isRootDevice;
 }
 
-/** For people: how such a drive looks. */
+/** The user-facing description of such a drive. */
 export function vanishedMount(path: string): string {
   return (
     `drive ${path} is on the root device while other drives of its set are on separate devices: its file system ` +

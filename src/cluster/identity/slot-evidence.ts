@@ -1,4 +1,4 @@
-/** What objects tell of a drive without an identity: their records name the drive's shard and how shards lie over the slots. */
+/** Derives the slot of a drive without an ID from its objects, whose metadata has the shard index and distribution. */
 import { isStorageError, mostFrequent } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -11,17 +11,20 @@ import {
 import { setChooser } from '../placement.js';
 import type { SlotPlace } from './pool-format.js';
 
-/** Objects looked at until one must have told. */
+/** Maximum number of objects examined. */
 const OBJECTS_MAX = 1000;
-/** Where MinIO changed an object's metadata in place, its record tells a wrong slot: others outvote it. */
+/** Metadata that MinIO updated in place indicates a wrong slot, so other objects must outvote it. */
 const VOTES_MAX = 32;
 
 export interface SlotEvidence extends SlotPlace {
-  /** `bucket/key` of the object that tells. */
+  /** `bucket/key` of the object that indicates the slot. */
   readonly object: string;
 }
 
-/** The slot that most of the first objects of the pool's shape tell; undefined where there is none. Throws what the drive throws. */
+/**
+ * The slot indicated by most of the first objects that match the pool's set size, or undefined. Propagates drive
+ * errors.
+ */
 export async function slotEvidence(
   drive: Drive,
   { sets, algorithm, deploymentId }: Pick<FormatJson, 'sets' | 'algorithm' | 'deploymentId'>,
@@ -45,7 +48,7 @@ export async function slotEvidence(
 
 const placeOf = ({ setIndex, slot }: SlotPlace): string => `${setIndex} ${slot}`;
 
-/** `bucket/key` of an object that lies on the drive; undefined where there is none. Throws what the drive throws. */
+/** `bucket/key` of any object on the drive, or undefined if there is none. Propagates drive errors. */
 export async function anyObject(drive: Drive): Promise<string | undefined> {
   for (const { name } of await drive.listVolumes())
     for await (const batch of drive.walk(name, { prefix: '', from: '', recursive: true, detail: 'records' }))
@@ -62,7 +65,7 @@ function slotOf(meta: Uint8Array, size: number): number | undefined {
       if (slot >= 0) return slot;
     }
   } catch (error) {
-    // One damaged object says nothing; the next may.
+    // Skip a corrupted object; the next one may be readable.
     if (!isStorageError(error)) throw error;
   }
   return undefined;

@@ -1,26 +1,26 @@
-/** Which slot each drive of a pool serves or is expected in, and what becomes of those that serve none. */
+/** Assigns each drive of a pool to its actual or expected slot, and decides what to do with unassigned drives. */
 import { sameFormat, type FormatResponse, type NamedLayout, type PoolFormat, type SlotPlace } from './pool-format.js';
 import { isOnOwnDevice, vanishedMount, type PlanOptions } from './root-device.js';
 
 export type DriveCondition = 'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled';
 
-/** What becomes of the drive at one position of the arguments. */
+/** The plan for the drive at one argument position. */
 export interface DrivePlan {
   readonly path: string;
   readonly condition: DriveCondition;
-  /** The slot it serves or is expected in; undefined where that is not certain. */
+  /** The slot it serves or is expected in; undefined if that is uncertain. */
   readonly place?: SlotPlace;
-  /** True where it serves another slot than its place in the arguments says. */
+  /** True if its slot differs from its argument position. */
   readonly isMisplaced: boolean;
-  /** True where it may be given its slot's identity, to be healed. */
+  /** True if it may be formatted with its slot's ID and then healed. */
   readonly isToFormat: boolean;
-  /** In words, where its format.json is to be written anew in today's form. */
+  /** Describes the old generation if its format.json must be rewritten in the current format. */
   readonly oldGeneration?: string;
-  /** For people: what is wrong and what to do; empty for `ok`. */
+  /** User-facing description of the problem and its fix; empty for `ok`. */
   readonly remark: string;
 }
 
-/** Gives every drive its slot: first those whose identity says it, then, where it is certain, the others. */
+/** Assigns slots: first by drive ID, then to the remaining drives whose slot is certain. */
 export function planDrives(
   layout: NamedLayout,
   answers: readonly FormatResponse[],
@@ -47,7 +47,7 @@ export function planDrives(
         ...(oldGeneration !== undefined && { oldGeneration }),
       };
     }
-    // Certain: the drives stand in an order that tells; or only one slot and one drive are left.
+    // The slot is certain if the drive order is proven, or if only one slot and one drive are left.
     const expected =
       order !== undefined && freeSlots.includes(order[position] ?? -1)
         ? order[position]
@@ -74,8 +74,8 @@ export function planDrives(
 }
 
 /**
- * The slot of each position, where every drive that has an identity stands accordingly: in the order given, or in that of the names, in
- * which releases of 2016 and 2017 formatted drives whatever the order given (d1, d10, d11 ... d2).
+ * The slot of each position, if all drives with an ID match either argument order or name order. Releases of 2016 and
+ * 2017 always formatted drives in name order (d1, d10, d11 ... d2).
  */
 function provenOrder(
   { drives }: NamedLayout,
@@ -104,7 +104,7 @@ function slotOwners(
   });
 }
 
-/** Answers of the drives in use in the set of a slot. */
+/** The responses of the drives in use in a slot's set. */
 function matesOf(
   slot: number,
   owners: readonly (number | undefined)[],

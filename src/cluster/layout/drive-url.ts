@@ -1,4 +1,4 @@
-/** A drive argument's form: a path, or a URL with nothing in it but scheme, host, port and path. */
+/** Parses a drive argument: a path, or a URL with only a scheme, host, port and path. */
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 
@@ -8,7 +8,7 @@ export interface DriveUrl {
   readonly scheme: 'http' | 'https';
   /** Lower case; an IPv6 address without brackets. */
   readonly host: string;
-  /** undefined where the URL names none: the port that this server listens on. */
+  /** undefined if the URL has no port, which means the port that this server listens on. */
   readonly port: number | undefined;
   readonly path: string;
 }
@@ -19,7 +19,7 @@ export function isUrl(drive: string): boolean {
   return drive.includes('://');
 }
 
-/** Throws a UsageError where the argument is no folder of its own. */
+/** Throws a UsageError if the argument is not a dedicated directory. */
 export function pathOf(drive: string): string {
   const [host = ''] = drive.split(/[:/]/, 1);
   if (isIP(host) !== 0 || isIP(drive) !== 0) {
@@ -37,7 +37,7 @@ export function pathOf(drive: string): string {
   return path;
 }
 
-/** Throws a UsageError that says what is wrong with the URL; never one that shows a password. */
+/** Throws a UsageError that describes what is wrong with the URL and never shows a password. */
 export function parseDriveUrl(drive: string): DriveUrl {
   if (/^[a-z]+:\/\/[^/]*@/.test(drive) || /[?#]/.test(drive)) {
     throw new UsageError(
@@ -65,7 +65,7 @@ export function parseDriveUrl(drive: string): DriveUrl {
       'include the directory, for example http://host:9000/mnt/drive1',
     );
   }
-  // What URL leaves out because it is the scheme's default was meant when it was typed.
+  // `URL` drops the scheme's default port, but an explicit port must be kept.
   const host = url.hostname.replace(/^\[|\]$/g, '').toLowerCase();
   return {
     scheme: url.protocol === 'https:' ? 'https' : 'http',

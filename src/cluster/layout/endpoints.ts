@@ -1,7 +1,7 @@
 /**
- * The server's drive arguments -> pools of drives, and the nodes that have them. Grammar and refusals as
- * RELEASE.2025-10-15 has them, with its key phrases where operators know them; where it would go on with something that
- * cannot be meant (a drive inside another), we refuse.
+ * Parses the server's drive arguments into pools of drives and their nodes. Grammar and errors follow
+ * RELEASE.2025-10-15, including the key phrases that operators know. Unlike that release, it rejects layouts that
+ * cannot be intended (a drive inside another).
  */
 import { sep } from 'node:path';
 
@@ -12,37 +12,37 @@ import { chooseSetSize } from './set-size.js';
 
 /** One drive of a pool: where it is, and on which node. */
 export interface DriveEndpoint {
-  /** What people know it by: its path where this server is alone, else its URL. */
+  /** Display name: the path on a single node, otherwise the URL. */
   readonly name: string;
   readonly path: string;
-  /** undefined where this server is alone. */
+  /** undefined on a single node. */
   readonly node: NodeAddress | undefined;
 }
 
-/** Only the node that has a drive makes its folder, formats it where it is empty, and tells the others. */
+/** Only the node that owns a drive creates its directory, formats it if it is empty, and notifies the other nodes. */
 export function isOwn(endpoint: DriveEndpoint | undefined): boolean {
   return endpoint?.node?.isThisNode !== false;
 }
 
 export interface PoolLayout {
-  /** As typed; several arguments of one pool are joined by blanks. */
+  /** As typed; several arguments of one pool are joined by spaces. */
   readonly commandLine: string;
   /** In the order given: the slots of a new pool. */
   readonly drives: readonly DriveEndpoint[];
-  /** Drives of an erasure set; 1 only for a single drive. */
+  /** Drives per erasure set; 1 only for a single drive. */
   readonly setSize: number;
 }
 
 export interface ClusterLayout {
   readonly pools: readonly PoolLayout[];
-  /** All nodes, this one included, in the order in which they are named first; empty where this server is alone. */
+  /** All nodes, including this one, in order of first appearance; empty on a single node. */
   readonly nodes: readonly NodeAddress[];
   /** undefined for paths. */
   readonly scheme: 'http' | 'https' | undefined;
 }
 
 export interface EndpointOptions extends NodeOptions {
-  /** MINIO_ERASURE_SET_DRIVE_COUNT as it stands in the environment. */
+  /** The raw value of MINIO_ERASURE_SET_DRIVE_COUNT. */
   readonly setDriveCount?: string | undefined;
 }
 
@@ -70,7 +70,7 @@ export async function parseDriveArguments(args: readonly string[], options: Endp
   return { pools, nodes: [], scheme: undefined };
 }
 
-/** URLs: the nodes they name, and whether this server is one of several. */
+/** Builds the layout from URLs: their nodes, and whether this server is one of several. */
 async function urlLayout(typed: readonly TypedPool[], options: EndpointOptions): Promise<ClusterLayout> {
   const parsed = typed.map((pool) => pool.drives.map((drive) => ({ typed: drive, url: parseDriveUrl(drive) })));
   const urls = parsed.flat().map(({ url }) => url);

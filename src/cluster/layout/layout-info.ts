@@ -1,4 +1,4 @@
-/** What the nodes of a cluster must have been told alike: the drives, in the same order. */
+/** Checks that all nodes of a cluster were started with the same drives in the same order. */
 import type { ClusterLayout } from './endpoints.js';
 
 interface PoolFacts {
@@ -7,7 +7,7 @@ interface PoolFacts {
   readonly setSize: number;
 }
 
-/** What a node says of its arguments. */
+/** The summary of its arguments that a node reports. */
 export function layoutInfo(layout: ClusterLayout): readonly PoolFacts[] {
   return layout.pools.map(({ commandLine, drives, setSize }) => ({
     commandLine,
@@ -16,7 +16,7 @@ export function layoutInfo(layout: ClusterLayout): readonly PoolFacts[] {
   }));
 }
 
-/** How another node's arguments differ from ours: a sentence for the logs of both, so it names both. undefined where they are the same. */
+/** Describes how another node's arguments differ, or returns undefined. Both nodes log the text, so it names both. */
 export function layoutDifference(layout: ClusterLayout, node: string, facts: unknown): string | undefined {
   const own = layoutInfo(layout);
   const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 
 import { UsageError } from '../../base/index.js';
 
-/** Throws a UsageError where something is mounted below one of the drives. `mounts` is the text of /proc/self/mounts. */
+/** Throws a UsageError if anything is mounted inside a drive. `mounts` is the text of /proc/self/mounts. */
 export function checkSubmounts(mounts: string, drives: readonly string[]): void {
   const points = mounts.split('\n').flatMap((line) => {
     const point = line.split(' ')[1];
@@ -19,12 +19,12 @@ export function checkSubmounts(mounts: string, drives: readonly string[]): void 
   }
 }
 
-/** Blanks and the like are written as \040. */
+/** Spaces and similar characters are escaped in octal, as in \040. */
 function unescapeOctal(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
 }
 
-/** Linux's list of mounts; empty where there is none. */
+/** The Linux mount table; empty if it is unavailable. */
 export async function mountTable(): Promise<string> {
   return readFile('/proc/self/mounts', 'utf8').catch(() => '');
 }

@@ -1,23 +1,23 @@
 /**
- * Which servers the drive URLs name, and which of them is this one: the one whose address and port this server listens
- * on. With an address to listen on, 127.0.0.1, 127.0.0.2 and 127.0.0.3 on one port are three nodes; a server that listens
- * on all addresses of its machine is every one of them, as it is for MinIO.
+ * Finds the nodes in the drive URLs and identifies this one by its listen address and port. With an explicit listen
+ * address, 127.0.0.1, 127.0.0.2 and 127.0.0.3 on one port are three nodes. A server that listens on all addresses
+ * matches all of them, as in MinIO.
  */
 import { UsageError } from '../../base/index.js';
 import { hostPort, type ListenAddress } from '../../net/index.js';
 import type { DriveUrl } from './drive-url.js';
 
 export interface NodeAddress {
-  /** `host:port` as the arguments have it; the same on all nodes. */
+  /** `host:port` as written in the arguments; the same on all nodes. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
   readonly isThisNode: boolean;
 }
 
-/** What names mean, and which addresses this machine has. */
+/** Name resolution and this machine's addresses. */
 export interface Hosts {
-  /** Addresses of a host; rejects where the name does not resolve. */
+  /** Addresses of a host; rejects if the name does not resolve. */
   addressesOf(host: string): Promise<readonly string[]>;
   isOwnAddress(address: string): boolean;
 }
@@ -35,7 +35,7 @@ interface Nodes {
   readonly nodeOf: (url: DriveUrl) => NodeAddress;
 }
 
-/** A node and what its host means. */
+/** A node and its resolved addresses. */
 interface Place {
   readonly node: NodeAddress;
   readonly addresses: readonly string[];
@@ -45,8 +45,9 @@ interface Place {
 }
 
 /**
- * The nodes of the URLs. A name that does not resolve is another node's, which may come up later, as long as this node is
- * found; rejects with a UsageError where it is not, and where two names or ports mean one server or one folder.
+ * Returns the nodes of the URLs. If this node is found, a name that does not resolve is assumed to be another node that
+ * may come up later. Rejects with a UsageError if this node is not found, or if two names or ports refer to the same
+ * server or directory.
  */
 export async function locateNodes(urls: readonly DriveUrl[], options: NodeOptions): Promise<Nodes> {
   const { listen, hosts } = options;
@@ -120,7 +121,7 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
   );
 }
 
-/** One folder must not be served by two servers. */
+/** A directory must not be served by two servers. */
 function checkSharedPaths(drives: readonly { readonly path: string; readonly place: Place }[]): void {
   const byPath = new Map<string, Place[]>();
   for (const { path, place } of drives) {

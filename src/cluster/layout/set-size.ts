@@ -1,4 +1,4 @@
-/** How many drives of a pool make one erasure set; fixed for good when the drives are formatted. */
+/** Chooses a pool's erasure set size, which is permanent once the drives are formatted. */
 import { SET_DRIVES_MAX, UsageError } from '../../base/index.js';
 
 interface SetSizeRequest {
@@ -13,7 +13,7 @@ interface SetSizeRequest {
 
 /**
  * The largest size from 2 to 16 that divides the drives and keeps sets symmetric over the leftmost range (which is what
- * spreads a set over hosts). Throws a UsageError where there is none. As RELEASE.2025-10-15 chooses.
+ * spreads a set over hosts), as in RELEASE.2025-10-15. Throws a UsageError if there is none.
  */
 export function chooseSetSize(request: SetSizeRequest): number {
   const { commandLine, driveCount, leftmostLength, wanted } = request;

@@ -1,11 +1,11 @@
 /**
- * Named read/write locks. Several readers or one writer hold a name; who asks first is served first, so that a stream of
- * readers cannot starve a writer.
+ * Named read/write locks. Several readers or one writer hold a name. Locks are granted in FIFO order, so that a stream
+ * of readers cannot starve a writer.
  */
 import { StorageError } from '../../base/index.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
-/** Somebody who asked for names and holds those before `next`. */
+/** A lock request, which already holds the names before `next`. */
 interface Claim {
   readonly names: readonly string[];
   readonly mode: LockMode;
@@ -16,7 +16,7 @@ interface Claim {
 interface NameState {
   readers: number;
   isWritten: boolean;
-  /** Claims whose next name this is, in the order they asked. */
+  /** Claims waiting for this name, in arrival order. */
   readonly queue: Claim[];
 }
 
@@ -32,7 +32,7 @@ export class LocalLocker implements Locker {
 
   async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<LockHandle> {
     if (request.signal?.aborted === true) throw aborted(names);
-    // One order for everybody: two claims can then never wait for each other.
+    // A global lock order prevents deadlocks.
     const ordered = names.length === 1 ? names : [...new Set(names)].sort();
     const claim: Claim = { names: ordered, mode, next: 0, granted: () => {} };
     this.#advance(claim);
@@ -49,7 +49,7 @@ export class LocalLocker implements Locker {
     };
   }
 
-  /** Takes names until one must be waited for; the claim then stands in that name's queue. */
+  /** Acquires names until one is unavailable, then joins that name's queue. */
   #advance(claim: Claim): void {
     for (let name = claim.names[claim.next]; name !== undefined; name = claim.names[claim.next]) {
       const state = this.#stateOf(name);

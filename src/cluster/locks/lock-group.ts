@@ -1,9 +1,9 @@
 /**
- * Locks of a cluster: a name is held while a quorum of the nodes that answer for it say so. Requests of one node stand in
- * line in its own process first, so that at most one of them competes with those of other nodes.
+ * Distributed locks: a name is held while a quorum of the nodes responsible for it grants it. Requests of one node
+ * first queue in its own process, so that at most one of them competes with those of other nodes.
  *
- * What the tables grant are leases, which this side renews. It counts each from the moment it asked, the table from when
- * it was asked: a lock is given up here, by a clock that only goes forward, before any table gives it to somebody else.
+ * Grants are leases, which this side renews. It times a lease from sending the request, and the table from receiving
+ * it, so a lock expires here, by a monotonic clock, before any table grants it to another owner.
  */
 import { pause, StorageError, type Clock, type Random } from '../../base/index.js';
 import { LocalLocker } from './local-locker.js';
@@ -12,7 +12,7 @@ import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
 export interface LockGroupOptions {
   readonly owner: LockOwner;
-  /** The nodes that answer for a name: the same, in the same order, on every node; the same array for the same nodes. */
+  /** The nodes responsible for a name, in the same order on every node. Returns the same array for the same nodes. */
   readonly votersOf: (name: string) => readonly LockVoter[];
   /** All nodes. */
   readonly voters: readonly LockVoter[];
@@ -20,21 +20,23 @@ export interface LockGroupOptions {
   readonly random: Random;
 }
 
-/** How often leases are looked at; they are renewed every `RENEW_TICKS`-th time, which gives several chances before one ends. */
+/** Lease check interval. Leases are renewed every `RENEW_TICKS` ticks, which allows several attempts before expiry. */
 const TICK_MS = 500;
 const RENEW_TICKS = 4;
-/** A lock ends here so much before it may end elsewhere: longer than a change that was let through takes to arrive. */
+/** A lock expires this much earlier here than elsewhere: longer than an already permitted change takes to arrive. */
 const LEASE_MARGIN_MS = 1000;
-/** How long a quorum of nodes may fail to answer before the request is told so. */
+/** How long a quorum of nodes may be unresponsive before the request fails. */
 const SILENCE_MAX_MS = 2500;
 /**
- * So long where enough nodes do answer, and some of them, just started, do not know yet what they granted before: they know after one
- * lease at the latest, and a cold start without one of the nodes is no reason to refuse requests.
+ * The same limit if enough nodes respond but some have just started and do not know their earlier grants yet. They know
+ * after one lease at most, and a cold start with one node missing should not fail requests.
  */
 const STARTING_MAX_MS = LOCK_LEASE_MS + 500;
-/** Waiting in the line of the first node that answers; then the line is joined again. */
+/** Maximum wait in the queue of the first responding node, after which the request queues again. */
 const QUEUE_MS = 5000;
-/** The other nodes' share of a name that the first one granted: only somebody on his way out can hold it. */
+/**
+ * Wait for the other nodes after the first one granted a name: only an owner that is releasing it can still hold it.
+ */
 const FOLLOW_MS = 500;
 const BACKOFF_MS = 100;
 
@@ -42,7 +44,7 @@ export class LockGroup implements Locker {
   readonly #options: LockGroupOptions;
   readonly #local = new LocalLocker();
   readonly #holds = new Set<Hold>();
-  /** Since when too few of these voters grant or refuse anything. */
+  /** Since when too few of these voters have granted or refused anything. */
   readonly #silentSince = new WeakMap<readonly LockVoter[], number>();
   readonly #timer: NodeJS.Timeout;
   #lastNumber = 0;
@@ -55,7 +57,7 @@ export class LockGroup implements Locker {
     this.#timer.unref();
   }
 
-  /** Throws timed-out where others hold a name all the time, aborted, and write-quorum where too few nodes answer. */
+  /** Throws timed-out if others hold a name until the timeout, aborted, and write-quorum if too few nodes respond. */
   async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<LockHandle> {
     const deadlineMs = this.#options.clock.monotonicMs() + request.timeoutMs;
     const local = await this.#local.acquire(names, mode, request);
@@ -83,12 +85,12 @@ export class LockGroup implements Locker {
     };
   }
 
-  /** Tells a node at once what is held, as it waits for that when it has just started. */
+  /** Reports the held locks to a node immediately, because a node that has just started waits for them. */
   renewAt(node: string): void {
     for (const voter of this.#options.voters) if (voter.node === node) void this.#renew(voter);
   }
 
-  /** Gives up all locks, so that nobody has to wait for their leases. */
+  /** Releases all locks, so that other nodes need not wait for the leases to expire. */
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
@@ -136,8 +138,8 @@ export class LockGroup implements Locker {
   }
 
   /**
-   * Somebody has the name: waits in the line of the first node that answered, which is the same for everybody unless nodes
-   * are away; who has that node's grant asks the others.
+   * Waits for a held name in the queue of the first node that responded, which is the same for all requesters unless
+   * nodes are offline. With that node's grant, it requests the other votes.
    */
   async #standInLine(hold: Hold, answered: ReadonlySet<LockVoter>, waitMs: number): Promise<Tally> {
     for (const voter of hold.voters) {
@@ -149,7 +151,7 @@ export class LockGroup implements Locker {
     return 'unavailable';
   }
 
-  /** Asks the voters that have not granted yet, all at once, and gives the outcome as soon as it is certain. */
+  /** Requests the missing votes in parallel and returns the outcome as soon as it is certain. */
   #ask(hold: Hold, waitMs: number): Promise<Tally> {
     const { voters, quorum } = hold;
     return new Promise((resolve) => {
@@ -172,7 +174,7 @@ export class LockGroup implements Locker {
         if (vote === 'granted') granted++;
         look();
         if (isCertain || vote !== 'starting') return;
-        // Another node is silent. This one may know what it granted before that one is given up.
+        // Another node has not responded yet. This one may finish starting before that one times out.
         missing++;
         await pause(BACKOFF_MS, undefined);
         if (!isCertain) await ask(voter);
@@ -182,13 +184,13 @@ export class LockGroup implements Locker {
     });
   }
 
-  /** undefined where the node does not answer. */
+  /** Returns undefined if the node does not respond. */
   async #vote(hold: Hold, voter: LockVoter, waitMs: number): Promise<LockVote | undefined> {
     const askedMs = this.#options.clock.monotonicMs();
     hold.asked.add(voter);
     try {
       const vote = await voter.vote(this.#options.owner, hold.claim, waitMs);
-      // It began when the table granted it, which is never before it was asked.
+      // The lease began when the table granted it, which is never before the request was sent.
       if (vote === 'starting') hold.starting.add(voter);
       else {
         hold.starting.delete(voter);
@@ -209,7 +211,7 @@ export class LockGroup implements Locker {
 
   async #renew(voter: LockVoter): Promise<void> {
     const askedMs = this.#options.clock.monotonicMs();
-    // Those on their way to being held belong to it: the table may have granted them in an earlier life.
+    // Include locks that are still being acquired: the table may have granted them before a restart.
     const holds = [...this.#holds].filter(
       (hold) =>
         hold.until.has(voter) || (hold.onLost !== undefined && hold.voters.includes(voter) && this.#isValid(hold)),
@@ -227,11 +229,11 @@ export class LockGroup implements Locker {
         else hold.until.set(voter, askedMs + LOCK_LEASE_MS);
       }
     } catch {
-      // A node that does not answer renews nothing; enough others do, or the locks are lost.
+      // An unresponsive node renews nothing; either enough others do, or the locks are lost.
     }
   }
 
-  /** True while a quorum of leases runs. */
+  /** True while a quorum of leases is valid. */
   #isValid(hold: Hold): boolean {
     const nowMs = this.#options.clock.monotonicMs();
     let running = 0;
@@ -266,10 +268,10 @@ export class LockGroup implements Locker {
   }
 }
 
-/** `unavailable`: fewer nodes than the quorum answered; `starting`: they would be enough, but some have just started. */
+/** `unavailable`: fewer nodes than the quorum responded; `starting`: enough responded, but some have just started. */
 type Tally = 'granted' | 'held' | 'starting' | 'unavailable';
 
-/** One name on its way to being held, or held. */
+/** A name that is being acquired or is held. */
 interface Hold {
   readonly claim: LockClaim;
   readonly voters: readonly LockVoter[];
@@ -277,15 +279,15 @@ interface Hold {
   readonly asked: Set<LockVoter>;
   /** Voters that granted or refused it. */
   readonly answered: Set<LockVoter>;
-  /** Voters that cannot say yet. */
+  /** Voters that have just started and cannot vote yet. */
   readonly starting: Set<LockVoter>;
-  /** Voters that granted it, and until when at least. */
+  /** Voters that granted it, with the earliest expiry of each lease. */
   readonly until: Map<LockVoter, number>;
   isReleased: boolean;
   onLost: (() => void) | undefined;
 }
 
-/** Votes of `count` nodes that make a lock: of a reader's and a writer's, at least one is from the same node, and so of two writers'. */
+/** Votes required of `count` nodes. A write quorum overlaps every read quorum and every other write quorum. */
 export function lockQuorum(count: number, mode: LockMode): number {
   const tolerance = Math.floor(count / 2);
   const read = count - tolerance;

@@ -1,21 +1,20 @@
 /**
- * One node's word on locks: who holds which name, for how long, and who waits for it. It lives in memory. Grants are
- * leases: who does not renew loses them, so that a node that died leaves nothing locked.
+ * One node's in-memory lock table: the holders, expiry times and waiters of each name. Grants are leases that expire
+ * unless renewed, so a dead node leaves nothing locked.
  *
- * A table that has just begun to exist has forgotten what it granted in an earlier life, so it grants nothing new until
- * every other node has told it what it holds, or until one lease has passed: by then, no grant of that life is worth
- * anything (docs/internals/locks.md).
+ * After a restart the table has lost its earlier grants. It grants nothing new until every other node has reported its
+ * locks, or until one lease period has passed and all earlier grants have expired (docs/internals/locks.md).
  */
 import type { Clock } from '../../base/index.js';
 import type { LockMode } from './locker.js';
 
-/** How long a grant lasts unless it is renewed. Longer than it takes to find a peer dead, shorter than people wait. */
+/** How long a grant lasts unless it is renewed: longer than detecting a dead peer takes, shorter than users wait. */
 export const LOCK_LEASE_MS = 9000;
 
-/** A writer that was refused comes back within this, or has given up. */
+/** A refused writer retries within this time, or has given up. */
 const KEPT_FOR_WRITER_MS = 2000;
 
-/** One process of one node: a node that starts again is another owner. */
+/** One process of one node: a restarted node is a different owner. */
 export interface LockOwner {
   /** `host:port`. */
   readonly node: string;
@@ -32,14 +31,14 @@ export interface LockClaim {
 /** `starting`: the table does not yet know what it granted before its node started. */
 export type LockVote = 'granted' | 'held' | 'starting';
 
-/** A node's table, in this process or across the wire. Calls reject where the node does not answer. */
+/** A node's lock table, local or remote. Calls reject if the node does not respond. */
 export interface LockVoter {
   readonly node: string;
   /** Grants the claim, or refuses it after having waited for others to release the name for up to `waitMs`. */
   vote(owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote>;
-  /** Releases a claim, or stops its waiting. Nobody waits for it: a lost release ends with the lease. */
+  /** Releases a claim or cancels its wait. Not awaited: if the release is lost, the lease expires. */
   release(owner: LockOwner, claim: LockClaim): void;
-  /** Renews all that an owner holds, and gives the ids of claims that others have by now. Also says that the owner lives. */
+  /** Renews all locks of an owner and returns the IDs of claims lost to others. Also serves as a heartbeat. */
   renew(owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]>;
 }
 
@@ -64,11 +63,11 @@ interface Waiter {
 
 interface NameState {
   readonly grants: Map<string, Grant>;
-  /** In the order they asked; a writer that waits keeps later readers out. */
+  /** In arrival order; a waiting writer blocks later readers. */
   readonly queue: Waiter[];
-  /** Until then readers are refused: a writer waits for the name, in the line of another node perhaps. */
+  /** Readers are refused until this time, because a writer is waiting, possibly in another node's queue. */
   keptForWriterMs: number;
-  /** Looks again when a grant expires that somebody waits for. */
+  /** Serves the queue again when a blocking grant expires. */
   timer: NodeJS.Timeout | undefined;
 }
 
@@ -76,7 +75,7 @@ export class LockTable implements LockVoter {
   readonly node: string;
   readonly #clock: Clock;
   readonly #names = new Map<string, NameState>();
-  /** Nodes that have not yet said what they hold. */
+  /** Nodes that have not yet reported their locks. */
   readonly #unheard: Set<string>;
   readonly #opensMs: number;
 
@@ -151,7 +150,7 @@ export class LockTable implements LockVoter {
     const lost = claims.filter((claim) => {
       const state = this.#stateOf(claim.name);
       this.#dropExpired(state);
-      // A claim that this table does not know is one that it forgot, as long as nobody else has the name.
+      // An unknown claim is one that this table lost, unless another owner holds the name.
       if (!state.grants.has(claim.id) && !isFree(state, claim)) return true;
       this.#grant(state, owner, claim);
       return false;
@@ -160,7 +159,7 @@ export class LockTable implements LockVoter {
     return Promise.resolve(lost.map(({ id }) => id));
   }
 
-  /** Ends all waiting. */
+  /** Refuses all waiters. */
   close(): void {
     for (const state of this.#names.values()) {
       clearTimeout(state.timer);
@@ -189,7 +188,7 @@ export class LockTable implements LockVoter {
     this.#serve(waiter.claim.name, state);
   }
 
-  /** Grants the name to those at the head of its queue that can have it, and sees to it that the next ones get their turn. */
+  /** Grants the name to the eligible waiters at the head of its queue, and schedules a retry for the rest. */
   #serve(name: string, state: NameState): void {
     this.#dropExpired(state);
     for (let waiter = state.queue[0]; waiter !== undefined && isFree(state, waiter.claim); waiter = state.queue[0]) {
@@ -221,7 +220,7 @@ function isFree(state: NameState, claim: LockClaim): boolean {
   return true;
 }
 
-/** A node that runs as another process now cannot hold what its earlier one held. */
+/** Drops the grants of a restarted node's previous process. */
 function dropEarlierLives(state: NameState, owner: LockOwner): void {
   for (const [id, grant] of state.grants)
     if (grant.owner.node === owner.node && grant.owner.process !== owner.process) state.grants.delete(id);

@@ -1,19 +1,21 @@
-/** What whoever changes an object asks for locks: the same in one process, in a cluster and in a request worker. */
+/** The lock interface for object changes: the same in a single process, in a cluster and in a request worker. */
 export type LockMode = 'read' | 'write';
 
 export interface LockRequest {
-  /** Stops the waiting with `aborted`. */
+  /** Cancels the wait with `aborted`. */
   readonly signal?: AbortSignal | undefined;
-  /** Stops the waiting with `timed-out`. */
+  /** Ends the wait with `timed-out`. */
   readonly timeoutMs: number;
 }
 
 export interface LockHandle {
-  /** Aborts when the lock is lost while it is held; a lock inside one process never is. */
+  /** Aborts if the lock is lost while held, which never happens to an in-process lock. */
   readonly signal: AbortSignal;
-  /** Fails with write-quorum where the lock is lost. By the clock of now, so surer than the signal in a process that stood still. */
+  /**
+   * Fails with write-quorum if the lock is lost. Reads the clock, so it is more reliable than the signal after a stall.
+   */
   check(): void | Promise<void>;
-  /** Harmless when repeated. */
+  /** Idempotent. */
   release(): void;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Locks as a request worker asks its node for them. The node's process holds them in its own name, by the same rules as those for its own
- * work, so other nodes need not know of workers. What a worker holds ends with its connection.
+ * Locks that a request worker acquires through its node. The node's process holds them as its own, under the same
+ * rules, so other nodes need not know about workers. A worker's locks are released when its connection closes.
  */
 import { StorageError, isStorageError, pause } from '../../base/index.js';
 import type { Caller, Peer, PeerService } from '../../net/index.js';
 import { LocalLocker } from './local-locker.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
-/** What the node's process knows by heart it answers within this. */
+/** Deadline for calls that the node's process serves from memory. */
 const ANSWER_MS = 2000;
 const RELEASE_AGAIN_MS = 100;
 const LANE = { lane: 'control' } as const;
@@ -23,7 +23,7 @@ interface LockPayload {
 /** The worker's side. */
 export class NodeLocker implements Locker {
   #lastNumber = 0;
-  /** Aborts when the connection breaks that the locks belong to. */
+  /** Aborts when the connection that owns the locks breaks. */
   #connected = new AbortController();
 
   constructor(private readonly node: Peer) {
@@ -37,7 +37,7 @@ export class NodeLocker implements Locker {
   async acquire(names: readonly string[], mode: LockMode, { signal, timeoutMs }: LockRequest): Promise<LockHandle> {
     const number = ++this.#lastNumber;
     const connected = this.#connected.signal;
-    // Told until it is heard: nothing else ends a lock while the connection lasts.
+    // Retried until acknowledged: nothing else releases a lock while the connection is open.
     const release = async (): Promise<void> => {
       while (!connected.aborted) {
         try {
@@ -81,7 +81,7 @@ export class NodeLocker implements Locker {
   }
 }
 
-/** The node's side. `onChange` is told of each lock to write: its worker is about to change something. */
+/** The node's side. `onChange` is called for each write lock, because its worker is about to change something. */
 export function serveNodeLocks(service: PeerService, locker: Locker, onChange: () => void): void {
   const held = new WeakMap<Caller, Map<number, LockHandle>>();
   const locksOf = (caller: Caller): Map<number, LockHandle> => {

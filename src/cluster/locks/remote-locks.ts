@@ -1,8 +1,8 @@
-/** The lock table of another node, and this node's table as others ask it. Votes travel on the lane that never waits behind data. */
+/** RPC client and handlers for the nodes' lock tables. Votes use the control lane, which never waits behind data. */
 import { PeerError, type Caller, type Peer, type PeerService } from '../../net/index.js';
 import type { LockClaim, LockOwner, LockTable, LockVote, LockVoter } from './lock-table.js';
 
-/** A node that takes longer than this to answer what it knows by heart does not answer. */
+/** A node that takes longer than this to respond from memory is considered unresponsive. */
 const ANSWER_MS = 2000;
 const LANE = { lane: 'control' } as const;
 
@@ -30,7 +30,7 @@ export class RemoteLocks implements LockVoter {
   }
 }
 
-/** Has the other nodes ask this node's table. */
+/** Serves this node's lock table to the other nodes. */
 export function serveLocks(service: PeerService, table: LockTable): void {
   service.handle('lock.vote', ({ caller, payload }) =>
     table.vote(ownerOf(caller), claimIn(payload, caller), waitIn(payload)),
@@ -60,7 +60,7 @@ function claimIn(payload: unknown, caller: Caller): LockClaim {
   return { id, name, mode };
 }
 
-/** Nobody waits in a line for longer than a client would. */
+/** Caps the time in a queue at what a client would wait. */
 const WAIT_MAX_MS = 60_000;
 
 function waitIn(payload: unknown): number {

@@ -1,4 +1,4 @@
-/** From drive arguments to a running deployment: all pools are judged before the first byte is written. */
+/** Opens a deployment from its drive arguments. All pools are validated before anything is written. */
 import { UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkPools, type PoolList } from '../identity/known-pools.js';
@@ -16,20 +16,20 @@ export interface OpenDeploymentOptions extends PoolContext {
   readonly standardClass?: string | undefined;
   readonly reducedClass?: string | undefined;
   readonly monitor: MonitorOptions;
-  /** What an existing pool, which is only read, keeps of the deployment's pools; undefined where it keeps nothing that can be read. */
+  /** Reads the pool list stored in an existing pool, without writing; undefined if there is no readable list. */
   readonly readPoolList?: (pool: Pool) => Promise<PoolList | undefined>;
-  /** Pools that are gone for good, as they were given last. */
+  /** Permanently lost pools, as they were last specified. */
   readonly withoutPools?: readonly string[] | undefined;
-  /** Where drives are on several nodes. */
+  /** Set if the drives are on several nodes. */
   readonly waiting?: WaitingOptions;
 }
 
 export interface WaitingOptions {
   /** True for the node that formats new drives, its own and those of the others. */
   readonly isFirst: boolean;
-  /** Resolves after a pause; rejects where the server is to stop instead. */
+  /** Resolves after a pause; rejects if the server must stop instead. */
   readonly pause: (waitedMs: number) => Promise<void>;
-  /** For people: which nodes do not answer, and why; empty where all do. */
+  /** User-facing text: which nodes are not responding, and why; empty if all respond. */
   readonly missingNodes: () => string;
 }
 
@@ -37,18 +37,18 @@ export interface OpenedDeployment {
   readonly deployment: Deployment;
   /** Every drive given, in the order of the arguments. */
   readonly statuses: () => DriveStatus[];
-  /** The drive that serves what people typed so. */
+  /** Finds a drive by the name it has in the arguments. */
   readonly findDrive: (name: string) => Drive | undefined;
-  /** Looks at all drives now, as the monitor does from time to time. */
+  /** Checks all drives now, as the monitor does periodically. */
   readonly checkDrives: () => Promise<void>;
-  /** `EC:n`, for objects that are written from now on. Throws a UsageError, with nothing changed, where a set cannot carry it. */
+  /** Sets `EC:n` for new objects. Throws a UsageError, with nothing changed, if it is too high for a set. */
   readonly setClasses: (wanted: StorageClassOptions) => void;
   readonly close: () => Promise<void>;
 }
 
 /**
- * Opens the drives, formats new ones, gives each its slot and begins to watch them. Throws a UsageError, with nothing
- * written, where drives, numbers or formats do not fit together.
+ * Opens the drives, formats new ones, assigns slots and starts monitoring. Throws a UsageError, with nothing written,
+ * if drives, counts or formats are inconsistent.
  */
 export async function openDeployment(options: OpenDeploymentOptions): Promise<OpenedDeployment> {
   const { layouts, random, log } = options;
@@ -83,14 +83,14 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
   }
 }
 
-/** A start at which all nodes come up together needs no words. */
+/** Nothing is logged if all nodes come up within this time. */
 const SILENT_MS = 3000;
 const CHANGED_MS = 2000;
 const REPEAT_MS = 30_000;
-/** Nodes that start together all see what is wrong before the first of them ends. */
+/** Lets all nodes that start together see an error before the first of them exits. */
 const PAUSES_BEFORE_REFUSAL = 10;
 
-/** Plans every pool, again and again until the other nodes have what that needs; says for whom it waits and why. */
+/** Plans every pool, retrying until the other nodes are ready, and logs what it is waiting for. */
 async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOptions): Promise<void> {
   const { waiting, clock, log } = options;
   const startedMs = clock.monotonicMs();
@@ -112,8 +112,8 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
 }
 
 /**
- * Where other nodes see the same, a refusal is said when all of them have had the time to come to it, and not if it holds no more: the
- * first node may have been formatting. Nodes that have ended by it meanwhile tell nothing else.
+ * In a cluster, delays a UsageError until all nodes have had time to see it, and drops it if it no longer applies: the
+ * first node may have been formatting. Nodes that have exited on the error in the meantime do not clear it.
  */
 async function patiently({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
   try {
@@ -127,7 +127,7 @@ async function patiently({ waiting }: OpenDeploymentOptions, look: () => Promise
   }
 }
 
-/** What must be waited for. Throws a UsageError where the pools must not be started. */
+/** Returns the conditions to wait for. Throws a UsageError if the pools must not be started. */
 async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeploymentOptions): Promise<string[]> {
   const obstacles: string[] = [];
   for (const pool of pools) {

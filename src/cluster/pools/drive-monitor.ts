@@ -1,6 +1,6 @@
 /**
- * Watches the drives: says when one goes and when it is back, and has a pool look again at what is not online, so that a
- * drive that was mounted again, put back or replaced is served without a restart.
+ * Monitors the drives: logs when one goes offline or comes back, and makes its pool recheck offline drives, so that a
+ * remounted, reinserted or replaced drive is used without a restart.
  */
 import { withLimit, type Log } from '../../base/index.js';
 import type { Drive, DriveClaims } from '../../drive/index.js';
@@ -8,12 +8,12 @@ import type { PoolDrives } from './pool-drives.js';
 
 export interface MonitorOptions {
   readonly intervalMs: number;
-  /** Calls back once after a delay; gives what cancels it. */
+  /** Calls back once after a delay; returns a cancel function. */
   readonly schedule: (callback: () => void, delayMs: number) => () => void;
   readonly claims?: DriveClaims | undefined;
 }
 
-/** A drive that hangs must not keep the others from being looked at. */
+/** A hung drive must not delay the checks of the others. */
 const LOOK_MS_MAX = 2000;
 
 export class DriveMonitor {
@@ -36,7 +36,7 @@ export class DriveMonitor {
     this.#plan();
   }
 
-  /** One round, after the one under way: that may have passed by what this one is asked for. Never rejects. */
+  /** Runs a round after the current one, which may already have missed the change in question. Never rejects. */
   check(): Promise<void> {
     this.#next ??= this.#last = this.#last.then(() => {
       this.#next = undefined;
@@ -70,7 +70,7 @@ export class DriveMonitor {
   }
 
   async #look(drive: Drive): Promise<void> {
-    // Other nodes look at their drives themselves, and tell.
+    // Other nodes check their own drives and report changes.
     const isKnown = !drive.isLocal && isUp(drive);
     const failure: unknown = isKnown
       ? undefined

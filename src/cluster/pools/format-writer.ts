@@ -1,4 +1,4 @@
-/** Writes identities: those of a new pool's drives, and in today's form those that an old release wrote. */
+/** Writes format.json: formats the drives of a new pool and upgrades the files of old releases. */
 import { assert, UsageError } from '../../base/index.js';
 import {
   formatDrive,
@@ -23,8 +23,8 @@ export class FormatWriter {
   ) {}
 
   /**
-   * Writes the format.json of old releases anew in today's form: on all of this node's drives that are there, or on none. A crash in
-   * between leaves drives of both kinds, which agree all the same. True where any was written.
+   * Upgrades an old release's format.json on all of this node's available drives, or on none. A crash midway leaves
+   * drives in both formats, which still agree. Returns true if any was written.
    */
   async migrate(
     plans: readonly (readonly [position: number, plan: DrivePlan])[],
@@ -58,7 +58,7 @@ export class FormatWriter {
     return true;
   }
 
-  /** Gives all drives of a new pool their identities, or none. */
+  /** Formats all drives of a new pool, or none. */
   async formatNew(deploymentId: string): Promise<PoolFormat> {
     const { layout, context } = this;
     const drives = this.drives.all;

@@ -1,12 +1,12 @@
-/** Folders of drives that have none yet. */
+/** Creates missing drive directories. */
 import { mkdir, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import type { DriveEndpoint } from '../layout/endpoints.js';
 
-/** Those of new drives, with the ones above them: a start that comes to nothing leaves none. */
+/** Tracks the directories created for new drives, including parents, so that a failed start leaves none behind. */
 export class NewDirectories {
-  /** Drive's folder -> the uppermost that was made for it. */
+  /** Drive directory -> the topmost directory created for it. */
   readonly #uppermost = new Map<string, string>();
 
   async make({ path }: DriveEndpoint): Promise<void> {
@@ -14,14 +14,14 @@ export class NewDirectories {
     if (uppermost !== undefined) this.#uppermost.set(path, uppermost);
   }
 
-  /** Rejects where something was put in, which stays. */
+  /** Rejects if a directory is no longer empty; its contents are kept. */
   async remove({ path }: DriveEndpoint): Promise<void> {
     const uppermost = this.#uppermost.get(path) ?? path;
     for (let folder = path; folder.length >= uppermost.length; folder = dirname(folder)) await rmdir(folder);
   }
 }
 
-/** Makes the folder of a lost drive again; see PoolContext. */
+/** Recreates the directory of a lost drive; see PoolContext. */
 export async function recreateDirectory(
   path: string,
   deviceId: number | undefined,

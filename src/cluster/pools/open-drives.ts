@@ -1,4 +1,4 @@
-/** The drives of one pool as they were given: opened, asked what they are, and opened anew where another disk is in the place of one. */
+/** Opens the drives of one pool, reads their formats, and reopens a drive whose disk was replaced. */
 import { assert, type Log } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { requestFormat, isEmptyDrive } from '../identity/drive-format.js';
@@ -7,14 +7,14 @@ import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { NodeAddress } from '../layout/node-addresses.js';
 
 export interface DriveAccess {
-  /** Opens a drive, without an identity. A guest only looks at what is there, beside the one that serves. */
+  /** Opens a drive without an identity. A guest is a temporary instance beside the one that serves requests. */
   readonly openDrive: (endpoint: DriveEndpoint, options: { readonly isGuest: boolean }) => Drive;
-  /** Where drives are on several nodes: false for a node that does not answer. */
+  /** In a cluster: false for a node that does not respond. */
   readonly isReachable?: (node: NodeAddress) => boolean;
   readonly log: Log;
 }
 
-/** A drive that answers within this needs no words. */
+/** Nothing is logged for a drive that responds within this time. */
 const SILENT_MS = 3000;
 
 export class OpenDrives {
@@ -32,13 +32,13 @@ export class OpenDrives {
     return this.#drives;
   }
 
-  /** What each drive is, by position. Never rejects, and waits for drives that are slow to answer. */
+  /** Reads each drive's format, by position. Never rejects, and waits for slow drives. */
   async ask(): Promise<FormatResponse[]> {
     const answers = await Promise.all(
       this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
     );
     if (!answers.some((answer) => answer.kind === 'unformatted')) return answers;
-    // Only drives without any bucket can be those of a first formatting that was interrupted, or is under way.
+    // Only drives without buckets can belong to an initial formatting that was interrupted or is in progress.
     return Promise.all(
       answers.map(async (answer, position) => {
         const drive = this.#drives[position];
@@ -49,12 +49,14 @@ export class OpenDrives {
     );
   }
 
-  /** The same while the pool is served: a drive that is well in its place is not opened anew. */
+  /** Like `ask`, for a running pool: a healthy drive in its slot is not reopened. */
   askAgain(format: PoolFormat): Promise<FormatResponse[]> {
     return Promise.all(this.#drives.map((drive, position) => this.#askOneAgain(drive, position, format)));
   }
 
-  /** A drive with an identity refuses whatever is mounted in its place; one opened anew can look. */
+  /**
+   * Runs `work` on a newly opened drive, because a drive with an identity rejects any other disk mounted at its path.
+   */
   async withFresh<T>(position: number, work: (drive: Drive) => Promise<T>): Promise<T> {
     const drive = this.#open(position, true);
     try {
@@ -65,8 +67,8 @@ export class OpenDrives {
   }
 
   /**
-   * Another disk is in the place of a drive. Whoever has the drive in hand must neither get nor change what is there now, so it is closed;
-   * what was being written to either disk is then as after a crash.
+   * Reopens a drive whose disk was replaced. The old instance is closed so that its users cannot read or change the new
+   * disk. Writes in progress on either disk end as in a crash.
    */
   async replace(position: number): Promise<Drive> {
     await this.#drives[position]?.close();
@@ -83,7 +85,7 @@ export class OpenDrives {
     return this.access.openDrive(endpoint, { isGuest });
   }
 
-  /** A drive that hangs or spins up keeps the start waiting: somebody may be looking on. */
+  /** Logs when a drive that hangs or is spinning up delays startup, since an operator may be watching. */
   async #askPatiently(drive: Drive, position: number): Promise<FormatResponse> {
     const timer = setTimeout(
       () => this.access.log.info(`waiting for drive ${drive.endpoint} to respond`, { drive: drive.endpoint }),
@@ -105,14 +107,14 @@ export class OpenDrives {
       if (drive.state === 'online')
         return { kind: 'formatted', format, driveId: drive.id, isEmpty: false, isRootDevice };
     } catch (error) {
-      // It may hang, and whatever looks at it anew would hang as well: it says itself when it is well again.
+      // The drive may be hung, and reopening it would hang too. It reports its own recovery.
       if (drive.state === 'faulty')
         return { kind: 'offline', reason: error instanceof Error ? error.message : String(error) };
     }
     return this.withFresh(position, requestFormat);
   }
 
-  /** The answer of a drive whose node does not answer. */
+  /** The response for a drive whose node is unreachable. */
   #unreachable(position: number): FormatResponse | undefined {
     const node = this.endpoints[position]?.node;
     if (node === undefined || node.isThisNode || this.access.isReachable?.(node) !== false) return undefined;

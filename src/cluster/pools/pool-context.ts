@@ -1,26 +1,26 @@
-/** What a pool needs of the server around it. */
+/** A pool's dependencies on the server. */
 import type { Clock, Random } from '../../base/index.js';
 import type { DriveClaims } from '../../drive/index.js';
 import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { DriveAccess } from './open-drives.js';
 
 export interface PoolContext extends DriveAccess {
-  /** Makes the folder of a new drive, with its parents. */
+  /** Creates the directory of a new drive, with its parents. */
   readonly makeFolder: (endpoint: DriveEndpoint) => Promise<void>;
-  /** Removes a folder made in vain. */
+  /** Removes a directory that was created for a failed start. */
   readonly removeFolder: (endpoint: DriveEndpoint) => Promise<void>;
   /**
-   * Makes the folder of a lost drive again, to start empty, where that cannot be mistaken for a mount that is away: where
-   * its parent is on the device that the drive was on (undefined: not known), which is not the root device. True if it did.
+   * Recreates the directory of a lost drive, empty, if that cannot be mistaken for a missing mount: its parent must be
+   * on the drive's previous device (undefined: unknown), which is not the root device. Returns true if it did.
    */
   readonly remakeFolder?: (endpoint: DriveEndpoint, deviceId: number | undefined) => Promise<boolean>;
-  /** Called when drives of this node have been given an identity. */
+  /** Called when drives of this node have been formatted. */
   readonly onFormatted?: () => void;
-  /** Keeps other servers from the drives of this node. */
+  /** Prevents other servers from using this node's drives. */
   readonly claims?: DriveClaims | undefined;
   /** Drives on the root device may always be formatted (MINIO_CI_CD). */
   readonly allowRootDrive: boolean;
-  /** Nothing is formatted, migrated or tried out: the drives are opened as they are. */
+  /** Nothing is formatted, migrated or test-written: the drives are opened as they are. */
   readonly isReadOnly?: boolean;
   readonly clock: Clock;
   readonly random: Random;

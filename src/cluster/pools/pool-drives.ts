@@ -1,4 +1,4 @@
-/** The drives of one pool at work: read, planned, started, and looked at again where one is not well. */
+/** Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives. */
 import { UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
@@ -13,7 +13,7 @@ import { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
 import { isUsable, PoolSlots, type DriveStatus } from './pool-slots.js';
 
-/** As long as the first node may take to format all drives of a new pool. */
+/** How long the first node may take to format all drives of a new pool. */
 const FORMATTING_MS = 5000;
 
 export class PoolDrives {
@@ -22,9 +22,9 @@ export class PoolDrives {
   readonly #slots: PoolSlots;
   readonly #named: NamedLayout;
   #plan: PoolPlan | undefined;
-  /** Folders made for new drives that have no format yet. */
+  /** Directories created for new drives that are not formatted yet. */
   #made: readonly DriveEndpoint[] = [];
-  /** When it was first seen that drives are new beside others that hold nothing. */
+  /** When unformatted drives were first seen alongside empty formatted ones. */
   #youngSinceMs: number | undefined;
 
   constructor(
@@ -66,9 +66,9 @@ export class PoolDrives {
   }
 
   /**
-   * Decides what to do; writes nothing, but makes the folders of new drives. Gives what must be waited for, which happens
-   * only where other nodes have drives of the pool; undefined where all is decided. `isFirst`: this node formats new pools.
-   * Throws a UsageError where the pool must not be started.
+   * Plans the pool. Writes nothing, but creates the directories of new drives. Returns the condition to wait for, which
+   * happens only if other nodes have drives of the pool, or undefined once the plan is final. `isFirst`: this node
+   * formats new pools. Throws a UsageError if the pool must not be started.
    */
   async plan(isFirst: boolean): Promise<string | undefined> {
     const answers = await this.#drives.ask();
@@ -93,7 +93,7 @@ export class PoolDrives {
       : `the directories of the new drives do not exist yet: ${absent.map(({ name }) => name).join(', ')}`;
   }
 
-  /** True for a while where new drives are among others that hold nothing: the first node has not come to ours yet. */
+  /** True for a limited time if some drives are unformatted and the rest empty: the first node is still formatting. */
   #isBeingFormatted(answers: readonly FormatResponse[]): boolean {
     const isYoung = answers.every(
       (answer) => answer.kind === 'unformatted' || (answer.kind === 'formatted' && answer.isEmpty),
@@ -105,7 +105,7 @@ export class PoolDrives {
     return nowMs - this.#youngSinceMs < FORMATTING_MS;
   }
 
-  /** Throws a UsageError where the pool must not be started, or not yet. */
+  /** Throws a UsageError if the pool must not be started, or not yet. */
   async #planFrom(answers: readonly FormatResponse[]): Promise<void> {
     this.#plan = undefined;
     this.#plan = this.#decide(answers);
@@ -124,7 +124,7 @@ export class PoolDrives {
     this.#plan = this.#decide(await this.#drives.ask());
   }
 
-  /** Removes the folders made for a start that comes to nothing. */
+  /** Removes the directories created for a failed start. */
   async abandon(): Promise<void> {
     await Promise.allSettled(this.#made.map(async (endpoint) => this.context.removeFolder(endpoint)));
   }
@@ -134,7 +134,7 @@ export class PoolDrives {
     this.#slots.setClasses(classes);
   }
 
-  /** Carries the plan out and gives the pool. `deploymentId` is for new drives. */
+  /** Executes the plan and returns the pool. `deploymentId` is for new drives. */
   async start(deploymentId: string, classes: StorageClasses): Promise<Pool> {
     const isUsed = (position: number): boolean => this.#plan?.kind !== 'start' || isUsable(this.#plan.drives[position]);
     await Promise.all(this.drives.map(async (_, position) => isUsed(position) && this.#slots.claim(position)));
@@ -152,7 +152,7 @@ export class PoolDrives {
     return this.#poolOf(sets, format);
   }
 
-  /** Drives that were formatted now serve the slots at their places in the arguments. */
+  /** Newly formatted drives take the slots of their argument positions. */
   #planOfNew(format: PoolFormat): Extract<PoolPlan, { kind: 'start' }> {
     const drives = this.#named.drives.map((path, position): DrivePlan => {
       const place = placeOf(position, this.layout.setSize);
@@ -171,7 +171,7 @@ export class PoolDrives {
     };
   }
 
-  /** Looks again at drives that are not online and takes back, moves or formats those of which it is certain. */
+  /** Rechecks drives that are not online, and readmits, moves or formats those whose slot is certain. */
   async reconsider(): Promise<void> {
     const plan = this.#plan;
     if (plan?.kind !== 'start') return;
@@ -187,16 +187,16 @@ export class PoolDrives {
       if (error instanceof UsageError) return;
       throw error;
     }
-    // Other drives with another format were mounted under way: nothing of that is ours to follow.
+    // Drives of another deployment were mounted while the server was running: ignore them.
     if (next.kind !== 'start' || next.format.deploymentId !== plan.format.deploymentId) return;
-    // The next look finds the folder and formats the drive.
+    // The next check finds the directory and formats the drive.
     await this.#remakeLost(next.drives);
     await this.#slots.apply(next.drives, plan.format, true);
     if (next.drives.some((drive, position) => drive.isToFormat && isOwn(this.layout.drives[position])))
       this.context.onFormatted?.();
   }
 
-  /** True where a lost drive of this node has a folder again. */
+  /** Recreates the directories of this node's lost drives. Returns true if any was recreated. */
   async #remakeLost(plans: readonly DrivePlan[]): Promise<boolean> {
     const remade = await Promise.all(
       plans.map(async ({ condition, place }, position) => {
@@ -210,7 +210,7 @@ export class PoolDrives {
     return remade.includes(true);
   }
 
-  /** The drive that serves under this name. */
+  /** The drive with this name. */
   find(name: string): Drive | undefined {
     return this.drives[this.#named.drives.indexOf(name)];
   }

@@ -1,4 +1,6 @@
-/** The drives of a pool in the slots of its sets: each is claimed, formatted where its slot is certain, and asked whether it is healed. */
+/**
+ * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
+ */
 import { UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
@@ -11,7 +13,7 @@ import type { FormatWriter } from './format-writer.js';
 import type { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
 
-/** What people may want to know of a drive that was given. */
+/** The user-facing status of a drive from the arguments. */
 export interface DriveStatus {
   readonly path: string;
   readonly drive: Drive | undefined;
@@ -20,7 +22,7 @@ export interface DriveStatus {
   readonly slot: number | undefined;
   readonly isOnline: boolean;
   readonly isHealing: boolean;
-  /** It serves another slot than its place in the arguments says. */
+  /** Its slot differs from its argument position. */
   readonly isMisplaced: boolean;
   readonly condition: DriveCondition;
   readonly remark: string;
@@ -40,7 +42,7 @@ export class PoolSlots {
     private readonly context: PoolContext,
   ) {}
 
-  /** Makes the sets of a pool that is started; all slots are free. */
+  /** Creates the sets of a starting pool; all slots are free. */
   makeSets(format: PoolFormat, classes: StorageClasses): readonly SlottedSet[] {
     return (this.#sets = format.sets.map((set, setIndex) => new SlottedSet(this.index, setIndex, set.length, classes)));
   }
@@ -49,7 +51,7 @@ export class PoolSlots {
     for (const set of this.#sets) set.setClasses(classes);
   }
 
-  /** True where every drive that was given serves its slot. */
+  /** True if every specified drive serves its slot. */
   get isWhole(): boolean {
     return this.drives.all.every(
       (drive, position) =>
@@ -62,7 +64,7 @@ export class PoolSlots {
     return this.#devices[position];
   }
 
-  /** Drives of other nodes are healed there; what one lacks meanwhile must prove nothing here. */
+  /** Refreshes the healing state of other nodes' drives: data missing on a healing drive must prove nothing here. */
   async lookAtOthersHealing(): Promise<void> {
     await Promise.all(
       this.drives.all.map(async (drive, position) => {
@@ -95,7 +97,7 @@ export class PoolSlots {
   /** Puts every drive where its plan says. `isToHeal`: drives formatted now lack what the others have. */
   async apply(plans: readonly DrivePlan[], format: PoolFormat, isToHeal: boolean): Promise<void> {
     const before = this.#plans;
-    // Before it answers with another identity: who asks for the one must not get, or change, the other.
+    // Vacate the slot before the drive gets another identity, so that requests for one drive never reach the other.
     this.drives.all.forEach((drive, position) => {
       const { place } = plans[position] ?? {};
       this.#sets.forEach((set, setIndex) => {
@@ -125,7 +127,7 @@ export class PoolSlots {
         return { ...plan, condition: 'offline', remark: error instanceof Error ? error.message : String(error) };
       }
     }
-    // A drive that comes back as it was before its pool was migrated.
+    // A returning drive that still has the format from before its pool was migrated.
     if (plan.oldGeneration !== undefined && this.context.isReadOnly !== true) {
       try {
         await this.formats.migrate([[position, plan]], format);
@@ -137,7 +139,7 @@ export class PoolSlots {
       const facts = { driveId: id, poolIndex: this.index, ...plan.place };
       try {
         await this.drives.withFresh(position, async (fresh) => {
-          // The tracker first: a drive that carries the identity without it would pass for a whole one.
+          // Write the tracker first: a formatted drive without it would appear healthy.
           if (isToHeal) await writeTracker(fresh, facts, this.context.clock);
           await formatDrive(fresh, format, id);
         });
@@ -146,7 +148,7 @@ export class PoolSlots {
         done = {
           ...plan,
           condition: 'offline',
-          // A mount point without its disk is mostly root's: to give it to the server would have it filled.
+          // An unmounted mount point is usually owned by root. Giving the server write access would fill it.
           remark:
             `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
             `${error instanceof Error ? error.message : String(error)}`,
@@ -156,18 +158,18 @@ export class PoolSlots {
     const isKnown = known.id === undefined || known.id === id;
     const drive = isKnown ? known : await this.drives.replace(position);
     if (!isKnown) for (const set of this.#sets) set.setHealing(known, false);
-    // What the drive knows of itself is of the time before: attaching makes it forget, any call makes it look.
+    // The drive's cached state is stale: attaching clears it, and any call refreshes it.
     if (drive.id !== id || drive.state !== 'online') drive.attach(id);
     const info = await drive.info().catch(() => undefined);
     if (info !== undefined) this.#devices[position] = info.deviceId;
     if (done.condition !== 'ok') return done;
     await this.context.claims?.mark(drive);
     this.#sets[plan.place.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
-    // One that went meanwhile is looked at again when it is back: what was found now says nothing.
+    // If the drive went offline meanwhile, these results are invalid. It is checked again when it is back.
     return drive.state === 'online' ? done : { ...done, condition: 'offline' };
   }
 
-  /** Throws a UsageError where another server has the drive, and what the drive throws. */
+  /** Throws a UsageError if another server is using the drive. Propagates drive errors. */
   async claim(position: number): Promise<void> {
     const { claims } = this.context;
     const drive = this.drives.all[position];
@@ -176,7 +178,7 @@ export class PoolSlots {
     else await this.drives.withFresh(position, (fresh) => claims.take(fresh));
   }
 
-  /** A drive that only reads still helps reading; a pool in which nothing can be written is not what anybody meant. */
+  /** A read-only drive still serves reads, but a pool without a writable drive is a configuration error. */
   async checkWritable(): Promise<void> {
     const usable = this.#plans.flatMap((plan, position) => {
       const drive = this.drives.all[position];

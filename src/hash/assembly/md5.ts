@@ -1,24 +1,25 @@
 /**
- * MD5 (RFC 1321) of one, of up to four and of up to eight streams at a time: in the lanes of 128-bit SIMD each step is made for four streams
- * in the time of one.
+ * MD5 (RFC 1321) of one, up to four or up to eight streams at a time. With 128-bit SIMD, each step runs for four
+ * streams in the time of one.
  *
- * A step waits for the one before, so one vector of four lanes leaves most of the processor idle: the steps of two vectors are written one
- * after the other and overlap. The loops of four steps keep them so: V8 is free to reorder what has no side effects, and in 64 steps without
- * a loop it puts all steps of one vector before all of the other, too far apart for the processor to overlap them.
+ * Each step depends on the previous one, so one vector of four lanes leaves most of the CPU idle. The steps of two
+ * vectors are therefore interleaved so that they overlap. The four-step loops preserve that order: V8 may reorder code
+ * without side effects, and with 64 unrolled steps it puts all steps of one vector before those of the other, too far
+ * apart for the CPU to overlap them.
  */
 
 /** Bytes of each stream that one call can take. */
 export const windowSize: i32 = 16384;
-/** Windows are so far apart, because the same place in all of them must not fall on the same line of the first-level cache. */
+/** Distance between windows, chosen so that equal offsets in them do not map to the same L1 cache line. */
 export const windowStride: i32 = 16384 + 320;
-/** What the streams' bytes are put into. */
+/** The input buffers of the streams. */
 export const windows: usize = memory.data(8 * 16704, 16);
 /** The states: for each group of four streams, for each of the words A, B, C, D, the four streams' words. */
 export const states: usize = memory.data(128, 16);
 
 /**
  * The words of a block: 32 bytes each, of which the first half belongs to streams 0 to 3, the second to streams 4 to 7. The first eleven
- * words are there once more at the end, so that rounds that begin in the middle of a block run on without a turn.
+ * words are repeated at the end, so that rounds that begin in the middle of a block need not wrap around.
  */
 const words: usize = memory.data(27 * 32, 16);
 
@@ -86,7 +87,7 @@ function stepF<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
   return add(b, turn(add(add(a, word), xor(d, and(b, xor(c, d)))), bits));
 }
 
-/** Its halves have no bit in common: added one by one, only the second waits for the step before. */
+/** Its two terms share no bits, so they are added separately and only the second depends on the previous step. */
 // @ts-ignore
 @inline
 function stepG<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
@@ -99,7 +100,7 @@ function stepH<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
   return add(b, turn(add(add(a, word), xor(b, xor(c, d))), bits));
 }
 
-/** c ^ (b | ~d) is ~(c ^ (d & ~b)), and adding ~x is subtracting x and one more, which the sine has lost already. */
+/** c ^ (b | ~d) is ~(c ^ (d & ~b)), and adding ~x subtracts x + 1. The 1 is already subtracted from the sine. */
 // @ts-ignore
 @inline
 function stepI<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
