@@ -32,10 +32,10 @@ export {
   type PerfResult,
   type PerfRow,
 } from './perf/start.js';
-/** What moves many bytes. */
+/** Uploads, downloads and copies. */
 export const loadTransfers = () => import('./transfer/index.js');
 export const loadMirror = () => import('./mirror/index.js');
-/** What only one command needs. */
+/** Modules that only one command needs. */
 export const loadDiskUsage = () => import('./objects/disk-usage.js');
 export type { Usage } from './objects/disk-usage.js';
 export const loadProbe = () => import('./session/probe.js');
@@ -62,13 +62,13 @@ export {
   type SettableAccess,
 } from './buckets/anonymous.js';
 export { getBucketPolicy, putBucketPolicy } from './buckets/policy.js';
-/** Rows of objects by SQL. */
+/** S3 Select queries. */
 export const loadSelect = () => import('./objects/select.js');
 export type { SelectOptions } from './objects/select.js';
 /** Retention and legal hold. */
 export const loadObjectLock = () => import('./object-lock/index.js');
 export type * from './object-lock/index.js';
-/** What expires in a bucket, and when. */
+/** Bucket lifecycle rules. */
 export const loadLifecycle = () => import('./lifecycle/index.js');
 export type * from './lifecycle/index.js';
 /** Bucket replication rules. */
@@ -83,7 +83,7 @@ export const loadCors = () => import('./buckets/cors.js');
 export const loadEvents = () => import('./events/index.js');
 export type * from './events/index.js';
 export const loadUndo = () => import('./objects/undo.js');
-/** Files of other machines, over SSH. */
+/** Remote files over SSH. */
 export const loadSsh = () => import('./ssh/index.js');
 export type * from './ssh/index.js';
 export { completePlace } from './session/complete-place.js';

@@ -1,4 +1,4 @@
-/** The buckets of a whole server that is mirrored, or that comes back from a folder: made before anything is copied. */
+/** Creates the target buckets before copying, when a whole server is mirrored or restored from a directory. */
 import { opendir } from 'node:fs/promises';
 import type { Place, RemotePlace } from '../transfer/place.js';
 import { compilePattern, matchesAny } from './patterns.js';
@@ -6,7 +6,7 @@ import type { MirrorOptions } from './plan.js';
 
 interface MirroredBucket {
   readonly name: string;
-  /** Why there is none of that name on the target. */
+  /** Why the bucket could not be created on the target. */
   readonly error?: unknown;
 }
 
@@ -32,7 +32,7 @@ export async function* mirrorBuckets(
   }
 }
 
-/** A folder's folders are buckets. */
+/** Each subdirectory of a local source is a bucket. */
 async function namesIn(source: Place, signal: AbortSignal): Promise<string[]> {
   if (source.kind === 'remote') return (await source.s3.listBuckets(signal)).map(({ name }) => name);
   const names: string[] = [];

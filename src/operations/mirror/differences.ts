@@ -1,4 +1,4 @@
-/** What `diff` tells: the names and contents in which two folders differ. */
+/** Implements `diff`: finds the names and contents that differ between two directories or prefixes. */
 import { mapInOrder } from '../transfer/parallel.js';
 import type { Place } from '../transfer/place.js';
 import { NoFile } from '../transfer/walk.js';
@@ -7,7 +7,7 @@ import { isFolder, listFolder, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
 import { sideBySide, type Pair } from './side-by-side.js';
 
-/** The numbers that scripts know from mc's JSON; there 7 stands for a later time. */
+/** The codes in mc's JSON output. In mc, 7 means a later modification time. */
 export const DIFFERENCE = { size: 2, onlyFirst: 5, onlySecond: 6, content: 7 } as const;
 
 export interface Difference {
@@ -19,7 +19,8 @@ export interface Difference {
 const COMPARE_PARALLEL = 8;
 
 /**
- * Gives what differs, in the order of names. What cannot be read is thrown. What is found equal is remembered in `memoryDir`, as `mirror` does.
+ * Yields the differences in name order. Throws if an entry is unreadable. Caches equal pairs in `memoryDir`, as
+ * `mirror` does.
  */
 export async function* compareFolders(
   first: Place,
@@ -33,7 +34,7 @@ export async function* compareFolders(
     for (const { obstacle } of [a, b].filter((entry) => entry !== undefined))
       if (obstacle !== undefined && !(obstacle instanceof NoFile)) throw obstacle;
     const [from, to] = [a, b].map((entry) => (entry?.obstacle === undefined ? entry : undefined));
-    // Folders of a file system are no objects, and have none to be compared with.
+    // Local directories are not objects and have no counterpart to compare with.
     if ([from, to].every((entry) => entry === undefined || (isFolder(entry) && entry.etag === ''))) return undefined;
     if (from === undefined) return { first: undefined, second: to, code: DIFFERENCE.onlySecond };
     if (to === undefined) return { first: from, second: undefined, code: DIFFERENCE.onlyFirst };

@@ -1,6 +1,6 @@
 /**
- * What earlier runs found equal or made equal, so that no file is read twice to find out again: digests of a file's and an object's state,
- * 8 bytes each, in `<config folder>/mirrors/`.
+ * Caches the pairs that earlier runs copied or found equal, so that their files are not read again. Each entry is an
+ * 8-byte digest of the source and target states, stored in `<config directory>/mirrors/`.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ export class KnownPairs {
 
   private constructor(private readonly path: string | undefined) {}
 
-  /** Those of one source and target. Without a folder nothing is remembered after this process. */
+  /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
   static async open(folder: string | undefined, source: Place, target: Place): Promise<KnownPairs> {
     if (folder === undefined) return new KnownPairs(undefined);
     const name = createHash('sha256')
@@ -37,7 +37,7 @@ export class KnownPairs {
     if (sourceState !== '' && targetState !== '') this.#now.add(digestOf(name, sourceState, targetState));
   }
 
-  /** After a run that saw everything, what it did not meet is forgotten. A folder that cannot be written costs time later, no more. */
+  /** After a complete run, drops the entries that were not seen. A failed write only slows the next run. */
   async save(isWhole: boolean): Promise<void> {
     if (this.path === undefined) return;
     if (!isWhole) for (const digest of this.#before.values()) this.#now.add(digest);
@@ -49,16 +49,19 @@ export class KnownPairs {
       await writeFile(`${this.path}.${process.pid}`, bytes, { mode: 0o600 });
       await rename(`${this.path}.${process.pid}`, this.path);
     } catch {
-      // Said above.
+      // The cache is optional.
     }
   }
 }
 
 const digestOf = (...parts: readonly string[]): bigint =>
-  // Zero marks a free place in the set.
+  // Zero marks an empty slot in the set.
   createHash('sha256').update(parts.join('\0')).digest().readBigUInt64LE() || 1n;
 
-/** Numbers that are evenly spread already, in 16 bytes each: a Set takes five times as much, which millions of files would feel. */
+/**
+ * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of
+ * files.
+ */
 class DigestSet {
   size = 0;
   #slots = new BigUint64Array(1024);

@@ -1,4 +1,4 @@
-/** What is below a mirrored folder, bucket or server, in one form and one order for all of them. */
+/** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
@@ -14,13 +14,13 @@ export interface MirrorEntry {
   readonly etag: string;
   /** Objects: as listed. Files: empty. */
   readonly storageClass: string;
-  /** Differs when the content may have changed since it was the same: an ETag, or what the file system notes of a file. */
+  /** Changes when the content may have changed: the ETag, or the file's stat fields. */
   readonly state: string;
-  /** A folder of the file system with something in it: on a server, what is in it says that it is there. */
+  /** A non-empty local directory. On a server, its contents imply it. */
   readonly isImplied?: boolean;
   /** A file reached through a link. */
   readonly isLink?: boolean;
-  /** Why it cannot be read or written. Where the name ends with a slash, nothing is known of what may be below. */
+  /** Why the entry cannot be read or written. If the name ends with a slash, its contents are unknown. */
   readonly obstacle?: Error;
 }
 

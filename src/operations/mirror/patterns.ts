@@ -1,5 +1,5 @@
 /**
- * The wildcards of `--exclude` and its like: `*` and `?` over the whole text, slashes included.
+ * Wildcards for `--exclude` and similar flags: `*` and `?` match against the whole name, including slashes.
  */
 
 /** Compiles a pattern; everything but `*` and `?` stands for itself. */

@@ -1,6 +1,6 @@
 /**
- * What `mirror` has to do to make a target like its source: compare both sides as they are listed, and turn each difference that
- * the options allow into an action.
+ * Plans a `mirror` run: compares source and target as they are listed, and turns each difference into an action if the
+ * options allow it.
  */
 import { realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -35,7 +35,7 @@ export type MirrorAction =
   | { readonly kind: 'remove'; readonly name: string }
   /** Differs, but overwriting was not allowed. */
   | { readonly kind: 'conflict'; readonly target: Place; readonly reason: 'size' | 'content' }
-  /** Cannot be read or listed: `reason` is a NoFile where nobody misses it. */
+  /** Cannot be read or listed. `reason` is a NoFile if the entry holds no data. */
   | { readonly kind: 'obstacle'; readonly place: Place; readonly reason: Error };
 
 /** Decides by name and storage class whether something takes part in the mirroring. */
@@ -48,7 +48,7 @@ export class MirrorFilter {
     this.#buckets = options.excludeBuckets.map(compilePattern);
   }
 
-  /** `bucket` is that of the source, where it has one. */
+  /** `bucket` is the source's bucket, if any. */
   admits(entry: Pick<MirrorEntry, 'name' | 'storageClass'>, bucket: string): boolean {
     if (matchesAny(this.#names, entry.name)) return false;
     if (bucket !== '' && matchesAny(this.#buckets, bucket)) return false;
@@ -74,7 +74,7 @@ function nameWithin(outer: Place, inner: Place): string | undefined {
     : undefined;
 }
 
-/** What is copied into its own source is copied again and again; what is removed around it goes with the rest. */
+/** A target inside the source would be copied repeatedly; a source inside the target would be deleted by `--remove`. */
 function refuseNesting(source: Place, target: Place, options: MirrorOptions): void {
   const filter = new MirrorFilter(options);
   const isReached = (outer: Place, name: string | undefined): boolean =>
@@ -140,11 +140,11 @@ async function actionFor(
   return { kind: 'conflict', target: item.target, reason: from.sizeBytes === to.sizeBytes ? 'content' : 'size' };
 }
 
-/** Buckets are made before all else, and never removed. */
+/** Buckets are created first and never removed. */
 const isBucket = (folder: Place, name: string): boolean =>
   folder.kind === 'remote' && folder.bucket === '' && name.indexOf('/') === name.length - 1;
 
-/** What is in the way in a local target: nothing may be written through a link that leads out of it. */
+/** Returns why a local target entry cannot be overwritten, for example a link that points outside the target. */
 async function whyNotOver(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;

@@ -1,6 +1,6 @@
 /**
- * Removing from the target what the source does not have: only after both were listed to their ends, and only what the source, asked
- * for it by name, says that it lacks. A listing that left something out removes nothing.
+ * Removes target entries that the source lacks, but only after both listings are complete and a lookup by name confirms
+ * that the entry is missing. An incomplete listing removes nothing.
  */
 import { lstat, rmdir, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -19,8 +19,8 @@ export interface RemovalListener {
 }
 
 /**
- * Removes `names` from the target; with `isDryRun` they are only told. Rejects, before anything more is removed, when the source turns out to be
- * empty, unreachable or to have one of them.
+ * Removes `names` from the target, or only reports them if `isDryRun`. Stops and rejects if the source is empty, is
+ * unreachable or contains one of the names.
  */
 export async function removeExtras(
   names: readonly string[],
@@ -32,7 +32,7 @@ export async function removeExtras(
 ): Promise<void> {
   if (names.length === 0) return;
   await refuseEmpty(source, signal);
-  // From the end, so that folders come after what is in them.
+  // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
     const batch = names.slice(Math.max(0, end - LIST_KEYS_MAX), end).reverse();
     await forEachParallel(batch, ASK_PARALLEL, async (name) => {
@@ -49,7 +49,7 @@ export async function removeExtras(
   }
 }
 
-/** A source that is not mounted looks like this. */
+/** An unmounted source looks empty. */
 async function refuseEmpty(source: Place, signal: AbortSignal): Promise<void> {
   for await (const entry of listFolder(source, signal)) if (entry.name !== '') return;
   throw new Error(
@@ -58,7 +58,7 @@ async function refuseEmpty(source: Place, signal: AbortSignal): Promise<void> {
   );
 }
 
-/** Asks for one name. Any answer but yes and no is thrown. */
+/** Checks whether one name exists. Throws if that cannot be determined. */
 export async function isThere(folder: Place, name: string, signal: AbortSignal): Promise<boolean> {
   if (folder.kind === 'local') {
     if (refusalOf(name, 0) !== undefined) return false;
@@ -76,13 +76,13 @@ export async function isThere(folder: Place, name: string, signal: AbortSignal):
     await s3.head(bucket, key, { signal });
     return true;
   } catch (error) {
-    // 405 is the answer for a delete marker.
+    // HEAD returns 405 for a delete marker.
     if (isS3Error(error) && (error.status === 404 || error.status === 405)) return false;
     throw error;
   }
 }
 
-/** Removes files, emptied folders and objects. What is already gone is fine. */
+/** Removes files, empty directories and objects. Missing entries are not an error. */
 export async function removePlaces(
   places: readonly Place[],
   signal: AbortSignal,
@@ -98,7 +98,7 @@ export async function removePlaces(
 
 async function removeFile(place: Place, listener: RemovalListener): Promise<void> {
   try {
-    // A folder that still holds what was left out stays.
+    // A directory that still contains excluded entries is kept.
     if (place.text.endsWith('/')) await rmdir(place.text);
     else await unlink(place.text);
     listener.onRemove(place);

@@ -1,5 +1,5 @@
 /**
- * A mirror run: the planned copies carried out, several at a time, then the removals.
+ * A mirror run: executes the planned copies concurrently, then the removals.
  */
 import { Readable } from 'node:stream';
 import { ConnectionError, isS3Error } from '../../client/index.js';
@@ -23,18 +23,18 @@ import { ContentComparison } from './same-content.js';
 export interface MirrorRunOptions extends MirrorOptions {
   readonly transfer: RunOptions;
   readonly isDryRun: boolean;
-  /** Go on with the other objects even after a failure that will meet them too. */
+  /** Continue even after a failure that will affect the remaining objects. */
   readonly isSkippingErrors: boolean;
-  /** Where it is remembered what was found equal. */
+  /** Directory for the cache of equal pairs. */
   readonly memoryDir?: string | undefined;
 }
 
 export interface MirrorListener extends TransferListener {
   onRemove(target: Place, totals: TransferTotals): void;
   onRemoveFailed(target: Place, error: unknown): void;
-  /** Differs, but overwriting was not asked for. */
+  /** The target differs, but overwriting was not requested. */
   onConflict(target: Place, reason: 'size' | 'content'): void;
-  /** Cannot be read (or is no file, if `reason` is a NoFile), and was passed over. */
+  /** The entry was skipped because it is unreadable or, if `reason` is a NoFile, not a regular file. */
   onObstacle(place: Place, reason: Error): void;
 }
 
@@ -58,7 +58,7 @@ export async function runMirror(
   let doubt: Error | undefined;
   let isStopped = false;
 
-  /** The copies of the plan, for the transfers to pull; all else is noted on the way. */
+  /** Yields the planned copies and handles the other actions as a side effect. */
   async function* copies(): AsyncGenerator<CopyItem> {
     for await (const action of planMirror(source, target, options, comparison)) {
       if (isStopped) return;
@@ -124,14 +124,14 @@ export async function runMirror(
   return totals;
 }
 
-/** A file has the name of a folder that is to come, or the other way round: removals may make room. */
+/** A file exists where a directory is needed, or vice versa. The removals may resolve the conflict. */
 const IN_THE_WAY = new Set(['EISDIR', 'ENOTDIR', 'EEXIST']);
 const FOR_ALL = new Set([
   ...['ENOSPC', 'EDQUOT', 'EROFS'],
   ...['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'RequestTimeTooSkewed', 'XMinioStorageFull'],
 ]);
 
-/** True for what will meet the other items too: one odd item stops nobody. */
+/** True if the error will affect the other items too. An error specific to one item does not stop the run. */
 function isForAll(error: unknown): boolean {
   if (error instanceof ConnectionError) return true;
   return isS3Error(error, ...FOR_ALL) || FOR_ALL.has((error as NodeJS.ErrnoException).code ?? '');

@@ -1,6 +1,6 @@
 /**
- * Whether a file or object of either side holds the same bytes as the other's. Times never decide: each machine has a clock of its
- * own. Equal are those that are known to be, have one ETag, or of which one, read, has the ETag of the other.
+ * Compares the content of source and target entries. Modification times are never compared, because clocks differ.
+ * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from one matches the other's.
  */
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import type { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
 
 const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
-/** A file that was changed so lately may be changed again without its times telling; where they are whole seconds, much later. */
+/** A file modified this recently can change again with the same timestamps; for longer if they have 1 s resolution. */
 const TICK_MS = 20;
 const COARSE_TICK_MS = 2_000;
 
@@ -25,7 +25,7 @@ export class ContentComparison {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Of two entries of one name. False also where nothing proves it: then a copy is the safe way. */
+  /** Compares two entries with the same name. Returns false if equality cannot be proven, because copying is safe. */
   async areEqual(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
     const { name, sizeBytes } = source;
     if (sizeBytes !== target.sizeBytes) return false;
@@ -36,7 +36,7 @@ export class ContentComparison {
     return isEqual;
   }
 
-  /** The copy of `source` that `targetState` stands for has the same content. */
+  /** Records that the target in `targetState` has the same content as `source`. */
   remember(source: MirrorEntry, targetState: string): void {
     if (isSettled(source.state)) this.known.add(source.name, source.state, targetState);
   }
@@ -48,7 +48,7 @@ export class ContentComparison {
         const [a, b] = await Promise.all([this.#etagOf(from, source), this.#etagOf(to, target)]);
         return a === b;
       }
-      // A file is read rather than an object, and nothing at all where both ETags are MD5s of the whole.
+      // Prefer reading a file to reading an object. Read neither if both ETags are whole-object MD5s.
       const [read, readEntry, other, otherEntry] =
         to.kind === 'local' ? ([to, target, from, source] as const) : ([from, source, to, target] as const);
       if (other.kind === 'local' || !MD5_ETAG.test(otherEntry.etag)) return false;
@@ -63,17 +63,17 @@ export class ContentComparison {
     }
   }
 
-  /** 0 for an object that was stored in one piece; undefined where the parts are not known, or not all equal. */
+  /** Returns 0 for a single-part object, and undefined if the part sizes are unknown or unequal. */
   async #partSizeOf({ s3, bucket, key }: RemotePlace, { etag, sizeBytes }: MirrorEntry): Promise<number | undefined> {
     const count = Number(MD5_ETAG.exec(etag)?.[1] ?? 0);
     if (count === 0) return 0;
     const head = await s3.head(bucket, key, { partNumber: 1, signal: this.signal });
     const first = Number(head.headers['content-length'] ?? 0);
-    // A server that knows no part numbers tells the whole size.
+    // A server that does not support `partNumber` returns the full size.
     return [first, choosePartSize(sizeBytes)].find((size) => size > 0 && Math.ceil(sizeBytes / size) === count);
   }
 
-  /** The ETag that the bytes have when they are stored in such parts; in one piece without. */
+  /** Computes the ETag for the given part size; 0 means a single part. */
   async #etagOf(place: Place, entry: MirrorEntry, partSizeBytes = 0): Promise<string> {
     const source =
       place.kind === 'remote'
@@ -95,10 +95,10 @@ export class ContentComparison {
   }
 }
 
-/** Not to be read: the copy that follows says so aloud. */
+/** The file is unreadable. The copy that follows reports the error. */
 const isFileError = (error: unknown): boolean => typeof (error as NodeJS.ErrnoException).syscall === 'string';
 
-/** False for a file whose state could stay the same though it is changed once more. ETags are always settled. */
+/** False if the file could change again without changing its state. ETags are always settled. */
 function isSettled(state: string): boolean {
   const changedNs = /^\d+-\d+-(\d+)-\d+$/.exec(state)?.[1];
   if (changedNs === undefined) return state !== '';

@@ -1,15 +1,15 @@
 /** Two listings in key order, merged by name. */
 import { isFolder, type MirrorEntry } from './listing.js';
 
-/** What both sides have of one name. */
+/** The source and target entries for one name. */
 export interface Pair {
   readonly source: MirrorEntry | undefined;
   readonly target: MirrorEntry | undefined;
 }
 
 /**
- * Pairs two listings that are sorted by name in byte order; one that is not is refused, for it would make good names look missing.
- * What lies below an obstacle of the other side comes with that obstacle for its partner.
+ * Pairs two listings sorted by name in byte order. Rejects an unsorted listing, which would make existing names appear
+ * missing. An entry under an obstacle on the other side is paired with that obstacle.
  */
 export async function* sideBySide(
   source: AsyncIterable<MirrorEntry>,
@@ -35,7 +35,7 @@ export async function* sideBySide(
   }
 }
 
-/** A folder of the file system that the other side, a server, has by having something in it. */
+/** True for a local directory that is implied by an entry under it on the other side. */
 const isToldBelow = (folder: MirrorEntry | undefined, other: MirrorEntry | undefined): boolean =>
   folder !== undefined &&
   isFolder(folder) &&

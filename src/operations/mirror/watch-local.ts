@@ -5,14 +5,18 @@ import { watch, type FSWatcher } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** A file is reported once it was left alone for this long: editors and copies write in many steps. */
+/** A file is reported once it has been idle this long, because editors and copies write in many steps. */
 const SETTLE_MS = 300;
 
-/** Between two looks at the whole folder, where the system cannot watch all of it: at least this, and so many times as long as a look takes. */
+/**
+ * Rescan interval if the tree cannot be fully watched: the larger of this minimum and the scan time times the factor.
+ */
 const LOOK_AGAIN_MS = 10_000;
 const LOOK_AGAIN_FACTOR = 10;
 
-/** A name, relative to the watched folder, that appeared, changed or vanished (a whole directory may have). Empty: anything may have. */
+/**
+ * A created, changed or deleted file or directory, relative to the watched directory. Empty means rescan everything.
+ */
 interface LocalChange {
   readonly name: string;
 }
@@ -32,8 +36,8 @@ export class FolderWatch {
   ) {}
 
   /**
-   * Resolves when every directory is being watched: what changes afterwards is seen. `onShort` hears once when the system has no watches
-   * left; then the whole folder is given for changed from time to time.
+   * Resolves when every directory is watched; later changes are reported. `onShort` is called once if the system runs
+   * out of watches, after which the whole tree is periodically reported as changed.
    */
   static async open(root: string, onShort: (reason: Error) => void): Promise<FolderWatch> {
     const watching = new FolderWatch(root, onShort);
@@ -139,6 +143,6 @@ export class FolderWatch {
   }
 }
 
-/** inotify says ENOSPC for too many watches and EMFILE for too many watchers. */
+/** inotify fails with ENOSPC for too many watches and EMFILE for too many instances. */
 const isShortage = (error: unknown): boolean =>
   ['ENOSPC', 'EMFILE', 'ENOMEM'].includes((error as NodeJS.ErrnoException).code ?? '');

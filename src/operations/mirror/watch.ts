@@ -1,6 +1,6 @@
 /**
- * `mirror --watch`: after the first mirroring, every change of the source is carried over as it happens, until the signal
- * fires. Local folders are watched by the system, buckets by MinIO's notifications, other servers by comparing again.
+ * `mirror --watch`: after the initial run, applies each source change until the signal fires. Local directories use
+ * file system events, MinIO buckets use notifications, and other servers are polled.
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -21,9 +21,9 @@ import { ContentComparison } from './same-content.js';
 import { FolderWatch } from './watch-local.js';
 
 const CHANGES = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'];
-/** A server that has not begun to tell by then is polled. */
+/** A server that has not opened the notification stream by then is polled. */
 const OPEN_MS_MAX = 4_000;
-/** Between two comparisons, where the server does not tell what changes. */
+/** Polling interval for servers without notifications. */
 const POLL_MS = 5_000;
 /** Before a broken notification stream is opened again. */
 const RECONNECT_MS = 2_000;
@@ -56,7 +56,7 @@ async function mirrorOnce({ source, target, options, context, listener }: Watche
 async function followFolder(source: LocalPlace, watched: Watched): Promise<void> {
   const { options, listener } = watched;
   const root = await stat(source.text);
-  // Watching begins before the first comparison, so that nothing falls between the two.
+  // Start watching before the first comparison, so that no change is missed.
   const watching = await FolderWatch.open(resolve(source.text), () => listener.onObstacle(source, new Error(SHORT)));
   try {
     await mirrorOnce(watched);
@@ -85,7 +85,7 @@ function tellFailure(place: Place, error: unknown, { options, listener }: Watche
   listener.onObstacle(place, error as Error);
 }
 
-/** Copies what is at that name now, or removes it from the target. A failure is told and the watching goes on. */
+/** Copies the entry, or removes it from the target if deleted. Failures are reported and watching continues. */
 async function carryOver(name: string, watched: Watched): Promise<void> {
   const { source, target, options } = watched;
   try {
@@ -142,11 +142,11 @@ async function* only<T>(item: T): AsyncGenerator<T> {
   yield item;
 }
 
-/** The name may have been a file or a whole folder; the target is asked what there is to remove. */
+/** The name may have been a file or a directory, so the target is queried for the entries to remove. */
 async function removeName(name: string, watched: Watched): Promise<void> {
   const { source, target, options, listener } = watched;
   const { signal } = options;
-  // A bucket that is gone says "not found" of each key; its listing tells.
+  // A deleted bucket returns 404 for every key. Listing it throws instead.
   if (source.kind === 'remote') await source.s3.listObjects(source.bucket, { prefix: source.key, maxKeys: 1, signal });
   const filter = new MirrorFilter(options);
   const gone: string[] = [];
@@ -185,7 +185,7 @@ async function followBucket(source: RemotePlace, bucket: string, watched: Watche
   let canNotify = true;
   while (!signal.aborted) {
     try {
-      // The stream is opened before the comparison, so that nothing falls between the two.
+      // Open the stream before the comparison, so that no change is missed.
       const watching: EventStream | undefined = canNotify ? await changesOf(source.s3, bucket, key, signal) : undefined;
       canNotify = watching !== undefined;
       await mirrorOnce(scope);
@@ -195,13 +195,13 @@ async function followBucket(source: RemotePlace, bucket: string, watched: Watche
     } catch (error) {
       if (signal.aborted) return;
       if (isFirst) throw error;
-      // The server is away: what changes meanwhile is found by the next comparison.
+      // The server is unreachable. The next comparison finds the changes made meanwhile.
       await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined);
     }
   }
 }
 
-/** undefined where the server does not tell, or not us. */
+/** Returns undefined if the server does not support notifications or denies access. */
 async function changesOf(
   s3: RemotePlace['s3'],
   bucket: string,
@@ -220,7 +220,7 @@ async function changesOf(
   }
 }
 
-/** Carries over each notified change, one after the other, until the stream ends. */
+/** Applies the notified changes sequentially until the stream ends. */
 async function drainChanges(watching: EventStream, prefix: string, scope: Watched): Promise<void> {
   let work = Promise.resolve();
   await watching.run(({ key }) => {

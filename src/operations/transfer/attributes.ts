@@ -1,20 +1,22 @@
-/** `--attr` and `--tags`: what people type of an object's metadata and tags. */
+/** Parses `--attr` and `--tags` into object metadata and tags. */
 import { UsageError } from '../../base/index.js';
 import { encodeTags, STANDARD_HEADERS } from './metadata.js';
 
 const HOW_TO_QUOTE = 'Quote values that contain ";": --attr "Content-Type=\'text/plain;charset=utf-8\'".';
-/** What may be in a header's name (RFC 9110). */
+/** Valid header names (RFC 9110). */
 const NAME = /^[\w!#$%&'*+.^`|~-]+$/;
-/** Parameters of a header's value that are often taken for attributes of their own: `Content-Disposition=attachment; filename=a.txt`. */
+/**
+ * Header parameters that are often mistaken for separate attributes: `Content-Disposition=attachment; filename=a.txt`.
+ */
 const PARAMETERS: Readonly<Record<string, RegExp>> = {
   'content-type': /^(charset|boundary|profile|version)$/,
   'content-disposition': /^(filename\*?|name|size)$/,
 };
 
 /**
- * Reads `Cache-Control=max-age=90;artist=Unknown` into headers. A value may stand in quotes, `'...'` or `"..."`, and then
- * hold semicolons. Of the same name given twice the last counts.
- * @throws UsageError for what cannot be stored as it was meant
+ * Parses `Cache-Control=max-age=90;artist=Unknown` into headers. A value quoted with `'...'` or `"..."` may contain
+ * semicolons. If a name is repeated, the last value wins.
+ * @throws UsageError if an attribute cannot be stored as intended
  */
 export function parseAttributes(texts: readonly string[] | undefined): Record<string, string> {
   const headers: Record<string, string> = {};
@@ -70,8 +72,8 @@ const TAG_TEXT = /^[\p{L}\p{Z}\p{N}+=._:/@-]*$/u;
 const TAGS_MAX = 10;
 
 /**
- * Reads `k=v&k2=v2` into the value of the tagging header; `%20` and its like are decoded, as mc does.
- * @throws UsageError for what S3 takes for no tag
+ * Parses `k=v&k2=v2` into the value of the tagging header. Escapes such as `%20` are decoded, as in mc.
+ * @throws UsageError if a tag is invalid in S3
  */
 export function parseTags(texts: readonly string[] | undefined): string | undefined {
   const pairs = (texts ?? []).flatMap((text) => text.split('&')).filter((pair) => pair.trim() !== '');

@@ -1,17 +1,17 @@
 /**
- * What comes in small pieces, handed on in large ones: sockets give some ten kilobytes at a time, and each write and each message to a digest
- * thread costs the same, however much it carries.
+ * Coalesces small chunks into large blocks: sockets deliver tens of kilobytes at a time, and each write and each
+ * message to a digest thread has a fixed cost.
  */
 import { copyBytes, freeMemory } from '../../base/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
-/** Threads keep a shared memory of this size, and are told of the places in it only. */
+/** Threads retain shared memory of this size and are sent only offsets into it. */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
-/** With one, the digest's lanes would run empty while a block is written, and the disk while it is hashed. */
+/** With only one, the digest lanes would idle while a block is written, and the disk while it is hashed. */
 const HANDLING_MAX = 3;
 const WASM_PAGE_BYTES = 64 * 1024;
 
-/** Blocks that nobody uses. */
+/** Unused blocks. */
 const spare: Uint8Array[] = [];
 
 function takeBlock(): Uint8Array {
@@ -33,10 +33,10 @@ export class Blocks {
   /** Oldest first. */
   readonly #handling: Promise<unknown>[] = [];
 
-  /** @param handle is given the blocks in order, a few at a time, while the next is filled */
+  /** @param handle receives the blocks in order, a few at a time, while the next one is filled */
   constructor(private readonly handle: (block: Uint8Array) => Promise<unknown>) {}
 
-  /** Takes a copy of the chunk. Throws what became of an earlier one. */
+  /** Copies the chunk. Throws if handling an earlier one failed. */
   async add(chunk: Uint8Array): Promise<void> {
     for (let taken = 0; taken < chunk.length;) {
       this.#filling ??= takeBlock();
@@ -54,7 +54,7 @@ export class Blocks {
     await Promise.all(this.#handling);
   }
 
-  /** What was not handed on yet is dropped. Resolves when nothing is being handled any more, whatever became of it. */
+  /** Discards buffered data. Resolves when all pending `handle` calls have settled. */
   async drop(): Promise<void> {
     if (this.#filling !== undefined) spare.push(this.#filling);
     this.#filling = undefined;

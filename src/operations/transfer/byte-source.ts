@@ -1,5 +1,5 @@
 /**
- * Where bytes come from: a local file or an object, both readable by range and able to tell whether they changed.
+ * The source of a transfer: a local file or an object. Both support range reads and change detection.
  */
 import { createReadStream, type BigIntStats } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import type { ByteRange } from './parts.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
 
 export interface ByteSource {
-  /** Absolute path, or URL with version id: what a session is found by. */
+  /** Absolute path, or URL with version ID. Used to look up the session. */
   readonly identity: string;
   /** Differs when the content may differ. */
   readonly stamp: string;
@@ -18,13 +18,13 @@ export interface ByteSource {
   open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** The digests that are stored with the content, cheapest first. Costs a request unless all of it was opened before. */
   digests(signal: AbortSignal): Promise<readonly StoredDigest[]>;
-  /** Rejects when the source is no longer what it was when the transfer began. */
+  /** Rejects if the source has changed since the transfer began. */
   confirmUnchanged(): Promise<void>;
 }
 
 const READ_CHUNK_BYTES = 512 * 1024;
 
-/** The file is no longer what it was when its copy began: what was read may be half old, half new. */
+/** The file changed during the copy, so the data read may mix old and new content. */
 export class FileChanged extends Error {
   override readonly name = 'FileChanged';
 
@@ -62,7 +62,10 @@ class FileSource implements ByteSource {
     return Promise.resolve(this.#steadily(range, signal));
   }
 
-  /** The last bytes of a whole file are given only when it was found unchanged: a request that lacks them stores nothing. */
+  /**
+   * When reading a whole file, withholds the last chunk until it is verified unchanged: an incomplete request stores
+   * nothing.
+   */
   async *#steadily(range: ByteRange, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const isWhole = range.first === 0 && range.last === this.sizeBytes - 1;
     let crc = 0;
@@ -81,7 +84,7 @@ class FileSource implements ByteSource {
     return Promise.resolve([]);
   }
 
-  /** A file that only grew, as logs do, is as good as unchanged: read again, its first bytes are still those that were read. */
+  /** A file that was only appended to, such as a log, counts as unchanged if the ranges already read still match. */
   async confirmUnchanged(): Promise<void> {
     const now = await stat(this.path, { bigint: true });
     if (stateOf(now) === this.stamp) return;
@@ -113,7 +116,7 @@ class FileSource implements ByteSource {
   }
 }
 
-/** Differs when anything was done to the file since: nobody can set the time of its last change. */
+/** Changes whenever the file is modified, because ctime cannot be set. */
 export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string =>
   [size, mtimeNs, ctimeNs, ino].join('-');
 
@@ -125,7 +128,7 @@ export interface ObjectPlace {
   readonly versionId?: string | undefined;
 }
 
-/** What must be known of an object before its bytes are asked for; a listing's row or a HEAD tells it. */
+/** Required before an object is read; comes from a listing entry or a HEAD response. */
 export interface ObjectDetails {
   readonly sizeBytes: number;
   /** Without quotes. */
@@ -135,7 +138,7 @@ export interface ObjectDetails {
 /** Servers that reject requests for checksums. */
 const WITHOUT_CHECKSUM_MODE = new WeakSet<S3>();
 
-/** An object; every range is asked for on condition that the ETag is still the same. */
+/** Reads an object. Every request is conditional on the ETag (If-Match). */
 export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSource {
   const { s3, bucket, key, versionId } = place;
   const headers = { 'if-match': `"${facts.etag}"` };

@@ -1,5 +1,5 @@
 /**
- * The checksum that `--checksum` adds to uploads, so that the server verifies what it got and keeps it with the object.
+ * The checksum that `--checksum` adds to uploads. The server verifies it and stores it with the object.
  */
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -42,7 +42,7 @@ async function openHash(name: ChecksumName): Promise<Hash> {
     let value = 0;
     return {
       update: (chunk) => {
-        // Of an empty chunk without memory of its own zlib makes 0, whatever came before.
+        // zlib returns 0 for an empty chunk without backing memory, regardless of the previous value.
         if (chunk.length > 0) value = crc32(chunk, value);
       },
       digest: () => {

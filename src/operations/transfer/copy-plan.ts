@@ -1,5 +1,5 @@
 /**
- * What `cp` and `mv` have to do: every source argument turned into single files and objects, each with its target.
+ * Plans `cp` and `mv`: expands each source argument into individual files and objects, each with its target.
  */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -25,20 +25,20 @@ import { walkObjects, walkObjectsAt, walkTree } from './walk.js';
 /** One file or object to be copied. */
 export interface CopyItem {
   readonly source: Place;
-  /** Set when another than the latest version is meant. */
+  /** Set to copy a version other than the latest. */
   readonly versionId?: string | undefined;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
   /** Objects: their ETag, without quotes. */
   readonly etag: string;
   readonly target: Place;
-  /** Why it cannot be copied: told in its turn, while the others are. */
+  /** Why the item cannot be copied. Reported in order; the other items are still copied. */
   readonly refusal?: Error | undefined;
 }
 
 interface CopyPlanOptions {
   readonly isRecursive: boolean;
-  /** The sources will be removed: they must be what was named. */
+  /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
   readonly versionId?: string | undefined;
   /** Objects as they were at this time, milliseconds since 1970. */
@@ -51,7 +51,7 @@ interface CopyPlanOptions {
 
 /**
  * Yields the items of all sources, in the order given. With several sources, or recursively, the target is a folder.
- * @throws UsageError for arguments that cannot mean anything; S3Error for sources that are not there
+ * @throws UsageError for invalid arguments; S3Error for missing sources
  */
 export async function* planCopies(
   sources: readonly Place[],
@@ -72,7 +72,7 @@ export async function* planCopies(
   }
 }
 
-/** True when the modification time is within the asked-for range. */
+/** True if the modification time is within the requested range. */
 export function passesAge(
   modifiedMs: number,
   options: { readonly beforeMs?: number | undefined; readonly afterMs?: number | undefined },
@@ -109,7 +109,7 @@ async function* planLocal(
     return;
   }
   if (!options.isRecursive) throw needsRecursive(source);
-  // `data/` stands for what is in it, `data` for the folder itself.
+  // `data/` means the directory's contents, `data` the directory itself.
   const root = source.text.endsWith('/') || source.text === '.' || source.text.endsWith('/.') ? path : dirname(path);
   const leading = path.slice(root.length).replace(/^\//, '');
   for await (const entry of walkTree(path, options.signal)) {
@@ -173,7 +173,7 @@ async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlan
     yield* planKeys(source, '', source.text.endsWith('/') ? '' : `${source.bucket}/`, folder, options);
     return;
   }
-  // A folder or an object of exactly that name is meant, if there is one; else, to copy, all keys that begin so.
+  // Prefer a prefix or object with exactly this name. Otherwise a copy matches all keys that start with it.
   const isWholeFolder = !source.key.endsWith('/') && (await hasPrefix(source, `${source.key}/`, options.signal));
   const isNamed =
     options.isMove || (!isWholeFolder && (await isObject(source, options.signal)))
@@ -223,7 +223,10 @@ async function* planKeys(
   }
 }
 
-/** Why no file can have that name: as a path, a key may lead out of the target folder or to another key's file. */
+/**
+ * Returns an error if the key is not a valid file name: it could escape the target directory or collide with another
+ * key.
+ */
 export function refusalOf(key: string, sizeBytes: number): Error | undefined {
   const isFolder = key.endsWith('/');
   const parts = (isFolder ? key.slice(0, -1) : key).split(process.platform === 'win32' ? /[\\/]/ : '/');

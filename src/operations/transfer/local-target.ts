@@ -1,6 +1,6 @@
 /**
- * Where the bytes of a download go on this machine. A file is written beside its name and takes its place when all of it is
- * there; a device, a pipe or an open descriptor is written into, as cp(1) does.
+ * The local target of a download. A file is written under a temporary name in the same directory and renamed when
+ * complete. A device, pipe or open descriptor is written directly, as cp(1) does.
  */
 import { createHash } from 'node:crypto';
 import { constants, type Stats } from 'node:fs';
@@ -27,23 +27,23 @@ import { refuseCaseCollision } from './case-collisions.js';
 export type LocalTarget =
   | {
       readonly kind: 'file';
-      /** What a link leads to, where the name is one. */
+      /** The link's target if the name is a symbolic link. */
       readonly path: string;
-      /** The file that is there already. */
+      /** The existing file, if any. */
       readonly present: Stats | undefined;
     }
   | { readonly kind: 'stream'; readonly path: string };
 
 const PARTIAL_NAME = /^\.[0-9a-f]{16}(?:\.\d+)?\.part\.mts$/;
-/** Between two looks whether somebody reads a named pipe. */
+/** Interval between checks for a reader on a named pipe. */
 const PIPE_POLL_MS = 50;
 /** As many as Linux follows. */
 const LINKS_MAX = 40;
 
-/** True for what an unfinished download left, which is nobody's file. */
+/** True for the temporary file of an incomplete download, which is not user data. */
 export const isPartial = (name: string): boolean => PARTIAL_NAME.test(name);
 
-/** Finds out what `path` is, and makes the folders that lead to it. */
+/** Determines the type of `path` and creates its parent directories. */
 export async function openTarget(path: string): Promise<LocalTarget> {
   if (ownStream(path) !== undefined) return { kind: 'stream', path };
   await mkdir(dirname(path), { recursive: true });
@@ -59,7 +59,7 @@ export async function openTarget(path: string): Promise<LocalTarget> {
   return { kind: 'file', path: (await lstat(path)).isSymbolicLink() ? await realpath(path) : path, present };
 }
 
-/** Standard output or error, where `path` names one of them: opened anew, a file behind it would be written from its beginning. */
+/** Returns stdout or stderr if `path` names one. Reopening it would overwrite a redirected file from the start. */
 export function ownStream(path: string): Writable | undefined {
   const [, name] = /^\/dev\/(?:fd\/)?(stdout|stderr|1|2)$/.exec(path) ?? [];
   return name === undefined ? undefined : name === 'stdout' || name === '1' ? process.stdout : process.stderr;
@@ -70,7 +70,7 @@ function absent(error: unknown): undefined {
   throw error;
 }
 
-/** A link to nothing stays, and what it names comes into being. */
+/** Follows a dangling symbolic link, so that the link is kept and its target is created. */
 async function danglingEnd(path: string): Promise<string> {
   let end = path;
   for (let hops = 0; (await lstat(end).catch(absent))?.isSymbolicLink() === true; hops += 1) {
@@ -81,8 +81,8 @@ async function danglingEnd(path: string): Promise<string> {
 }
 
 /**
- * The name of the unfinished file, beside the finished one: short, whatever that one's length. `owner` keeps it for one process; without it a
- * later run finds it again.
+ * Returns the temporary file's path: in the same directory, with a short name whatever the final name's length. `owner`
+ * makes it private to one process; without it, a later run can find the file.
  */
 export function partialPath(path: string, owner?: number): string {
   const digest = createHash('sha256').update(basename(path)).digest('hex').slice(0, 16);
@@ -90,8 +90,8 @@ export function partialPath(path: string, owner?: number): string {
 }
 
 /**
- * Gives a complete file its name, once its bytes are durable: a reader never meets half of it. Owner and mode of the file that it replaces stay;
- * `finish` may then set others.
+ * Syncs a complete file and renames it into place, so readers never see a partial file. Preserves the owner and mode of
+ * the file it replaces; `finish` may override them.
  */
 export async function publish(
   file: FileHandle,
@@ -104,7 +104,7 @@ export async function publish(
   await file.close();
   const { path, present } = target;
   if (present !== undefined && !(await takeAfter(partial, present))) {
-    // Another's file: written into, because a new one would be ours.
+    // Another user owns the file: overwrite it in place, because a rename would change the owner.
     await copyFile(partial, path);
     await rm(partial);
     const written = await open(path, 'r+');
@@ -116,7 +116,7 @@ export async function publish(
   await rename(partial, path);
 }
 
-/** False where this process may not give a file to that owner. */
+/** Copies owner and mode. Returns false if this process may not set that owner. */
 async function takeAfter(path: string, { uid, gid, mode }: Stats): Promise<boolean> {
   const fresh = await stat(path);
   if (fresh.uid !== uid || fresh.gid !== gid) {
@@ -132,8 +132,8 @@ async function takeAfter(path: string, { uid, gid, mode }: Stats): Promise<boole
 }
 
 /**
- * Writes into a device, pipe or descriptor, one chunk after the other. For a named pipe a reader is waited for, without holding
- * up Ctrl-C.
+ * Opens a device, pipe or descriptor for sequential writes. On a named pipe, waits for a reader without blocking
+ * Ctrl-C.
  */
 export async function openStream(path: string, signal: AbortSignal): Promise<StreamTarget> {
   const own = ownStream(path);
@@ -185,7 +185,7 @@ export async function openDirect(path: string, sizeBytes: number): Promise<FileH
   }
 }
 
-/** Writes all of `chunk`: at `position`, or where the file stands. */
+/** Writes all of `chunk` at `position`, or at the current file offset. */
 export async function writeFully(file: FileHandle, chunk: Uint8Array, position?: number): Promise<void> {
   for (let done = 0; done < chunk.length;) {
     const at = position === undefined ? null : position + done;

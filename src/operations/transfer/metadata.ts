@@ -1,6 +1,5 @@
 /**
- * The headers that travel with an object: what a copy takes over from its source, and what the file system knows of a file
- * (`-a`).
+ * Object metadata headers: those a copy inherits from its source, and file attributes (`-a`).
  */
 import { chmod, chown, utimes } from 'node:fs/promises';
 import { readFileSync, type BigIntStats } from 'node:fs';
@@ -79,7 +78,7 @@ export function parseFileAttributes(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** Gives a file the mode, owner (as far as the process may) and times that were stored with an object. */
+/** Applies the mode, owner (if permitted) and times stored with an object to a file. */
 export async function applyFileAttributes(path: string, text: string): Promise<void> {
   const fields = parseFileAttributes(text);
   const number = (name: string): number | undefined => {

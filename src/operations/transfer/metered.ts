@@ -1,11 +1,11 @@
-/** Watching bytes go by: counting them and slowing them down on their way between a file and a socket. */
+/** Counts and rate-limits the bytes moving between a file and a socket. */
 import type { RateLimit } from './rate-limit.js';
 import { ShortBody } from './retry.js';
 
 interface MeterOptions {
   readonly sizeBytes: number;
   readonly limits: readonly RateLimit[];
-  /** Hears of every chunk; of a negative number when an attempt failed and its bytes count for nothing. */
+  /** Called for every chunk, and with a negative count to roll back a failed attempt. */
   readonly onBytes: (count: number) => void;
   readonly signal: AbortSignal;
 }
@@ -46,7 +46,9 @@ export class Meter {
     }
   }
 
-  /** The attempt failed: its bytes are taken back. A socket may still wait for the next one, which counts for nothing either. */
+  /**
+   * Rolls back the byte count of a failed attempt. A chunk that a socket is still waiting for is not counted either.
+   */
   undo(): void {
     this.#isUndone = true;
     if (this.#count > 0) this.options.onBytes(-this.#count);

@@ -1,10 +1,10 @@
 /**
- * Bounded concurrency: many tasks from a lazy source, a fixed number at a time; and a purse of memory that tasks share.
+ * Bounded concurrency: runs tasks from a lazy source a fixed number at a time, and shares slots between tasks.
  */
 
 /**
- * Runs `task` over `items`, at most `limit` at the same time, pulling the next item only when a place is free.
- * The first failure stops the pulling; it is thrown after the running tasks have ended.
+ * Runs `task` over `items`, at most `limit` at a time, pulling the next item only when a slot is free. The first
+ * failure stops the iteration and is thrown after the running tasks have finished.
  */
 export async function forEachParallel<T>(
   items: AsyncIterable<T> | Iterable<T>,
@@ -33,7 +33,7 @@ export async function forEachParallel<T>(
   if (failure) throw failure.error;
 }
 
-/** Yields what `task` makes of each item, in their order, with at most `limit` tasks under way. */
+/** Yields the result of `task` for each item, in input order, with at most `limit` tasks running. */
 export async function* mapInOrder<T, R>(
   items: AsyncIterable<T>,
   limit: number,
@@ -42,7 +42,7 @@ export async function* mapInOrder<T, R>(
   const running: Promise<R>[] = [];
   for await (const item of items) {
     const run = task(item);
-    // Its failure is thrown in its turn.
+    // A rejection is thrown later, in input order.
     run.catch(() => undefined);
     running.push(run);
     if (running.length >= limit) yield await (running.shift() as Promise<R>);
@@ -75,7 +75,7 @@ export class Slots {
 
 /**
  * Pulls from `items` ahead of the reader, at most `limit` items, so that slow planning and slow work overlap.
- * `onItem` hears of each item as soon as it is known.
+ * `onItem` is called as soon as each item is pulled.
  */
 export async function* readAhead<T>(
   items: AsyncIterable<T>,

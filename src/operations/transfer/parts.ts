@@ -1,11 +1,11 @@
 /**
- * How an object is cut for its way: which byte ranges travel as one request each.
+ * Splits an object into byte ranges, one per request.
  */
 import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
 
 /** Uploads above this size are multipart, in parts of this size; what mc does, so that ETags come out the same. */
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
-/** Parts of one object that travel at the same time. */
+/** Parts of one object that are transferred concurrently. */
 export const PART_PARALLEL_DEFAULT = 4;
 /** S3: the largest object. */
 export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
@@ -47,7 +47,7 @@ const UNITS = ['', 'k', 'm', 'g', 't', 'p'];
 
 /**
  * Reads `64MiB`, `1GB`, `10k`, `10ki`; without a suffix, bytes.
- * @throws UsageError naming `what` when the text is no size.
+ * @throws UsageError naming `what` if the text is not a valid size.
  */
 export function parseSize(text: string, what: string): number {
   const match = SIZE.exec(text.trim());

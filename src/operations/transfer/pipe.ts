@@ -1,6 +1,6 @@
 /**
- * `pipe`: bytes of unknown length from standard input into an object, part by part, without ever holding more than the
- * parts in flight; or into a local file, which gets its name when the input has ended.
+ * `pipe`: streams standard input of unknown length to an object, buffering only the parts in flight, or to a local
+ * file, which is renamed into place when the input ends.
  */
 import { createHash } from 'node:crypto';
 import { open, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { forEachParallel } from './parallel.js';
 import { withRetry } from './retry.js';
 import type { TransferContext } from './send.js';
 
-/** Parts grow by this factor every so many parts, so that 10,000 of them reach 5 TiB while a short input stays light. */
+/** The part size grows at this interval, so that 10,000 parts reach 5 TiB while short inputs use little memory. */
 const PART_GROWTH_EVERY = 1_000;
 const PART_GROWTH = 2;
 
@@ -113,7 +113,7 @@ async function sendBuffer(
   const { signal } = context;
   const checksum = await context.checksum?.compute(oneChunk(data));
   await context.uploadLimit?.take(data.length, signal);
-  // The server refuses what has another MD5 when it arrives.
+  // The server rejects a part whose MD5 does not match.
   const headers = { ...checksum?.headers, 'content-md5': createHash('md5').update(data).digest('base64') };
   const written = await withRetry(
     () => s3.uploadPart(bucket, key, uploadId, number, data, { headers, signal }),

@@ -60,8 +60,8 @@ export function baseName(place: Place): string {
 }
 
 /**
- * True when things copied there keep their names: a trailing slash, a bucket, an alias, an existing directory, or a
- * prefix that already has something under it.
+ * True if items copied to `place` keep their names: it has a trailing slash, or is a bucket, an alias, an existing
+ * directory or a non-empty prefix.
  */
 export async function isFolder(place: Place, signal: AbortSignal): Promise<boolean> {
   if (place.text.endsWith('/')) return true;
@@ -70,8 +70,9 @@ export async function isFolder(place: Place, signal: AbortSignal): Promise<boole
 }
 
 /**
- * Which keys a name means to what is done recursively: `live-1` is the object of that name and all that is in the folder, and
- * never `live-10`. Where nothing is called so it is a beginning of names, as to mc; a number is none of a longer number.
+ * Returns the key filter for a recursive operation. `live-1` matches that object and everything under `live-1/`, never
+ * `live-10`. If neither exists, the name is a key prefix, as in mc, but a trailing number does not match a longer
+ * number.
  */
 export async function namedKeys(
   place: RemotePlace,
@@ -89,7 +90,7 @@ export async function namedKeys(
   return (key) => !/\p{N}{2}/u.test(key.slice(name.length - 1, name.length + 1));
 }
 
-/** Throws a UsageError for `/a` where no key begins with a slash: MinIO would answer for `a`. */
+/** Throws UsageError for `/a` if no key starts with a slash, because MinIO would treat it as `a`. */
 export async function refuseOtherKey(place: RemotePlace, signal: AbortSignal): Promise<void> {
   if (place.key.startsWith('/') && !(await hasPrefix(place, '/', signal)))
     throw new UsageError('Object does not exist.');
@@ -101,7 +102,7 @@ export async function isObject({ s3, bucket, key }: RemotePlace, signal: AbortSi
   return page.entries[0]?.key === key;
 }
 
-/** What is said where nothing is called so, but names begin so. */
+/** The error for a name that does not exist but is a prefix of other keys. */
 export const prefixOnlyError = (place: RemotePlace, example: string): UsageError =>
   new UsageError(
     `\`${placeName(place)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +

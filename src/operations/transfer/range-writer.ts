@@ -1,4 +1,4 @@
-/** Writes what comes from a socket into a file, in large blocks, and computes its digest. */
+/** Writes data from a socket to a file in large blocks and computes its digest. */
 import type { FileHandle } from 'node:fs/promises';
 import { freeMemory } from '../../base/index.js';
 import type { Digest } from '../../hash/index.js';
@@ -29,7 +29,7 @@ export class RangeWriter {
     });
   }
 
-  /** Takes the chunk over. Throws the failure of an earlier one. */
+  /** Takes ownership of the chunk. Throws if an earlier write failed. */
   async write(chunk: Uint8Array): Promise<void> {
     await this.#blocks.add(chunk);
     freeMemory(chunk);
@@ -41,7 +41,7 @@ export class RangeWriter {
     return finishHex(this.digest);
   }
 
-  /** Gives up. Resolves when nothing is being written any more. */
+  /** Aborts. Resolves when no write is pending. */
   async drop(): Promise<void> {
     await this.#blocks.drop();
     this.digest.close();

@@ -4,7 +4,7 @@ import { parseSize } from './parts.js';
 
 export { RateLimit };
 
-/** The limit that a flag like `10MiB` asks for, or undefined without one. */
+/** Parses a limit such as `10MiB`. Returns undefined for no limit. */
 export function parseRateLimit(text: string | undefined, flag: string): RateLimit | undefined {
   if (text === undefined || text === '') return undefined;
   const bytesPerSecond = parseSize(text.replace(/\/s$/, ''), flag);

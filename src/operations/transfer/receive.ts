@@ -1,6 +1,6 @@
 /**
- * Fetching an object into a local file: always into one beside it first, which is synced and renamed when every byte is there
- * and verified by the cheapest digest that the object has. Large objects come in ranges, several at a time, and a later run goes on with what is there.
+ * Downloads an object to a temporary file, which is synced and renamed once it is complete and verified against the
+ * object's cheapest digest. Large objects are fetched in concurrent ranges, and a later run can resume them.
  */
 import { open, rm, stat, type FileHandle } from 'node:fs/promises';
 import { combineCrcs, createDigest, type CrcName, type DigestName } from '../../hash/index.js';
@@ -22,9 +22,9 @@ const RANGE_SIZE_MIN = 1024 * 1024;
 const VERIFY_CHUNK_BYTES = 1024 * 1024;
 
 /**
- * Stores all of `source` in the file `path`, making folders as needed. `uploadPartSizeBytes` is the size of the parts the
- * object was uploaded in, when all but the last are equal: then a composite ETag can be verified. `finish` may set times
- * and modes of the temporary file before it gets its name.
+ * Stores all of `source` in the file `path`, creating directories as needed. `uploadPartSizeBytes` is the upload's part
+ * size if all parts but the last are equal; it allows a composite ETag to be verified. `finish` may set the times and
+ * mode of the temporary file before the rename.
  */
 export async function receiveObject(
   source: ByteSource,
@@ -47,12 +47,12 @@ export async function receiveObject(
 
 type FileTarget = LocalTarget & { readonly kind: 'file' };
 
-/** Ranges follow the parts of the upload where these have a handy size. */
+/** Ranges match the upload's parts if the part size is within bounds. */
 function chooseRangeSize(size: number | undefined, context: TransferContext): number {
   return size !== undefined && size >= RANGE_SIZE_MIN && size <= RANGE_SIZE_MAX ? size : context.partSizeBytes;
 }
 
-/** What was written into a device or pipe cannot be taken back: after a break the rest is asked for. */
+/** Writes to a device or pipe cannot be undone, so a retry requests only the remaining bytes. */
 async function receiveStream(source: ByteSource, path: string, context: TransferContext): Promise<void> {
   const target = await openStream(path, context.signal);
   let check: { readonly stored: StoredDigest; readonly digest: BodyDigest } | undefined;
@@ -154,7 +154,7 @@ const mismatch = (source: ByteSource, stored: StoredDigest, detail = ''): ShortB
 
 /**
  * A checksum must match. An ETag only looks like an MD5 on some servers (MinIO with --no-compat), so there the bytes are
- * accepted if a second download gives the same.
+ * accepted if a second download matches.
  */
 async function verifyWhole(
   source: ByteSource,
@@ -173,7 +173,7 @@ class RangedReceive {
   /** Of the ranges that are in the file, in hex. */
   readonly #digests = new Map<number, string>();
   #stored: StoredDigest | undefined;
-  /** What is computed of each range. If it does not serve verification, it only lets a later run trust the range. */
+  /** The digest computed for each range. If not used for verification, it only validates the range on resume. */
   #rangeDigest: DigestName = 'crc32';
   #writingBack: Promise<void> | undefined;
 
@@ -238,7 +238,7 @@ class RangedReceive {
     if (stored !== undefined && (stored.partCount !== undefined || isCrc(stored.name))) this.#rangeDigest = stored.name;
   }
 
-  /** Takes over the ranges whose bytes in the temporary file still have the digest they had when they were written. */
+  /** Reuses the ranges in the temporary file that still match their recorded digest. */
   async #adopt(session: Session, file: FileHandle): Promise<void> {
     for (const range of this.#ranges) {
       const part = session.parts.get(range.number);
@@ -261,7 +261,7 @@ class RangedReceive {
     this.#writeBack(file);
   }
 
-  /** Has the disk write what has come while more comes, so that the end waits for little. The system tells of a failed write once: here, perhaps. */
+  /** Syncs during the download to shorten the final sync. The kernel reports a write error only once, possibly here. */
   #writeBack(file: FileHandle): void {
     if (this.#writingBack !== undefined) return;
     const writing = file.datasync().then(() => {
@@ -294,7 +294,7 @@ class RangedReceive {
 
   /**
    * The parts may differ from the ranges after all, and some servers compute multipart ETags in other ways. The bytes are
-   * accepted if a second download gives the same.
+   * accepted if a second download matches.
    */
   async #comesAgain(): Promise<boolean> {
     const { source, context } = this;

@@ -1,6 +1,6 @@
 /**
- * What `rm` removes: single objects, prefixes, versions, unfinished uploads, and local files. Planning and doing are one
- * stream of results, so that a million keys need no more memory than a page of them.
+ * Implements `rm` for objects, prefixes, versions, incomplete uploads and local files. Listing and deletion form one
+ * stream of results, so a million keys need no more memory than one page.
  */
 import { rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -42,7 +42,7 @@ export interface RemovalResult {
   /** alias/bucket/key, or a path. */
   readonly name: string;
   readonly versionId: string;
-  /** True when a delete marker was made, whose id `versionId` then is. */
+  /** True if a delete marker was created; `versionId` is then its ID. */
   readonly isDeleteMarker: boolean;
   /** Dry runs over versions: when the version was written. */
   readonly modifiedAt?: Date | undefined;
@@ -50,7 +50,7 @@ export interface RemovalResult {
   readonly error?: Error | undefined;
 }
 
-/** Something to remove, before it is. */
+/** An object or version to delete. */
 interface Victim extends DeleteItem {
   readonly modifiedAt?: Date | undefined;
 }
@@ -67,7 +67,7 @@ export async function* removePlace(place: Place, options: RemovalOptions): Async
   else yield* removeOne(place, options);
 }
 
-/** Removes every version and every unfinished upload of a bucket, so that the bucket itself can go. Throws the first failure. */
+/** Removes all versions and incomplete uploads so that the bucket can be deleted. Throws the first failure. */
 export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): Promise<void> {
   const place: RemotePlace = { kind: 'remote', text: bucket, alias: s3.alias.name, s3, bucket, key: '' };
   const options = {
@@ -99,7 +99,7 @@ async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGen
         'Use --recursive --force to remove all objects under the prefix.',
       );
     }
-    // A delete marker answers 405, an object under a customer's key 400: both are there and can be removed.
+    // HEAD returns 405 for a delete marker and 400 for an SSE-C object. Both exist and can be removed.
     const isThere = isS3Error(error) && (error.status === 405 || (error.status === 400 && versionId === undefined));
     if (!isThere) throw error;
   }
@@ -166,7 +166,7 @@ async function* removeBatch(
   const items = batch.map(({ key, versionId }) => ({ key, versionId }));
   for (const outcome of await place.s3.deleteMany(place.bucket, items, { headers, signal: options.signal })) {
     const { key, versionId, isDeleteMarker, deleteMarkerVersionId, error } = outcome;
-    // Removing a marker by its id is no making of one.
+    // Deleting a delete marker by version ID does not create one.
     const isMade = isDeleteMarker && versionId === undefined;
     yield {
       name: nameOf(key),

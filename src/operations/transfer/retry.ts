@@ -1,5 +1,5 @@
 /**
- * Trying again: which failures are worth it, and how long to wait before the next attempt.
+ * Retries: which failures are transient, and how long to back off.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemRandom, type Random } from '../../base/index.js';
@@ -7,15 +7,15 @@ import { systemRandom, type Random } from '../../base/index.js';
 export interface RetryPolicy {
   /** Attempts after the first. */
   readonly retryCountMax: number;
-  /** Wait before the first retry; it doubles with each, with up to half of it taken off by chance. */
+  /** Delay before the first retry. It doubles with each retry, and jitter subtracts up to half. */
   readonly delayMs: number;
   readonly delayMsMax: number;
 }
 
-/** On top of what the S3 client itself tries again: bodies that broke off, and servers that were away for a moment. */
+/** In addition to the S3 client's own retries. Covers interrupted bodies and brief server outages. */
 export const RETRY_DEFAULT: RetryPolicy = { retryCountMax: 3, delayMs: 400, delayMsMax: 10_000 };
 
-/** Status codes that say "not now" rather than "not ever". */
+/** Status codes of transient failures. */
 const TRANSIENT_STATUS = new Set([408, 429, 500, 502, 503, 504]);
 const TRANSIENT_CODES = new Set([
   'ECONNRESET',
@@ -39,7 +39,7 @@ const TRANSIENT_CODES = new Set([
   'IncompleteBody',
 ]);
 
-/** A response body that ended before (or went on after) its declared length, or whose hash is not its ETag. */
+/** A response body that is shorter or longer than its declared length, or whose hash does not match its ETag. */
 export class ShortBody extends Error {
   override readonly name = 'ShortBody';
 }
@@ -63,8 +63,8 @@ export function retryDelayMs(attempt: number, policy: RetryPolicy, random: Rando
 }
 
 /**
- * Calls `attempt` until it succeeds, fails for good, or the retries are used up; then the last error is thrown.
- * `onRetry` hears of each failure that is tried again.
+ * Calls `attempt` until it succeeds, fails permanently or runs out of retries, in which case the last error is thrown.
+ * `onRetry` is called for each failure that is retried.
  */
 export async function withRetry<T>(
   attempt: () => Promise<T>,

@@ -1,5 +1,5 @@
 /**
- * Many copies in one go: several at a time, failures counted and reported while the rest goes on.
+ * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
 import { join } from 'node:path';
 import type { CopyItem } from './copy-plan.js';
@@ -10,14 +10,14 @@ import type { TransferContext } from './send.js';
 import { SessionStore } from './sessions.js';
 import { removeSource, transferItem, type TransferOptions } from './transfer.js';
 
-/** Files and objects under way at the same time, unless `--max-workers` says otherwise. */
+/** Concurrent files and objects, unless `--max-workers` is set. */
 const ITEM_PARALLEL_DEFAULT = 8;
-/** Requests with bodies under way at the same time, over all objects: bounds memory and sockets. */
+/** Concurrent requests with bodies, across all objects. Bounds memory and sockets. */
 const SLOT_COUNT = 16;
 /** Items planned ahead of the work, so that totals are known early. */
 const PLAN_AHEAD_MAX = 10_000;
 
-/** What a run adds up to; also grows while it runs. */
+/** The totals of a run, updated as it progresses. */
 export interface TransferTotals {
   /** Items and bytes planned so far. */
   itemCount: number;
@@ -32,7 +32,7 @@ export interface TransferListener {
   /** Before an item's first byte moves. */
   onStart(item: CopyItem, totals: TransferTotals): void;
   onBytes(totals: TransferTotals): void;
-  /** `state` is what `transferItem` gave. */
+  /** `state` is the result of `transferItem`. */
   onDone?(item: CopyItem, state: string): void;
   onFailed(item: CopyItem, error: unknown): void;
 }
@@ -49,8 +49,8 @@ export function emptyTotals(): TransferTotals {
 }
 
 /**
- * Copies all items. An item's failure is told to the listener and the others go on; a failure of the planning itself
- * ends the run after the items under way, and is thrown.
+ * Copies all items. A failed item is reported to the listener and the others continue. A planning error is thrown after
+ * the running items have finished.
  */
 export async function runTransfers(
   items: AsyncIterable<CopyItem>,

@@ -1,6 +1,5 @@
 /**
- * Sending bytes to an object, from a file or from another server: one PUT, or parts in parallel that a later run can
- * go on with.
+ * Uploads an object from a file or another server, as a single PUT or as a parallel, resumable multipart upload.
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -37,7 +36,7 @@ export interface TransferContext {
   readonly downloadLimit?: RateLimit | undefined;
   readonly checksum?: Checksum | undefined;
   readonly retry: RetryPolicy;
-  /** Bytes that moved (negative: that must move again). */
+  /** Reports transferred bytes; a negative count means they must be transferred again. */
   readonly onBytes: (count: number) => void;
 }
 
@@ -45,9 +44,9 @@ const SEND_BUFFER_BYTES = 1024 * 1024;
 const EMPTY_MD5 = createHash('md5').digest('hex');
 
 /**
- * Stores all of `source` as `target` with the given headers. Verifies length, and the MD5 where the ETag is one.
- * When the signal fires, the upload is aborted on the server; when the network or the server fails for good, the upload
- * and its session stay for the next run. Resolves to the ETag of what was stored.
+ * Stores all of `source` as `target` with the given headers and resolves to the ETag. Verifies the length, and the MD5
+ * if the ETag is one. The signal aborts the upload on the server. If retries of a network or server failure run out,
+ * the upload and its session are kept for the next run.
  */
 export async function sendObject(
   source: ByteSource,
@@ -93,12 +92,12 @@ async function sendWhole(
   );
 }
 
-/** Those that took bytes with the right MD5 and gave another ETag: theirs tell nothing. */
+/** Servers that accepted a Content-MD5 but returned a different ETag. Their ETags cannot verify uploads. */
 const SERVERS_WITH_OTHER_ETAGS = new WeakSet<S3>();
 
 /**
- * One request with a range as its body; what is stored must have the MD5 of what was sent. Resolves to that MD5.
- * The S3 client may open the body several times: each opening starts the count and the hash anew.
+ * Sends a range as a request body and verifies that the stored data has the same MD5. Resolves to that MD5. The S3
+ * client may open the body several times; each open resets the count and the hash.
  */
 async function attemptSend(
   s3: S3,
@@ -129,7 +128,7 @@ async function attemptSend(
     const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
     const stored = md5OfEtag(written.etag, written.headers);
     if (stored === undefined || stored === md5 || SERVERS_WITH_OTHER_ETAGS.has(s3)) return { md5, written };
-    // Damaged on the way, or an ETag that is no MD5. With the MD5 in hand the server decides: it refuses bytes that have another.
+    // Either corrupted in transit or the ETag is not an MD5. Resend with Content-MD5, so the server rejects a mismatch.
     const checked = await send(body, { 'content-md5': Buffer.from(md5, 'hex').toString('base64') });
     if (checked.etag !== md5) SERVERS_WITH_OTHER_ETAGS.add(s3);
     return { md5, written: checked };
@@ -196,7 +195,7 @@ class MultipartSend {
     }
   }
 
-  /** The upload to fill: one that an earlier run began and the server still has, or a new one. */
+  /** Resumes an earlier run's upload if the server still has it, or creates a new one. */
   async #open(): Promise<{ session: Session | undefined; uploadId: string }> {
     const { source, target, context } = this;
     const key = {
@@ -226,7 +225,7 @@ class MultipartSend {
     return { session: kept === 'busy' ? undefined : context.sessions.create(key, uploadId), uploadId };
   }
 
-  /** Takes over the parts that are on the server exactly as they were sent. False when the upload is gone. */
+  /** Reuses the parts that the server stored exactly as sent. Returns false if the upload no longer exists. */
   async #adopt(session: Session): Promise<boolean> {
     const { target, context } = this;
     let present;
@@ -287,7 +286,7 @@ class MultipartSend {
       context.retry,
     );
     if (written.etag === compositeEtag(parts.map((part) => part.etag))) return written.etag;
-    // How the ETag of several parts is made is up to the server; their length is not.
+    // The multipart ETag algorithm varies by server, so verify the length instead.
     const { versionId } = written;
     const { sizeBytes } = await target.s3.head(target.bucket, target.key, { versionId, signal });
     if (sizeBytes !== source.sizeBytes) {

@@ -1,5 +1,5 @@
 /**
- * Copies that never leave the server: one request up to 5 GiB, above that ranges of the source as parts.
+ * Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that.
  */
 import { PUT_SIZE_MAX } from '../../base/index.js';
 import type { CompletedPart } from '../../client/index.js';
@@ -10,9 +10,9 @@ import { choosePartSize, planParts } from './parts.js';
 import { withRetry } from './retry.js';
 import type { TransferContext } from './send.js';
 
-/** What the copy gets that its source has not. Without any of it, metadata and tags are the source's. */
+/** Overrides for the copy. By default it inherits the source's metadata and tags. */
 export interface CopyChanges {
-  /** Metadata headers that replace or join the source's. */
+  /** Metadata headers that override or extend the source's. */
   readonly metadata: Readonly<Record<string, string>>;
   /** Value of the tagging header. */
   readonly tags?: string | undefined;
@@ -47,7 +47,7 @@ export async function copyOnServer(
   return etag;
 }
 
-/** An object can be copied onto itself only when something about it is replaced: then all of it is. */
+/** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
 async function copyHeaders(
   source: ObjectPlace,
   target: ObjectPlace,

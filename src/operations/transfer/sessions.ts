@@ -1,9 +1,9 @@
 /**
- * What is kept of a large transfer under way, so that the same command goes on where a crash, a kill or a lost network
- * stopped it: one small file per transfer in `<config folder>/transfers/`.
+ * Persists the progress of large transfers, so that the same command can resume after a crash, kill or network failure.
+ * Each transfer has one small file in `<config directory>/transfers/`.
  *
- * The file is JSON lines. The first line says what is transferred (`SessionHead`); each further line is one finished part
- * (`SessionPart`). A last line that was cut off by the crash is ignored.
+ * The format is JSON Lines. The first line describes the transfer (`SessionHead`); each further line is one finished
+ * part (`SessionPart`). A last line truncated by a crash is ignored.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync, appendFileSync, renameSync } from 'node:fs';
@@ -22,13 +22,13 @@ export interface SessionKey {
 }
 
 interface SessionHead extends SessionKey {
-  /** The process at work; while it lives nobody else continues the session. */
+  /** The owning process. No other process resumes the session while it is alive. */
   readonly pid: number;
   /** Uploads: the multipart upload on the server. Downloads: empty. */
   readonly uploadId: string;
 }
 
-/** A finished part; for uploads also what the server called it. */
+/** A finished part; for uploads, with the ETag that the server returned. */
 interface SessionPart {
   readonly number: number;
   /** The digest of its bytes in hex: MD5, or for a download the one that verifies it. */
@@ -67,8 +67,8 @@ export class SessionStore {
   }
 
   /**
-   * The session that an earlier process left, now owned by this one; undefined when there is none.
-   * `busy` when its process is still at work: then leave its temporary files alone.
+   * Takes ownership of a session left by an earlier process; returns undefined if there is none. Returns `busy` if that
+   * process is still running, in which case its temporary files must not be touched.
    */
   resume(key: SessionKey): Session | 'busy' | undefined {
     const path = this.#path(key);
@@ -80,7 +80,7 @@ export class SessionStore {
     return new Session(path, head.uploadId, finished);
   }
 
-  /** Starts a session, replacing what was kept of an earlier one. */
+  /** Starts a session, replacing any earlier one. */
   create(key: SessionKey, uploadId: string): Session {
     const path = this.#path(key);
     this.#write(path, { ...key, pid: process.pid, uploadId }, []);

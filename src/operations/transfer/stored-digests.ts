@@ -38,7 +38,7 @@ export function storedDigests(etag: string, headers: IncomingHttpHeaders): Store
 
 const countOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));
 
-/** As messages name it. */
+/** Formats the digest for messages. */
 export function describeDigest({ name, hex, partCount }: StoredDigest): string {
   const suffix = partCount === undefined ? '' : `-${partCount}`;
   return name === 'md5'

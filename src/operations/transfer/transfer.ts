@@ -1,5 +1,5 @@
 /**
- * Carrying out one planned copy, whichever way it goes: up, down, between servers, on one server, or between files.
+ * Executes one planned copy: upload, download, server to server, server-side, or file to file.
  */
 import { mkdir, open, rm, stat, utimes } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
@@ -21,16 +21,16 @@ import { sendObject, type TransferContext } from './send.js';
 import { copyOnServer, type CopyChanges } from './server-copy.js';
 
 export interface TransferOptions extends CopyChanges {
-  /** Keep file attributes (mode, owner, times) with the object, and give them back to the file. */
+  /** Store file attributes (mode, owner, times) with the object, and restore them on download. */
   readonly isPreserving: boolean;
 }
 
-/** How often a file is read that changes meanwhile. */
+/** Maximum attempts to upload a file that changes while it is read. */
 const READINGS_MAX = 3;
 
 /**
- * Copies one item. Resolves to what tells the copy from any later content: the object's ETag, or the file's state. Rejects with the
- * S3, network or file error that stopped it.
+ * Copies one item. Resolves to a value that identifies the copy's content: the object's ETag or the file's state.
+ * Rejects with the S3, network or file error that stopped it.
  */
 export async function transferItem(
   item: CopyItem,
@@ -97,7 +97,7 @@ async function upload(
     } catch (error) {
       context.signal.throwIfAborted();
       if (isS3Error(error)) throw error;
-      // A connection that lacks the end of its body says less than why it does.
+      // A changed file surfaces as a truncated request body; report the cause instead.
       const change = await source.confirmUnchanged().catch((reason: unknown) => reason);
       if (!(change instanceof FileChanged)) throw error;
       if (attempt === READINGS_MAX) throw change;
@@ -105,7 +105,7 @@ async function upload(
   }
 }
 
-/** An empty folder is kept as S3 consoles keep it: an empty object whose key ends with a slash. */
+/** Stores an empty directory as S3 consoles do: as an empty object whose key ends with a slash. */
 async function markFolder({ s3, bucket, key }: ObjectPlace, { signal }: TransferContext): Promise<string> {
   return (await s3.put(bucket, key.endsWith('/') ? key : `${key}/`, new Uint8Array(0), { signal })).etag;
 }
@@ -151,7 +151,7 @@ async function uploadPartSize(
   }
 }
 
-/** Parts of the size that the source was uploaded in give the copy the same ETag, by which both are known to be equal. */
+/** Reuses the source's part size so that the copy gets the same ETag, which later shows that the two are equal. */
 async function relay(
   from: ObjectPlace,
   item: CopyItem,
@@ -175,7 +175,7 @@ async function copyFile(from: string, to: string, options: TransferOptions, cont
     context.onBytes(Number(stats.size));
     return;
   }
-  // One reader in one piece: a local disk gains nothing from ranges.
+  // Read sequentially: a local disk gains nothing from ranges.
   const whole = { ...context, isMultipartDisabled: true };
   await receiveObject(fileSource(source, stats), path, undefined, whole, async (temporaryPath) => {
     if (options.isPreserving) await applyFileAttributes(temporaryPath, fileAttributes(stats));
@@ -190,7 +190,7 @@ export async function removeSource(item: CopyItem, context: TransferContext): Pr
   else await source.s3.delete(source.bucket, source.key, { versionId: item.versionId, signal: context.signal });
 }
 
-/** Where nothing else is left, the copy's name must outlast a crash too. A device or pipe keeps nothing. */
+/** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
 async function makeLasting(path: string): Promise<void> {
   const copy = await stat(path);
   if (!copy.isFile() && !copy.isDirectory())

@@ -1,5 +1,5 @@
 /**
- * Everything under a folder or prefix, in order, a page or a directory at a time.
+ * Lists a directory or prefix recursively and in order, one page or directory at a time.
  */
 import type { BigIntStats } from 'node:fs';
 import { lstat, opendir, stat } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { isAscending, type ObjectEntry, type S3, type VersionEntry } from '../..
 import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
 
-/** Something below a local folder. Names are relative to it, with slashes; a folder's ends with one. */
+/** An entry under a local directory. Names are relative and slash-separated; directory names end with a slash. */
 export type WalkEntry = WalkedFile | WalkedFolder | Obstacle;
 
 interface WalkedFile {
@@ -19,7 +19,7 @@ interface WalkedFile {
   readonly name: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
-  /** Differs when anything was done to the file since. */
+  /** Changes whenever the file is modified. */
   readonly state: string;
   readonly isLink: boolean;
 }
@@ -31,19 +31,21 @@ interface WalkedFolder {
   readonly isEmpty: boolean;
 }
 
-/** What is there but is no file, or cannot be looked at. A name that ends with a slash stands for all that may be below it. */
+/** An entry that is not a regular file or cannot be read. A name ending with a slash covers everything under it. */
 export interface Obstacle {
   readonly kind: 'obstacle';
   readonly name: string;
   readonly reason: Error;
 }
 
-/** Pipes, sockets, devices, links to nothing or to folders: no failure, for they are nobody's data. */
+/** A pipe, socket, device, broken link or link to a directory. Not a failure, because these hold no user data. */
 export class NoFile extends Error {
   override readonly name = 'NoFile';
 }
 
-/** All that is below `folder`, names sorted as keys are sorted. Links to files count as files. What vanishes meanwhile is left out. */
+/**
+ * Yields everything under `folder` in key order. Links to files count as files. Entries deleted meanwhile are skipped.
+ */
 export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''): AsyncGenerator<WalkEntry> {
   const entries: { readonly name: string; readonly isFolder: boolean }[] = [];
   for await (const entry of await opendir(folder)) {
@@ -72,7 +74,7 @@ export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''
   }
 }
 
-/** Removed meanwhile. A name that is not UTF-8 comes with U+FFFD in it, by which no file is found either. */
+/** True if deleted during the walk. A non-UTF-8 name, decoded with U+FFFD, also causes ENOENT and is excluded. */
 const isGone = (error: NodeJS.ErrnoException, name: string): boolean =>
   error.code === 'ENOENT' && !name.includes('\uFFFD');
 
@@ -98,7 +100,7 @@ const absent = (): undefined => undefined;
 const kindOf = (stats: BigIntStats): string =>
   stats.isFIFO() ? 'a named pipe' : stats.isSocket() ? 'a socket' : 'a device';
 
-/** The files below `folder`, names sorted as keys are sorted. What cannot be looked at is thrown. */
+/** Yields the files under `folder` in key order. Throws if an entry cannot be read. */
 export async function* walkFiles(folder: string, signal: AbortSignal): AsyncGenerator<WalkedFile> {
   for await (const entry of walkTree(folder, signal)) {
     if (entry.kind === 'file') yield entry;
@@ -117,8 +119,8 @@ export async function* walkObjects(
 }
 
 /**
- * The same for comparisons with another listing. Throws where keys do not come in the order of their bytes, as S3 documents it: beside a
- * listing in another order, what is there would look missing.
+ * Like `walkObjects`, for comparison with another listing. Throws if keys are not in the byte order that S3 documents,
+ * because existing objects would then appear to be missing.
  */
 export async function* walkObjectsInOrder(
   s3: S3,
@@ -149,7 +151,7 @@ export async function* walkVersions(
   for await (const page of pages((marker) => s3.listVersions(bucket, { prefix, marker, signal }))) yield* page.entries;
 }
 
-/** The objects as they were at `atMs`: of each key the newest version not younger, unless it is a delete marker. */
+/** The objects as of `atMs`: each key's newest version at that time, unless it is a delete marker. */
 export async function* walkObjectsAt(
   s3: S3,
   bucket: string,
