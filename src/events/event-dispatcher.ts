@@ -1,4 +1,4 @@
-/** Where it is said what happened, and found out who wants to hear it. */
+/** Routes bucket events to the matching notification targets and to listeners. */
 import type { Clock, Tracer } from '../base/index.js';
 import { targetsOf, type NotificationRule } from '../bucket/index.js';
 import type { EventTargets } from './event-targets.js';
@@ -13,14 +13,14 @@ import {
 
 interface EventDispatcherOptions {
   readonly targets: Pick<EventTargets, 'names' | 'tell'>;
-  /** Of a bucket; none where it is gone. */
+  /** A bucket's notification rules; empty if the bucket no longer exists. */
   readonly rulesOf: (bucket: string) => Promise<readonly NotificationRule[]>;
   readonly place: ServerPlace;
-  /** Carries events to who listens here. */
+  /** Carries events to the listeners on this node. */
   readonly tracer: Tracer;
-  /** Hears of the events of other nodes until the signal is aborted. */
+  /** Subscribes to the events of other nodes until the signal is aborted. */
   readonly followOthers: (listener: (record: EventRecord) => void, signal: AbortSignal) => void;
-  /** Aborted when the server closes: who listens is sent away. */
+  /** Aborted when the server closes, which disconnects listeners. */
   readonly closing: AbortSignal;
   readonly clock: Clock;
 }
@@ -28,12 +28,12 @@ interface EventDispatcherOptions {
 export class EventDispatcher {
   constructor(private readonly options: EventDispatcherOptions) {}
 
-  /** Targets that rules of buckets may name: `primary:webhook`. */
+  /** Targets that notification rules may name: `primary:webhook`. */
   get targets(): readonly string[] {
     return this.options.targets.names;
   }
 
-  /** Nobody could hear of anything: most servers have no targets. */
+  /** True if there are no targets and no listeners. Most servers have no targets. */
   get isIdle(): boolean {
     return this.targets.length === 0 && !this.#isFollowed;
   }
@@ -43,9 +43,9 @@ export class EventDispatcher {
   }
 
   /**
-   * Resolves when the event outlives this process.
+   * Resolves when the event is persisted.
    *
-   * @param content what there is to say of an object that is there; asked for only where somebody hears it
+   * @param content loads the details of an existing object; called only if the event has a recipient
    */
   async tell(happening: BucketEvent, cause: EventSource, content?: () => Promise<ObjectContent>): Promise<void> {
     const { tracer, place, clock, rulesOf, targets } = this.options;
@@ -59,7 +59,7 @@ export class EventDispatcher {
     if (told.length > 0) await targets.tell(told, record);
   }
 
-  /** Hears of the events of all nodes, as they happen, until the signal is aborted. */
+  /** Subscribes to the live events of all nodes until the signal is aborted. */
   follow(listener: (record: EventRecord) => void, signal: AbortSignal): void {
     const stop = this.options.tracer.listen(['event'], ({ record }) => listener(record as EventRecord));
     signal.addEventListener('abort', stop, { once: true });

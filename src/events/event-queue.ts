@@ -15,7 +15,7 @@ import { QueueHome } from './queue-home.js';
 const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
 
 const ENDING = '.event';
-/** Events that are also kept in memory: a target that keeps up never has one read from the folder. */
+/** Events that are also cached in memory, so a target that keeps up causes no disk reads. */
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
 /** Read errors that say nothing about the file. */
@@ -26,13 +26,13 @@ const TRANSIENT_RETRY_MS = 250;
 export interface QueueRecord {
   /** Entries with the same path are delivered in order. */
   readonly path: string;
-  /** JSON, as it is kept. */
+  /** JSON, as stored. */
   readonly record: string;
 }
 
 export interface QueuedEvent<E extends QueueRecord> {
   readonly name: string;
-  /** undefined: in the folder only. */
+  /** undefined: on disk only. */
   event: E | undefined;
   /** Resolves with true when the file is written, and with false if the event is in memory only. */
   readonly written: Promise<boolean>;
@@ -49,16 +49,16 @@ export class EventQueue<E extends QueueRecord> {
   #kept = 0;
 
   private constructor(
-    /** undefined: nothing outlives the process. */
+    /** undefined: the queue is in memory only. */
     private readonly folder: string | undefined,
     private readonly limit: number,
-    /** Throws for what is no record. */
+    /** Throws if the text is not a record. */
     private readonly readRecord: (text: string) => E,
     private readonly onUnkept: (error: unknown) => void,
     private readonly home: QueueHome,
   ) {}
 
-  /** With what an earlier process left. @param onUnkept hears why an event is in memory only */
+  /** Loads the events that an earlier process left. @param onUnkept receives the error if an event is in memory only */
   static async open<E extends QueueRecord>(
     folder: string | undefined,
     limit: number,
@@ -81,16 +81,16 @@ export class EventQueue<E extends QueueRecord> {
     return queue;
   }
 
-  /** How many the target has not confirmed. */
+  /** The number of events that the target has not acknowledged. */
   get length(): number {
     return this.#kept;
   }
 
-  /** Resolves when it outlives the process; false where the queue is full. */
+  /** Resolves when the event is persisted; false if the queue is full. */
   async add(event: E, nowMs: number): Promise<boolean> {
     if (this.#kept >= this.limit) return false;
     this.#kept++;
-    // Names never go back, whatever the clock does: what waits may be of an earlier process.
+    // Names are monotonic even if the clock goes back: queued events may come from an earlier process.
     this.#lastMs = Math.max(this.#lastMs, nowMs);
     const name = `${String(this.#lastMs).padStart(15, '0')}-${String(this.#count++ % 1e9).padStart(9, '0')}${ENDING}`;
     const written =
@@ -125,7 +125,7 @@ export class EventQueue<E extends QueueRecord> {
     return this.#taken < this.#waiting.length;
   }
 
-  /** The next one in order; undefined where there is none. It stays in the folder. */
+  /** The next event in order, or undefined. Its file stays on disk. */
   take(): QueuedEvent<E> | undefined {
     const next = this.#waiting[this.#taken];
     if (next === undefined) return undefined;
@@ -137,7 +137,7 @@ export class EventQueue<E extends QueueRecord> {
     return next;
   }
 
-  /** undefined for a file that holds no event, or is gone: a process may have ended while it wrote it. */
+  /** Returns undefined if the file is missing or invalid: a process may have exited while writing it. */
   async read({ name, event }: QueuedEvent<E>): Promise<E | undefined> {
     if (event !== undefined || this.folder === undefined) return event;
     for (;;) {

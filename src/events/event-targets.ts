@@ -17,7 +17,7 @@ import { TARGET_KINDS } from './targets/index.js';
 const WAITING_MAX = 100_000;
 
 interface Options {
-  /** Where queues go whose targets name no folder; undefined: nowhere. */
+  /** The directory for the queues of targets without `queue_dir`; undefined keeps them in memory. */
   readonly folder: string | undefined;
   /** Lets `folder` move to another drive. */
   readonly home?: QueueHome;
@@ -29,7 +29,7 @@ interface Options {
 export class EventTargets {
   private constructor(private readonly deliveries: ReadonlyMap<string, Delivery<SentEvent>>) {}
 
-  /** Connects to none yet: a server starts without those that are away. */
+  /** Does not wait for connections, so the server starts even if targets are offline. */
   static async open(settings: Settings, options: Options): Promise<EventTargets> {
     const deliveries = await Promise.all(
       targetsIn(settings).map(({ kind, target }) => openDelivery(kind, target, settings, options)),
@@ -57,7 +57,7 @@ export class EventTargets {
     await Promise.all(names.flatMap((name) => this.deliveries.get(name)?.tell(event) ?? []));
   }
 
-  /** What was not told stays in the queues. */
+  /** Undelivered events stay in the queues. */
   async close(): Promise<void> {
     await Promise.all([...this.deliveries.values()].map((delivery) => delivery.close()));
   }
@@ -73,7 +73,7 @@ const targetsIn = (settings: Settings): readonly { readonly kind: TargetKind; re
 
 const nameOf = (kind: TargetKind, target: string): string => `${target}:${kind.kind}`;
 
-/** As rules of buckets name them. */
+/** The names that notification rules use. */
 export const targetNames = (settings: Settings): readonly string[] =>
   targetsIn(settings).map(({ kind, target }) => nameOf(kind, target));
 
@@ -87,7 +87,7 @@ async function openDelivery(
   const parent = settings.text(`${kind.subsystem}.queue_dir`, target) || folder;
   const limit = Number(settings.text(`${kind.subsystem}.queue_limit`, target)) || WAITING_MAX;
   const queue = await EventQueue.open(
-    // As MinIO calls it.
+    // MinIO's directory name.
     parent && join(parent, `minio-${kind.kind}-${target}`),
     limit,
     readSentEvent,

@@ -12,7 +12,7 @@ import { reasonOf, type Receiver } from './receiver.js';
 import { openTopic } from './targets/kafka.js';
 import { openWebhook } from './targets/webhook.js';
 
-/** A request that was answered, or a line of the log. */
+/** A completed request, or a server log entry. */
 type Subject = 'request' | 'log';
 
 type Subsystem = 'audit_webhook' | 'audit_kafka' | 'logger_webhook';
@@ -47,23 +47,23 @@ interface Options {
 
 interface OpenTarget {
   readonly takes: Subject;
-  /** What it was set to. */
+  /** The serialized settings, for detecting changes. */
   readonly stamp: string;
   readonly endpoint: string;
   readonly delivery: Promise<Delivery<QueueRecord>>;
-  /** Set when what waited for it is read. */
+  /** Set once its queue is loaded. */
   opened?: Delivery<QueueRecord>;
 }
 
 export class LogTargets {
   readonly #targets = new Map<string, OpenTarget>();
-  /** Resolves when those that were given up are closed: a queue has one reader. */
+  /** Resolves when removed targets are closed: a queue has one reader. */
   #closed: Promise<unknown> = Promise.resolve();
   #count = 0;
 
   constructor(private readonly options: Options) {}
 
-  /** Opens, closes and renews targets as the settings say. */
+  /** Opens, closes and reopens targets to match the settings. */
   follow(settings: Settings): void {
     const wanted = new Map(
       KINDS.flatMap((kind) =>
@@ -118,7 +118,7 @@ export class LogTargets {
       if (takes === kind) void delivery.then((open) => open.tell(told));
   }
 
-  /** What is in a folder waits there for the next start. */
+  /** Records queued on disk stay there for the next start. */
   async close(): Promise<void> {
     await Promise.all([
       this.#closed,
@@ -156,7 +156,7 @@ interface OwnSettings {
   isOn(key: string): boolean;
 }
 
-/** Empty where the subsystem has no such setting: others of its kind have more. */
+/** A setting that this subsystem lacks reads as empty: related subsystems have more settings. */
 function ownSettings(name: Subsystem, target: string, settings: Settings): OwnSettings {
   const subsystem = subsystemNamed(name);
   const text = (key: string): string =>

@@ -1,4 +1,4 @@
-/** What is told of an event: the record that Amazon documents, with MinIO's additions. */
+/** The event record that Amazon documents, with MinIO's additions. */
 import type { EventName } from '../bucket/index.js';
 import type { QueueRecord } from './event-queue.js';
 
@@ -20,7 +20,7 @@ export interface EventRecord {
       readonly arn: string;
     };
     readonly object: {
-      /** As it is where somebody listens; written as in a form where it goes to a target. */
+      /** Unencoded for listeners; form-encoded for targets. */
       readonly key: string;
       readonly size?: number;
       readonly eTag?: string;
@@ -33,7 +33,7 @@ export interface EventRecord {
   readonly source: { readonly host: string; readonly port: ''; readonly userAgent: string };
 }
 
-/** What was made or read; nothing is said of what is gone. */
+/** The object that was created or read; events for deleted objects have none. */
 export interface ObjectContent {
   readonly size: number;
   readonly etag: string;
@@ -43,15 +43,15 @@ export interface ObjectContent {
 export interface BucketEvent {
   readonly name: EventName;
   readonly bucket: string;
-  /** Empty where it is about the bucket. */
+  /** Empty for an event about the bucket itself. */
   readonly key: string;
   readonly versionId?: string | undefined;
   readonly modTimeNs?: bigint | undefined;
 }
 
-/** Who did it, with which request. */
+/** The user and request that caused the event. */
 export interface EventSource {
-  /** Access key of a user; of a service account, its user's. */
+  /** The user's access key; for a service account, that of its parent user. */
   readonly principal: string;
   readonly address: string;
   readonly userAgent: string;
@@ -134,14 +134,14 @@ export function sentEvent(record: EventRecord): SentEvent {
   return { name, path: `${bucket.name}/${object.key}`, time, record: JSON.stringify(told) };
 }
 
-/** Throws a SyntaxError or TypeError for what is no record. */
+/** Throws a SyntaxError or TypeError if the text is not a record. */
 export function readSentEvent(text: string): SentEvent {
   const { s3, eventName: name, eventTime: time } = JSON.parse(text) as EventRecord;
   const key = decodeURIComponent(s3.object.key.replaceAll('+', ' '));
   return { name, path: `${s3.bucket.name}/${key}`, time, record: text };
 }
 
-/** As Go writes it: a space is a plus. */
+/** Go's query escaping: a space becomes a plus. */
 const formText = (text: string): string =>
   encodeURIComponent(text)
     .replaceAll('%20', '+')

@@ -8,14 +8,14 @@ export interface CompletedRequest {
   readonly name: string;
   readonly bucket?: string;
   readonly key?: string;
-  /** Those that its body names. */
+  /** The objects named in the request body. */
   readonly objects?: readonly { readonly key: string; readonly versionId?: string | undefined }[] | undefined;
   readonly id: string;
   /** Path and query as sent. */
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly address: string;
-  /** The user behind an access key of his. */
+  /** The parent user of the access key. */
   readonly parentUser?: string | undefined;
   readonly status: number;
   readonly answerHeaders: Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -23,7 +23,7 @@ export interface CompletedRequest {
   readonly sentBytes: number;
   readonly startedMs: number;
   readonly durationMs: number;
-  /** undefined where nothing was sent. */
+  /** undefined if nothing was sent. */
   readonly firstByteMs: number | undefined;
   readonly error?: string | undefined;
 }
@@ -77,7 +77,7 @@ function decoded(path: string): string {
   }
 }
 
-/** Whose access key signed, or claims to have; empty where nobody signed. */
+/** The access key that the request claims, unverified; empty for an anonymous request. */
 function credentialIn({ headers, url }: Pick<CompletedRequest, 'headers' | 'url'>): string {
   const signed = /Credential=([^/,]+)|^AWS ([^:]+):/.exec(headers.authorization ?? '');
   const presigned = /[?&](?:X-Amz-Credential=(.+?)(?:%2F|\/)|AWSAccessKeyId=([^&]+))/i.exec(url);
@@ -91,7 +91,7 @@ function time(name: string, ms: number): Record<string, string> {
 
 const recorded = (text: string, name = ''): string => sanitize(text, { name, isJsonValue: true });
 
-/** Which MinIO writes otherwise than all other headers, and programs look for. */
+/** MinIO does not canonicalize these header names, and consumers depend on that. */
 const AS_WRITTEN = ['ETag', 'x-amz-version-id', 'x-amz-delete-marker'];
 
 function shown(headers: CompletedRequest['answerHeaders']): Record<string, string> {

@@ -17,7 +17,7 @@ type KeyOf<S extends string> = SettingName extends infer Name
     : never
   : never;
 
-/** What is set for one target. */
+/** The settings of one target. */
 export interface TargetSettings<S extends Subsystem> {
   text(key: KeyOf<S>): string;
   isOn(key: KeyOf<S>): boolean;
@@ -36,7 +36,7 @@ type Open<S extends Subsystem> = (settings: TargetSettings<S>, authorities: read
 
 export interface TargetKind {
   readonly subsystem: Subsystem;
-  /** The last word of its ARNs. */
+  /** The last field of its ARNs. */
   readonly kind: string;
   open(settings: Settings, target: string, authorities: readonly string[]): Promise<EventTarget>;
 }

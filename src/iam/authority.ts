@@ -1,4 +1,4 @@
-/** Who somebody is, and whether they may do what they want. */
+/** Authenticates requesters and authorizes their requests. */
 import { StorageError, type Clock } from '../base/index.js';
 import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
 import {
@@ -21,29 +21,29 @@ export interface RootUser {
 }
 
 export interface RootSettings extends RootUser {
-  /** The keys that the root user had before: what they signed is good until it expires. */
+  /** The previous root credentials: tokens that they signed stay valid until they expire. */
   readonly former?: RootUser | undefined;
-  /** Neither the root user nor his access keys are let in. */
+  /** True if access is disabled for the root user and its access keys. */
   readonly isShutOut?: (() => boolean) | undefined;
   /** Throws while no credentials other than the root user's may be used. */
   readonly checkNonRoot?: (() => void) | undefined;
 }
 
-/** Somebody whose signature was right. */
+/** A client whose signature was verified. */
 export interface Requester {
   readonly accessKey: string;
-  /** The user whose rights these are: itself, or the parent of an access key. */
+  /** The user whose permissions apply: the requester itself, or the parent of an access key. */
   readonly user: string;
   readonly isRoot: boolean;
-  /** Root, or all that root may: nothing is looked up then. */
+  /** Has unrestricted root permissions, so no policy is evaluated. */
   readonly isOwner: boolean;
   readonly groups: readonly string[];
   readonly claims: Claims;
-  /** What the credentials are narrowed to; undefined where they are not. */
+  /** The session policy that restricts the credentials, if any. */
   readonly session: Policy | undefined;
 }
 
-/** What a session token says, read once. */
+/** The cached contents of a session token. */
 interface Session {
   readonly claims: Claims;
   readonly policy: Policy | undefined;
@@ -63,7 +63,9 @@ export class Authority {
     this.#owner = { ...plain(root.accessKey, []), isRoot: true, isOwner: true };
   }
 
-  /** The secret that signs for an access key; undefined where nobody has it, or it has expired. Throws account-disabled, not-initialized. */
+  /**
+   * The secret key of an access key; undefined if it is unknown or expired. Throws account-disabled, not-initialized.
+   */
   secretOf(accessKey: string): string | undefined {
     if (accessKey === this.root.accessKey) return this.root.secretKey;
     const account = this.identities.directory().account(accessKey);
@@ -72,7 +74,7 @@ export class Authority {
     return account.secretKey;
   }
 
-  /** As `secretOf`, once it has been looked for everywhere. */
+  /** Like `secretOf`, but also looks on the drives. */
   async findSecret(accessKey: string): Promise<string | undefined> {
     if (accessKey !== this.root.accessKey) await this.identities.ready();
     return this.secretOf(accessKey) ?? ((await this.look(accessKey)) ? this.secretOf(accessKey) : undefined);
@@ -84,7 +86,7 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.sessionToken ?? '';
   }
 
-  /** Of a request that was signed rightly. `token`: its session token, empty where it has none. Throws token-invalid. */
+  /** Call after verifying the signature. `token`: the request's session token, or empty. Throws token-invalid. */
   requester(accessKey: string, token: string): Requester {
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isShutOut?.() === true && (account === undefined || account.parent === this.root.accessKey))
@@ -102,7 +104,7 @@ export class Authority {
     const { claims, policy } = this.#sessionOf(account);
     if (!this.sources().covers(account.parent, claims))
       throw new StorageError('account-disabled', `The LDAP settings do not cover the owner of access key ${accessKey}`);
-    // Access keys keep theirs on the server; temporary ones come with it.
+    // A service account's token stays on the server; temporary credentials must send theirs.
     const wanted = account.expiresMs === undefined || 'sa-policy' in claims ? '' : account.sessionToken;
     if (token !== wanted)
       throw refusedToken(wanted === '' ? 'this access key does not use one' : 'it does not belong to this access key');
@@ -138,24 +140,30 @@ export class Authority {
     return own.length === 0 ? withoutPolicy : decide(own, wish);
   }
 
-  /** Resolves when it knows more users than root. Throws not-initialized. */
+  /** Resolves when users other than root can authenticate. Throws not-initialized. */
   ready(): Promise<void> {
     return this.identities.ready();
   }
 
-  /** True where an access key that was not known is now. Throws account-disabled, and what the store does. */
+  /** Looks up an unknown access key on the drives; true if found. Throws account-disabled and store errors. */
   async look(accessKey: string): Promise<boolean> {
     return (await this.identities.look(accessKey)) && this.secretOf(accessKey) !== undefined;
   }
 
-  /** Credentials with the rights of a user who signed for them with his own. Throws token-invalid, duration-invalid, policy-invalid. */
+  /**
+   * Issues temporary credentials to a user who signed the request with their own credentials. Throws token-invalid,
+   * duration-invalid, policy-invalid.
+   */
   issueTemporary(user: string, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
     return this.#issue({ user }, wish);
   }
 
-  /** Credentials for somebody whom a source vouches for. Throws outsider-refused, outsider-denied, duration-invalid, policy-invalid. */
+  /**
+   * Issues credentials for an identity that a source has verified. Throws outsider-refused, outsider-denied,
+   * duration-invalid, policy-invalid.
+   */
   async issueVouched(who: ExternalIdentity, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const { user, groups, action } = who;
     await this.identities.learn([pathOf.attachedToOutsider(user)]);
@@ -200,7 +208,7 @@ export class Authority {
     return credentials;
   }
 
-  /** Those of a role are the role's alone; else what is attached counts, and where nothing is, what the claims name. */
+  /** A role has only its own policies. Otherwise attached policies apply or, if none, those named in the claims. */
   #policiesOf(user: string, groups: readonly string[], claims: Claims): readonly Policy[] {
     const directory = this.identities.directory();
     const role = claims['roleArn'];
@@ -248,7 +256,7 @@ function refusedToken(reason: string): StorageError {
   return new StorageError('token-invalid', `The session token is invalid: ${reason}`);
 }
 
-/** The policy that a token narrows its rights to; one that cannot be read allows nothing. */
+/** A token's session policy; an unreadable one allows nothing. */
 function policyIn(claims: Claims): Policy | undefined {
   const sealed = claims['sessionPolicy'];
   if (sealed === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The identities of a deployment as this process knows them: read from the drives when the server is up, looked up where a key is not
- * known, and read again when another process changed them.
+ * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
+ * is unknown, and reloaded when another process changes them.
  */
 import { isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
 import { Directory } from './accounts/directory.js';
@@ -10,20 +10,20 @@ import type { PolicyListener } from './policy/source-ip-warning.js';
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {
-  /** Those in a folder, in no order; the tag is another one after each change. */
+  /** Lists the documents under a prefix, unordered. The tag changes with every write. */
   list(folder: string): AsyncIterable<{ readonly path: string; readonly tag: string }>;
-  /** Opened where they are sealed; undefined where there is none, or no key for it. Throws what the store does. */
+  /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
   write(path: string, bytes: Uint8Array): Promise<void>;
-  /** Harmless where there is none. */
+  /** Does nothing if the document does not exist. */
   remove(path: string): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;
 }
 
-/** Without these nobody's rights are known. */
+/** Permissions cannot be evaluated without these. */
 const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
-/** An account comes after all that it needs: its policies, and the user whose rights it has. */
+/** An account is loaded after its dependencies: its policies and its parent user. */
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
 
 const READ_AT_ONCE = 32;
@@ -32,20 +32,20 @@ const AGAIN_MS = 1000;
 const READY_MS = 10_000;
 /** How long an administrator waits for all of them. */
 const WHOLE_MS = 60_000;
-/** Who guesses access keys does not have the drives read for each guess. */
+/** Limits concurrent lookups, so that guessing access keys does not cause a drive read for every guess. */
 const LOOKS_MAX = 16;
 
 export class Identities {
   readonly #directory = new Directory();
   readonly #closing = new AbortController();
-  /** By path: readings of one document follow each other, so that the last one counts. */
+  /** By path: reads of one document are serialized, so that the latest one wins. */
   readonly #readings = new Map<string, Promise<boolean>>();
   readonly #tags = new Map<string, string>();
   #hasRights = false;
   #rights: Promise<void> | undefined;
   #all: Promise<void> | undefined;
   #isComplete = false;
-  /** Where a KMS does not open them: that may take long, and nobody waits for it. */
+  /** Set while the KMS cannot decrypt the documents. That may last, so requests fail instead of waiting. */
   #locked: StorageError | undefined;
   #looks = 0;
 
@@ -55,13 +55,13 @@ export class Identities {
     private readonly onPolicy?: PolicyListener,
   ) {}
 
-  /** Throws not-initialized until it is known what policies and groups say. Accounts may still be missing: `look` finds them. */
+  /** Throws not-initialized until policies and groups are loaded. Accounts may still be missing: `look` finds them. */
   directory(): Directory {
     if (!this.#hasRights) throw notRead();
     return this.#directory;
   }
 
-  /** Resolves when `directory` answers; throws not-initialized where that takes too long. */
+  /** Resolves when `directory` is usable; throws not-initialized on timeout. */
   async ready(): Promise<void> {
     void this.load();
     if (!this.#hasRights && this.#locked !== undefined) throw this.#locked;
@@ -69,7 +69,7 @@ export class Identities {
     this.directory();
   }
 
-  /** All that there are. Throws not-initialized where reading them takes too long. */
+  /** The complete directory. Throws not-initialized if loading takes too long. */
   async whole(): Promise<Directory> {
     if (this.#locked !== undefined) throw this.#locked;
     await withLimit(this.load(), WHOLE_MS);
@@ -85,9 +85,12 @@ export class Identities {
       .then(() => void (this.#isComplete = !this.#closing.signal.aborted)));
   }
 
-  /** True where an access key that was not known is now: another server may have made it, or the reading has not come so far. */
+  /**
+   * Looks up an unknown access key on the drives and returns true if it is found: another server may have created it,
+   * or loading may not have reached it yet.
+   */
   async look(accessKey: string): Promise<boolean> {
-    // A part like these would lead to another document.
+    // Such a path segment would lead to another document.
     if (accessKey.split('/').some((part) => part === '' || part === '.' || part === '..')) return false;
     if (this.#looks >= LOOKS_MAX && this.#isComplete) return false;
     this.#looks++;
@@ -110,14 +113,14 @@ export class Identities {
     return this.#isComplete && this.#directory.account(accessKey) === undefined;
   }
 
-  /** Resolves when a document is durable, and known here. */
+  /** Resolves when the document is durable and loaded in this process. */
   async keep(path: string, document: Document): Promise<void> {
     await this.documents.write(path, Buffer.from(JSON.stringify(document)));
     await this.#learn(path);
     await this.documents.settled?.();
   }
 
-  /** Reads documents again that changed. Never rejects: an account that cannot be read is forgotten, and looked up when it is used. */
+  /** Reloads changed documents. Never rejects: an unreadable account is evicted and looked up on its next use. */
   async learn(paths: readonly string[]): Promise<void> {
     await inTurns(paths, async (path) => {
       try {
@@ -133,7 +136,7 @@ export class Identities {
     });
   }
 
-  /** Finds what changed without a word of who did it; gives the paths. Throws what the store does. */
+  /** Detects and loads unannounced changes. Returns their paths. Throws store errors. */
   async refresh(): Promise<readonly string[]> {
     await this.whole();
     const changed: string[] = [];
@@ -155,7 +158,7 @@ export class Identities {
     this.#closing.abort();
   }
 
-  /** Reads all documents of some folders, again and again until it can. */
+  /** Reads all documents under the prefixes, retrying until it succeeds. */
   async #insist(folders: readonly string[]): Promise<void> {
     const { signal } = this.#closing;
     let said = '';
@@ -192,7 +195,7 @@ export class Identities {
     await learn();
   }
 
-  /** False where a document says nothing that can be used. */
+  /** Returns false if the document is missing or unusable. */
   #learn(path: string): Promise<boolean> {
     const before = this.#readings.get(path) ?? Promise.resolve(false);
     const reading = before

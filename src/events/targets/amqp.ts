@@ -35,7 +35,7 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
   let fault: Error | undefined;
   const note = (error: Error): void => void (fault ??= error);
   connection.on('error', note);
-  // An operator closed it: no error for the client, but the reason why nothing goes out.
+  // If an operator closes the connection, the client emits no error, but this is why delivery fails.
   connection.on('close', (error) => error && note(error));
   const close = (): Promise<void> =>
     withLimit(
@@ -53,7 +53,7 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
       await channel.assertExchange(exchange, type, { durable, autoDelete });
     }
 
-    /** Messages that no queue took: the broker sends them back before it confirms them. */
+    /** Unroutable messages: the broker returns them before it confirms them. */
     const returned = new Set<string>();
     channel.on('return', ({ properties }) => returned.add(String(properties.messageId)));
     const mode = settings.number('delivery_mode');
@@ -87,7 +87,7 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
   }
 });
 
-/** The files that MinIO’s client takes with the address. */
+/** TLS options from the URL parameters that MinIO’s client accepts. */
 function tlsOf(url: URL, authorities: readonly string[]): Promise<object> {
   const { searchParams: query } = url;
   const [authority = '', certificate = '', key = '', servername] = [

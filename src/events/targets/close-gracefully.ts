@@ -1,4 +1,4 @@
-/** Ends a connection in its own language, and does not wait for a service that hangs. */
+/** Closes a connection at the protocol level, without waiting for an unresponsive service. */
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 

@@ -52,7 +52,7 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
     await dispatcher.destroy();
     throw error;
   }
-  // With an id an event that comes again is no second document.
+  // The ID keeps a redelivered event from creating a second document.
   const placeOf = (event: SentEvent): object => ({ _id: idOf(isByObject ? event.path : event.record) });
   return {
     send: gather<SentEvent>(async (events) => {
@@ -77,21 +77,21 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
   };
 });
 
-/** By what was asked for: `index` or `delete`. */
+/** The bulk response. Each item is keyed by its action: `index` or `delete`. */
 interface Written {
   readonly items: readonly Readonly<
     Record<string, { readonly status: number; readonly error?: { readonly type?: string; readonly reason?: string } }>
   >[];
 }
 
-/** As MinIO makes them: names of objects may be longer than ids. */
+/** Hashed as in MinIO, because object names can exceed the ID length limit. */
 const idOf = (text: string): string =>
   Buffer.from(highwayHash256(Buffer.from(text)))
     .toString('base64')
     .replaceAll('+', '-')
     .replaceAll('/', '_');
 
-/** Whoever may write need not be allowed to look. */
+/** A user with write permission may lack read permission. */
 const isHidden = ({ status }: Answer): boolean => status === 403 || status === 405;
 
 async function checkVersion(ask: Ask): Promise<void> {
@@ -126,7 +126,7 @@ type Mappings = Readonly<
 >;
 const OBJECT_TYPES = ['object', 'nested', 'flattened', 'flat_object'];
 
-/** What it answers, where that is what was asked for. */
+/** Returns the parsed body of a successful response; throws otherwise. */
 function demand({ status, text }: Answer): unknown {
   if (status === 401) throw new Error('authentication failed: check `username` and `password`');
   const body = parsed(text);
@@ -143,7 +143,7 @@ function parsed(text: string): object {
   }
 }
 
-/** Others would name several indexes. */
+/** Rejects names that would match several indexes. */
 function indexName(name: string): string {
   if (/^[^\s,*?"<>|\\/#]+$/.test(name)) return name;
   throw new Error(`\`index\` is ${JSON.stringify(name)}: it must be the name of one index, such as events`);

@@ -1,4 +1,4 @@
-/** Services make sure of many events as quickly as of one: what comes while they write is written together. */
+/** Batches the events that arrive during a write, because services commit many events as quickly as one. */
 import { setImmediate } from 'node:timers/promises';
 
 interface Waiting<T> {
@@ -7,7 +7,7 @@ interface Waiting<T> {
   readonly reject: (reason: unknown) => void;
 }
 
-/** Resolves for each item when it is written. Of those that are refused together, each is tried alone. */
+/** Resolves for each item when it is written. If a batch fails, its items are retried individually. */
 export function gather<T>(write: (items: readonly T[]) => Promise<void>): (item: T) => Promise<void> {
   let waiting: Waiting<T>[] = [];
   let isWriting = false;
@@ -23,7 +23,7 @@ export function gather<T>(write: (items: readonly T[]) => Promise<void>): (item:
   const run = async (): Promise<void> => {
     isWriting = true;
     while (waiting.length > 0) {
-      // Those that are about to come are in time.
+      // Lets items that are about to arrive join this batch.
       await setImmediate();
       const batch = waiting;
       waiting = [];

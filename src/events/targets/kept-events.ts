@@ -1,7 +1,7 @@
-/** What the targets that keep events have in common. Format `namespace`: what was last told of each object. `access`: every event. */
+/** Shared by the targets that store events. Format `namespace`: each object's latest event. `access`: every event. */
 import type { SentEvent } from '../record.js';
 
-/** What is kept of an event. */
+/** The stored form of an event. */
 export const recordsOf = ({ record }: SentEvent): string => `{"Records":[${record}]}`;
 
 const GONE: readonly string[] = ['s3:ObjectRemoved:Delete', 's3:ObjectRemoved:DeleteAllVersions'];
@@ -10,7 +10,7 @@ const NOTHING = 's3:ObjectRemoved:NoOP';
 
 interface Kept {
   readonly kept: readonly SentEvent[];
-  /** What is kept of their objects goes. */
+  /** Events whose objects' entries are to be deleted. */
   readonly gone: readonly SentEvent[];
 }
 

@@ -8,7 +8,7 @@ import { serviceTls } from './service-tls.js';
 const ANSWER_MS_MAX = 5000;
 const KEEP_ALIVE_MS = 10_000;
 
-/** What the client calls the schemes that MinIO takes. */
+/** Maps the URL schemes that MinIO accepts to those of the client. */
 const PROTOCOLS: Readonly<Record<string, string>> = {
   'tcp:': 'mqtt:',
   'mqtt:': 'mqtt:',
@@ -41,7 +41,7 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
   const { connectAsync } = await import('mqtt');
   const connect = (protocolVersion: 4 | 5): ReturnType<typeof connectAsync> =>
     connectAsync(url.href.replace(url.protocol, protocol), { ...options, protocolVersion }, false);
-  // Only since version 5 a broker says that it did not take a message.
+  // A broker can report a rejected message only since MQTT 5.
   const client = await connect(5)
     .catch((error: unknown) => {
       if (!VERSION_REFUSED.includes((error as Refusal).code)) throw error;

@@ -1,18 +1,18 @@
-/** Where a MySQL is and how it is spoken to, as MinIO's `dsn_string` says it: `USER:PASSWORD@tcp(HOST:PORT)/DATABASE?tls=true`. */
+/** Parses MinIO's `dsn_string` for MySQL: `USER:PASSWORD@tcp(HOST:PORT)/DATABASE?tls=true`. */
 
 export interface MysqlAddress {
-  /** A socket's path where it begins with a slash. */
+  /** A Unix socket path if it begins with a slash. */
   readonly host: string;
   readonly port: number;
   readonly user: string;
   readonly password: string;
   readonly database: string;
   readonly tls: 'off' | 'checked' | 'unchecked';
-  /** Where the server offers no TLS. */
+  /** Allows plaintext if the server does not offer TLS. */
   readonly mayBePlain: boolean;
   readonly compress: boolean;
   readonly enableCleartextPlugin: boolean;
-  /** Variables of its sessions, each as `name=value`. */
+  /** Session variables, each as `name=value`. */
   readonly session: readonly string[];
 }
 
@@ -21,7 +21,7 @@ const TLS: Readonly<Record<string, MysqlAddress['tls']>> = {
   ...{ '': 'off', '0': 'off', false: 'off', '1': 'checked', true: 'checked' },
   ...{ 'skip-verify': 'unchecked', preferred: 'unchecked' },
 };
-/** They say how Go's client works, and nothing of what is kept. */
+/** Options of Go's client, which do not affect the stored data. */
 const OF_CLIENT = new Set([
   ...['allowAllFiles', 'allowFallbackToPlaintext', 'allowNativePasswords', 'allowOldPasswords', 'charset'],
   ...['checkConnLiveness', 'clientFoundRows', 'collation', 'columnsWithAlias', 'connectionAttributes'],
@@ -33,7 +33,7 @@ const UNSERVED = ['loc', 'serverPubKey', 'timeTruncate'];
 /** Throws an Error that says what is wrong. */
 export function mysqlAddress(text: string): MysqlAddress {
   const match = PATTERN.exec(text);
-  // Its text holds a password.
+  // The error omits the DSN, which contains a password.
   if (match === null) throw new Error('`dsn_string` must have the form USER:PASSWORD@tcp(HOST:PORT)/DATABASE');
   const [, user = '', password = '', network = '', address = '', database = '', query = ''] = match;
   const parameters = new Map(new URLSearchParams(query));

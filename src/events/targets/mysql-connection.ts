@@ -1,4 +1,4 @@
-/** One connection to MySQL or MariaDB, over TLS where it is wanted. */
+/** One connection to MySQL or MariaDB, with optional TLS. */
 import { connect, type Socket } from 'node:net';
 import type { SslOptions } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
@@ -14,7 +14,7 @@ export interface MysqlConnection {
   readonly socket: Socket;
 }
 
-/** Rejects with what is wrong, for the operator. @param authorities PEM, beside the usual ones */
+/** Rejects with a message for the operator. @param authorities additional CA certificates, PEM */
 export async function connectMysql(address: MysqlAddress, authorities: readonly string[]): Promise<MysqlConnection> {
   const { host, port, tls, mayBePlain } = address;
   const isChecked = tls === 'checked';
@@ -30,7 +30,7 @@ export async function connectMysql(address: MysqlAddress, authorities: readonly 
   } catch (error) {
     if (codeOf(error) === NO_TLS)
       throw new Error('TLS is not enabled on the MySQL server: enable it, or remove tls from `dsn_string`');
-    // Else nothing is there, or it is no MySQL.
+    // Without an SQL state, the service is unreachable or is not MySQL.
     const isRefusal = (error as { readonly sqlState?: string }).sqlState !== undefined;
     throw isRefusal ? error : connectionFault(error, port === 0 ? host : `${host}:${port}`);
   }
@@ -45,17 +45,17 @@ async function open(address: MysqlAddress, ssl: { readonly ssl?: SslOptions }): 
   const { createConnection } = await import('mysql2');
   const socket = port === 0 ? connect(host) : connect(port, host);
   socket.setNoDelay(true).setKeepAlive(true);
-  // With this Node compares the certificate of a server that is named by its address.
+  // Node verifies the certificate against this if the server is specified by IP address.
   Object.assign(socket, { _host: host });
   const connection = createConnection({
     ...{ host, user, password, database, compress, enableCleartextPlugin, ...ssl },
     stream: () => socket,
     charset: 'utf8mb4_bin',
     connectTimeout: CONNECT_MS_MAX,
-    // As Go's client does where there is no TLS.
+    // As Go's client does without TLS.
     allowPublicKeyRetrieval: true,
   });
-  // Whoever asks next hears of it.
+  // The next query reports the error.
   connection.on('error', () => undefined);
   try {
     await new Promise<void>((resolve, reject) => {

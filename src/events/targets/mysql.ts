@@ -14,9 +14,9 @@ const ANSWER_MS_MAX = 10_000;
 interface Format {
   readonly create: string;
   readonly columns: readonly [string, string];
-  /** What stands in the first column. */
+  /** The value of the first column. */
   readonly nameOf: (event: SentEvent) => string;
-  /** For a row that is there. */
+  /** The clause that handles an existing row. */
   readonly orElse: string;
 }
 
@@ -108,14 +108,14 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ER_BAD_DB_ERROR: 'create the database, or correct its name in `dsn_string`',
 };
 
-/** Its own errors hold the statement. */
+/** The client's own errors contain the statement. */
 function refusal(error: Error & { readonly sqlState?: string }): Error {
   if (error.sqlState === undefined) return error;
   const remedy = REMEDIES[codeOf(error)] ?? 'check `dsn_string` and the privileges of its user';
   return new Error(`MySQL error (${error.message}): ${remedy}`);
 }
 
-/** With the name of its database before it, if need be; each may stand in backticks. */
+/** Quotes a table name with an optional database prefix; either part may already be in backticks. */
 function identifier(name: string): string {
   const parts = /^(?:(`[^`\0]+`|[\w$\u0080-\uFFFF]+)\.)?(`[^`\0]+`|[\w$\u0080-\uFFFF]+)$/.exec(name)?.slice(1);
   if (parts === undefined)

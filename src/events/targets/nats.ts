@@ -1,4 +1,4 @@
-/** NATS: each event is a message on one subject. JetStream keeps them; without it only those hear of them who listen just then. */
+/** NATS: each event is a message on one subject. JetStream stores them; otherwise only live subscribers get them. */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Authenticator } from '@nats-io/transport-node';
 
@@ -42,7 +42,7 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     throw refusal(error as Error, address);
   });
 
-  /** What the server does not let this user do: it says so on its own, not in an answer. */
+  /** A permission error: the server reports it asynchronously, not in a response. */
   let denied: Error | undefined;
   void (async () => {
     for await (const status of connection.status()) if (status.type === 'error') denied = status.error;
@@ -68,7 +68,7 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     const { streams } = await jetstreamManager(connection, { checkAPI: false });
     await streams.find(subject);
   } catch (error) {
-    // Who may only publish need not see which streams there are.
+    // A publish-only user may lack permission to list streams.
     if (denied === undefined) {
       await close();
       throw refusal(error as Error, address);

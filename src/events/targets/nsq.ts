@@ -1,4 +1,6 @@
-/** NSQ: each event is a message of one topic, which nsqd confirms. Its protocol is small, and no client for it is kept up. */
+/**
+ * NSQ: each event is a message on one topic, which nsqd confirms. The protocol is small and has no maintained client.
+ */
 import { connect as connectPlainly, isIP, type Socket } from 'node:net';
 import { connect as connectSafely } from 'node:tls';
 
@@ -9,7 +11,7 @@ import { connectionFault } from './connection-fault.js';
 import { serviceTls } from './service-tls.js';
 
 const PORT = 4150;
-/** nsqd says at least this often that it is there. */
+/** The heartbeat interval of nsqd. */
 const SIGN_MS = 4000;
 const SILENCE_MS_MAX = 10_000;
 const ANSWER_MAX = 64 * 1024;
@@ -58,7 +60,7 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
   };
 });
 
-/** What nsqd said, or what is to be done. */
+/** An error from nsqd, or a message with a remedy. */
 class Refusal extends Error {}
 
 const refusal = (error: unknown, address: string): Error =>
@@ -69,7 +71,7 @@ interface Asker {
   readonly reject: (error: Error) => void;
 }
 
-/** A connection to nsqd, which answers each command in turn. */
+/** A connection to nsqd, which responds to commands in order. */
 class NsqdLink {
   readonly #askers: Asker[] = [];
   #unread = Buffer.alloc(0);
@@ -82,7 +84,7 @@ class NsqdLink {
     socket.on('close', () => this.#end(Object.assign(new Error(), { code: 'ECONNRESET' })));
   }
 
-  /** Resolves with the answer; rejects with nsqd's refusal, or the end of the connection. */
+  /** Resolves with the response; rejects on an nsqd error or when the connection closes. */
   ask(command: string, body: string): Promise<string> {
     const size = Buffer.alloc(4);
     size.writeUInt32BE(Buffer.byteLength(body));
@@ -97,7 +99,7 @@ class NsqdLink {
     });
   }
 
-  /** Frames: their size, 0 for an answer or 1 for an error, and the text. */
+  /** A frame is its size, its type (0 for a response, 1 for an error) and the text. */
   #read(bytes: Buffer): void {
     this.#unread = Buffer.concat([this.#unread, bytes]);
     while (this.#unread.length >= 8) {

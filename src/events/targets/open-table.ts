@@ -1,13 +1,13 @@
-/** The table of a target, made where it is missing. */
+/** Opens a target's table, creating it if it is missing. */
 
 interface Attempts<T> {
-  /** Rejects where the table is missing or wrong. */
+  /** Rejects if the table is missing or incompatible. */
   readonly look: () => Promise<T>;
   readonly isMissing: (error: unknown) => boolean;
   readonly create: () => Promise<unknown>;
 }
 
-/** Gives what `look` does. */
+/** Returns the result of `look`. */
 export async function openTable<T>({ look, isMissing, create }: Attempts<T>): Promise<T> {
   try {
     return await look();

@@ -1,4 +1,4 @@
-/** Where a PostgreSQL is and how it is spoken to, as MinIO's `connection_string` says it: `host=HOST sslmode=disable`, or a URL. */
+/** Parses MinIO's `connection_string` for PostgreSQL: `host=HOST sslmode=disable`, or a URL. */
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type ConnectionOptions, type SecureContext, type SecureContextOptions } from 'node:tls';
 
@@ -8,29 +8,29 @@ interface PostgresAddress {
   readonly host: string;
   readonly port: number;
   readonly user: string | undefined;
-  /** A function: the client looks for a file of passwords where it has none. */
+  /** A function, because the client looks for a password file if the password is empty. */
   readonly password: () => string;
   readonly database: string | undefined;
   readonly application_name: string;
-  /** What is set for each session. */
+  /** Session parameters. */
   readonly options: string;
   readonly connectionTimeoutMillis: number;
   readonly ssl: ConnectionOptions | false;
 }
 
 const CONNECT_S_MAX = 10;
-/** Or in quotes; a backslash stands before a character that is meant as it is. */
+/** `name=value`, with an optionally quoted value; a backslash escapes the next character. */
 const PAIR = /\s*([^\s=]+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(?!')((?:[^\s\\]|\\.)*))\s*/suy;
 const OF_CONNECTION = [
   ...['host', 'port', 'user', 'password', 'dbname', 'application_name', 'fallback_application_name', 'options'],
   ...['connect_timeout', 'sslmode', 'sslcert', 'sslkey', 'sslrootcert', 'sslinline'],
-  // How Go's client writes values.
+  // These control how Go's client encodes values.
   ...['binary_parameters', 'disable_prepared_binary_result', 'client_encoding'],
 ];
 const UNSERVED = ['krbsrvname', 'krbspn', 'sslsni'];
 const TLS_MODES = ['require', 'verify-ca', 'verify-full'];
 
-/** @param authorities PEM, beside the usual ones. Rejects with what is wrong */
+/** Rejects if the connection string is invalid. @param authorities additional CA certificates, PEM */
 export async function postgresAddress(text: string, authorities: readonly string[]): Promise<PostgresAddress> {
   if (text === '') throw new Error('`connection_string` is not set: use the form host=HOST dbname=DATABASE');
   const given = /^postgres(ql)?:\/\//.test(text) ? pairsOfUrl(text) : pairsOf(text);
@@ -61,7 +61,7 @@ function pairsOf(text: string): ReadonlyMap<string, string> {
   while (pattern.lastIndex < text.length) {
     const start = pattern.lastIndex;
     const [, name, quoted, plain = ''] = pattern.exec(text) ?? [];
-    // Its text may be a password.
+    // The error omits the text, which may be a password.
     if (name === undefined)
       throw new Error(
         `\`connection_string\` has a syntax error at character ${start + 1}: use the form host=HOST port=5432 dbname=DATABASE user=USER password=PASSWORD`,
@@ -80,7 +80,7 @@ function pairsOfUrl(text: string): ReadonlyMap<string, string> {
   return new Map([...stated.map(([name, value]) => [name, decodeURIComponent(value)] as const), ...searchParams]);
 }
 
-/** As Go's client means the modes: without one there is TLS, whoever the other side is. */
+/** Interprets `sslmode` like Go's client: the default is TLS without certificate verification. */
 async function tlsOf(
   given: ReadonlyMap<string, string>,
   authorities: readonly string[],

@@ -15,7 +15,7 @@ const ANSWER_MS_MAX = 10_000;
 
 interface Statements {
   readonly create: string;
-  /** Of two lists, one for each column. */
+  /** Takes two arrays, one for each column. */
   readonly put: string;
   readonly remove: string;
 }
@@ -42,7 +42,7 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
   const { default: pg } = await import('pg');
   const socket = new Socket();
   const client = new pg.Client({ ...address, stream: () => socket, query_timeout: ANSWER_MS_MAX, keepAlive: true });
-  // Whoever asks next hears of it.
+  // The next query reports the error.
   client.on('error', () => undefined);
   const ask = async (statement: string, ...columns: readonly (readonly string[])[]): Promise<void> => {
     await client.query(statement, [...columns]);
@@ -51,7 +51,7 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
   try {
     await client.connect();
     await openTable({
-      // It is planned and not carried out: that tells whether the table is right for it.
+      // EXPLAIN plans the statement without executing it, which checks that the table is compatible.
       look: () => ask(`EXPLAIN ${put}`, [], []),
       isMissing: (error) => codeOf(error) === NO_TABLE,
       create: () => ask(create),
@@ -87,7 +87,7 @@ const codeOf = (error: unknown): string => (error as { readonly code?: string })
 /** Data exceptions, constraint violations, values too large for an index, and errors raised by triggers. */
 const BAD_ROW = /^(22|23|54000|P0001)/;
 const NO_TABLE = '42P01';
-/** Without these columns, with others that want a value or a type, without the key, or no table at all. */
+/** Missing columns, wrong column types, no unique key, or not a table. */
 const OTHER_TABLE = ['42703', '42804', '42P10', '42809'];
 const REMEDIES: Readonly<Record<string, string>> = {
   '28P01': 'check the user and password in `connection_string`',
@@ -114,7 +114,7 @@ function fault(error: Error, { host, port }: { readonly host: string; readonly p
   return connectionFault(error, `${host}:${port}`);
 }
 
-/** As PostgreSQL takes a name: in quotes as it is, else in small letters. */
+/** Follows PostgreSQL's rules: a quoted name is used as it is, any other is folded to lower case. */
 function identifier(name: string): string {
   if (/^"[^"\0]+"$/.test(name)) return name;
   if (/^[\p{L}_][\p{L}\p{Nd}_$]*$/u.test(name))

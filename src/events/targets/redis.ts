@@ -31,7 +31,7 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   client.on('error', (error) => (fault ??= error));
   const enter = async (): Promise<string> => {
     await client.connect();
-    // Not by the client's own options: it would tell the console where this fails.
+    // Does not use the client's own options, because the client would log a failure to the console.
     if (user !== '' || password !== '') await client.call('AUTH', ...(user === '' ? [] : [user]), password);
     await client.client('SETNAME', 'mts');
     return client.type(key);
@@ -65,10 +65,10 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   };
 });
 
-/** Of a list. */
+/** A list entry. */
 const entryOf = ({ record, time }: SentEvent): string => `[{"Event":[${record}],"EventTime":${JSON.stringify(time)}}]`;
 
-/** By what Redis says. */
+/** By the prefix of the Redis error. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'WRONGPASS ': 'authentication failed: check `user` and `password`',
   'NOAUTH ': 'Redis requires a password: set `password`',

@@ -1,4 +1,4 @@
-/** All accounts, groups and policies of a deployment, in memory, and which policies somebody has by them. */
+/** The in-memory index of a deployment's accounts, groups, policies and policy attachments. */
 import { BUILT_IN_DOCUMENTS, builtInPolicies } from '../policy/built-in.js';
 import { parseStoredPolicy, type Policy } from '../policy/policy.js';
 import {
@@ -14,16 +14,16 @@ import {
 
 const BUILT_IN = builtInPolicies();
 
-/** A policy with a name, as people read it. */
+/** A named policy with its source document. */
 export interface StoredPolicy {
   readonly policy: Policy;
   readonly document: unknown;
-  /** undefined for those that every server has, and where a release did not write it. */
+  /** undefined for built-in policies and if the release that stored the policy omitted it. */
   readonly createdAt: string | undefined;
   readonly updatedAt: string | undefined;
 }
 
-/** Documents of one kind, by what stands between the folder and the end of their path. */
+/** Documents of one kind, keyed by the part of their path between `folder` and `end`. */
 class Shelf<T> {
   readonly values = new Map<string, T>();
 
@@ -42,7 +42,7 @@ class Shelf<T> {
     return this.values.get(name);
   }
 
-  /** False where it says nothing that can be used. */
+  /** Returns false if the document is missing or unusable. */
   put(path: string, document: Document | undefined): boolean {
     const name = path.slice(this.folder.length, -this.end.length);
     const before = this.values.get(name);
@@ -54,7 +54,7 @@ class Shelf<T> {
   }
 }
 
-/** Members of a group, or derived accounts of a user: name -> all that have it. */
+/** A multimap: user -> the user's groups or derived accounts. */
 class Index {
   readonly #names = new Map<string, Set<string>>();
 
@@ -103,7 +103,7 @@ export class Directory {
     this.#ofGroups,
   ];
 
-  /** Takes a document as it is on the drives now; undefined: it is gone. False where nothing can be made of it. */
+  /** Applies a document's current content; undefined means deleted. Returns false if it is missing or unusable. */
   learn(path: string, document: Document | undefined): boolean {
     const shelf = this.#shelves.find((one) => one.holds(path));
     return shelf === undefined || shelf.put(path, document);
@@ -117,7 +117,7 @@ export class Directory {
     return this.#users.values;
   }
 
-  /** Made for applications: they last until they are removed, or for as long as they were made for. */
+  /** Service accounts: valid until they are removed or expire. */
   get accessKeys(): ReadonlyMap<string, Account> {
     return this.#accessKeys.values;
   }
@@ -152,7 +152,7 @@ export class Directory {
     return this.#groupsOf.of(user);
   }
 
-  /** Access keys and temporary credentials with the rights of a user. */
+  /** Access keys and temporary credentials with a user's permissions. */
   derivedFrom(user: string): readonly string[] {
     return this.#derivedFrom.of(user);
   }
@@ -180,12 +180,12 @@ export class Directory {
     ];
   }
 
-  /** Those that exist: one that was deleted grants nothing, and takes nothing from the others. */
+  /** Skips missing policies: a deleted one grants nothing and does not affect the others. */
   policies(names: readonly string[]): readonly Policy[] {
     return [...new Set(names)].flatMap((name) => this.#policies.get(name)?.policy ?? BUILT_IN.get(name) ?? []);
   }
 
-  /** With its text. */
+  /** Includes the source document. */
   policy(name: string): StoredPolicy | undefined {
     const policy = BUILT_IN.get(name);
     const builtIn = policy && {

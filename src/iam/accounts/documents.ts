@@ -1,6 +1,6 @@
 /**
- * Identities as they lie on the drives, below `.minio.sys/config/iam/`. Members that are not known are left alone, and older
- * releases wrote fewer.
+ * Identities as stored on the drives, below `.minio.sys/config/iam/`. Unknown fields are ignored, and older releases
+ * wrote fewer fields.
  */
 export interface Account {
   readonly accessKey: string;
@@ -10,11 +10,11 @@ export interface Account {
   readonly expiresMs: number | undefined;
   /** Empty for a user. */
   readonly sessionToken: string;
-  /** The user whose rights it has; empty for a user. */
+  /** The user whose permissions it inherits; empty for a user. */
   readonly parent: string;
-  /** Groups that came with it, as LDAP tells them. */
+  /** Groups attached to the credentials, such as those from LDAP. */
   readonly groups: readonly string[];
-  /** What people call an access key, and say of it. */
+  /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
   readonly updatedAt: string;
@@ -26,7 +26,7 @@ export interface Group {
   readonly updatedAt: string;
 }
 
-/** Names of the policies that somebody has. */
+/** The names of the policies attached to a user or group. */
 export interface Attachment {
   readonly policies: readonly string[];
   readonly updatedAt: string;
@@ -34,7 +34,7 @@ export interface Attachment {
 
 export type Document = Readonly<Record<string, unknown>>;
 
-/** Where each kind of document lies. */
+/** The path of each kind of document. */
 export const pathOf = {
   user: (name: string): string => `users/${name}/identity.json`,
   accessKey: (name: string): string => `service-accounts/${name}/identity.json`,
@@ -42,7 +42,7 @@ export const pathOf = {
   group: (name: string): string => `groups/${name}/members.json`,
   policy: (name: string): string => `policies/${name}/policy.json`,
   attachedToUser: (name: string): string => `policydb/users/${name}.json`,
-  /** Of users whom another directory knows. */
+  /** For users of an external identity provider. */
   attachedToOutsider: (name: string): string => `policydb/sts-users/${name}.json`,
   attachedToGroup: (name: string): string => `policydb/groups/${name}.json`,
 };
@@ -61,10 +61,10 @@ export function identityAt(path: string): { readonly kind: IdentityKind; readonl
 /** The service account that all sites of a site replication share. Its secret key signs their session tokens. */
 export const SITE_ACCESS_KEY = 'site-replicator-0';
 
-/** What a document without a time says: the zero time of the servers that write them. */
+/** The default for a document without a timestamp: the zero time of the servers that write them. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-/** undefined for what is no JSON object. */
+/** Returns undefined unless the bytes are a JSON object. */
 export function parseDocument(bytes: Uint8Array): Document | undefined {
   try {
     return objectOf(JSON.parse(Buffer.from(bytes).toString('utf8')));
@@ -83,7 +83,7 @@ const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
 const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
 
-/** `identity.json`. undefined where there are no keys in it. */
+/** `identity.json`. Returns undefined if it has no credentials. */
 export function accountOf(document: Document, name: string): Account | undefined {
   const credentials = objectOf(document['credentials']);
   const secretKey = textOf(credentials?.['secretKey']);
@@ -113,7 +113,7 @@ export function groupOf(document: Document): Group {
   };
 }
 
-/** The document in `policy.json`, which had nothing around it until 2022. */
+/** The document in `policy.json`, which had no wrapper until 2022. */
 export function policyDocumentOf(document: Document): unknown {
   return document['Policy'] ?? document;
 }
@@ -123,7 +123,7 @@ export function attachmentOf(document: Document): Attachment {
   return { policies: namesIn(document['policy']), updatedAt: timeOf(document['updatedAt']) };
 }
 
-/** Names of policies: `readers, writers`, or a list of such texts, as claims may have it. */
+/** Parses policy names: `readers, writers`, or an array of such strings, as in claims. */
 export function namesIn(value: unknown): readonly string[] {
   return (Array.isArray(value) ? textsOf(value) : [textOf(value)])
     .flatMap((text) => text.split(','))

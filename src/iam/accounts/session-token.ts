@@ -1,4 +1,6 @@
-/** Session tokens as real servers make them: JSON web tokens signed with a secret key (HMAC with SHA-512; older ones less). */
+/**
+ * Session tokens in MinIO's format: JWTs signed with a secret key (HMAC with SHA-512; shorter hashes in older ones).
+ */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { isNoPolicy } from '../policy/policy.js';
 
@@ -6,7 +8,7 @@ export type Claims = Readonly<Record<string, unknown>>;
 
 const ALGORITHMS: Readonly<Record<string, string>> = { HS512: 'sha512', HS384: 'sha384', HS256: 'sha256' };
 
-/** What a token claims; undefined where it is none, or another secret signed it. */
+/** Returns the claims; undefined if the token is malformed or was signed with another secret. */
 export function openToken(token: string, secret: string): Claims | undefined {
   const [head = '', body = '', signature = '', more] = token.split('.');
   const { alg } = objectOf(head) ?? {};
@@ -17,10 +19,10 @@ export function openToken(token: string, secret: string): Claims | undefined {
   return given.length === wanted.length && timingSafeEqual(given, wanted) ? objectOf(body) : undefined;
 }
 
-/** What a token claims, whoever signed it: for those who know where it comes from. */
+/** Returns the claims without verifying the signature: for trusted tokens only. */
 export const tokenClaims = (token: string): Claims => objectOf(token.split('.')[1] ?? '') ?? {};
 
-/** The document that a token narrows its rights to, where it does. */
+/** The token's session policy, if it has one. */
 export const sessionPolicyOf = (token: string): unknown => sessionPolicyIn(tokenClaims(token));
 
 export function sessionPolicyIn(claims: Claims): unknown {

@@ -1,4 +1,4 @@
-/** Temporary credentials: the rights of a user, or fewer, for a time. */
+/** Temporary credentials: a user's permissions, or a subset, for a limited time. */
 import { StorageError } from '../../base/index.js';
 import { requireVersion, validatePolicy } from '../policy/schema.js';
 import type { Document } from './documents.js';
@@ -9,22 +9,22 @@ const SECONDS = { min: 15 * 60, default: 60 * 60, max: 365 * 24 * 60 * 60 };
 /** Amazon's limit. */
 const POLICY_LENGTH_MAX = 2048;
 
-/** What a request says of the credentials that it wants; empty where it says nothing. */
+/** The request's parameters; empty if not specified. */
 export interface TemporaryCredentialOptions {
   readonly seconds: string;
-  /** What they are narrowed to. */
+  /** The session policy. */
   readonly policy: string;
-  /** By which some of a user's can be revoked. */
+  /** A label for revoking a subset of a user's credentials. */
   readonly revokeType: string;
 }
 
-/** Whose rights they give. */
+/** The user whose permissions the credentials carry. */
 export interface CredentialOwner {
   readonly user: string;
   /** Kept in the session token. */
   readonly claims?: Claims;
   readonly groups?: readonly string[];
-  /** When they end where the request names no time. */
+  /** The expiration if the request specifies no duration. */
   readonly endsMs?: number;
   readonly endsLatestMs?: number;
 }

@@ -1,4 +1,4 @@
-/** Access keys: what an application signs with, in the name of a user, with his rights or fewer. */
+/** Access keys (service accounts): credentials for applications, with their user's permissions or a subset. */
 import { StorageError } from '../../base/index.js';
 import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
@@ -18,23 +18,23 @@ const NAME = /^[a-z]\P{Cc}*$/iu;
 const NAME_BYTES_MAX = 32;
 const DESCRIPTION_BYTES_MAX = 256;
 
-/** What may be said of an access key; undefined leaves it as it is. */
+/** The settable attributes of an access key; undefined leaves one unchanged. */
 export interface AccessKeyInfo {
   readonly secretKey?: string | undefined;
   readonly isEnabled?: boolean | undefined;
   readonly name?: string | undefined;
   readonly description?: string | undefined;
-  /** undefined in it: for ever. */
+  /** An undefined `ms` means no expiration. */
   readonly expires?: { readonly ms: number | undefined } | undefined;
-  /** What it is narrowed to; an empty document takes the user's rights whole. */
+  /** The policy that restricts the key; with an empty document, it inherits all of the user's permissions. */
   readonly policy?: unknown;
 }
 
 export interface NewAccessKey extends AccessKeyInfo {
-  /** Made up where it is left out, as the secret. */
+  /** Generated if omitted, like the secret key. */
   readonly accessKey?: string | undefined;
   readonly user: string;
-  /** What another directory said of the user. */
+  /** The user's groups and claims from an external identity provider. */
   readonly groups: readonly string[];
   readonly claims: Claims;
 }
@@ -86,7 +86,7 @@ export async function removeAccessKey(draft: Draft, accessKey: string): Promise<
   await draft.remove(pathOf.accessKey(accessKey));
 }
 
-/** Ends temporary credentials of a user; `kind`: only those whose token says that they are of it. */
+/** Revokes a user's temporary credentials; a non-empty `kind` selects those with that `tokenRevokeType`. */
 export async function revokeTemporary(draft: Draft, user: string, kind: string): Promise<void> {
   const { temporary, derivedFrom } = {
     temporary: draft.directory.temporary,
@@ -99,7 +99,7 @@ export async function revokeTemporary(draft: Draft, user: string, kind: string):
   await removeDerived(draft, derivedFrom.filter(isMeant));
 }
 
-/** Removes temporary credentials that have ended, at most so many. True where there may be more. */
+/** Removes up to `limit` expired temporary credentials. Returns true if more may remain. */
 export async function removeExpired(draft: Draft, limit: number): Promise<boolean> {
   const expired = [...draft.directory.temporary].flatMap(([accessKey, { expiresMs = Infinity }]) =>
     expiresMs <= draft.nowMs ? [accessKey] : [],

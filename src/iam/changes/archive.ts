@@ -15,7 +15,7 @@ import { putUser } from './users.js';
 export interface Imported {
   readonly kind: ArchiveKind;
   readonly name: string;
-  /** Of an attachment. */
+  /** Empty unless the entry is a policy attachment. */
   readonly policies: readonly string[];
   readonly outcome: 'added' | 'removed' | { readonly failure: string };
 }

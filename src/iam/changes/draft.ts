@@ -1,21 +1,21 @@
-/** Changes of identities: one at a time in a whole cluster, and answered only when all that serve know. */
+/** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
 import type { Clock } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
 
-/** What a change may do while nobody else changes anything. */
+/** The operations available to a change while it holds the exclusive lock. */
 export interface Draft {
   readonly directory: Directory;
-  /** The access key of the root user, who is written nowhere. */
+  /** The access key of the root user, which has no document. */
   readonly root: string;
   readonly nowMs: number;
   /** The time of the change, as documents carry it. */
   readonly updatedAt: string;
-  /** As it is on the drives now. */
+  /** Reads the current version from the drives. */
   read(path: string): Promise<Document | undefined>;
   write(path: string, document: Document): Promise<void>;
-  /** Harmless where there is none. */
+  /** Does nothing if the document does not exist. */
   remove(path: string): Promise<void>;
 }
 
@@ -26,9 +26,9 @@ interface ChangesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** Runs work while no other server changes identities. */
   readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Reads what others changed without a word of it. */
+  /** Loads unannounced changes by other processes. */
   readonly refresh: () => Promise<void>;
-  /** Resolves when all other processes that answer have read these documents again. */
+  /** Resolves when all other serving processes have reloaded these documents. */
   readonly announce: (paths: readonly string[]) => Promise<void>;
 }
 
@@ -45,24 +45,24 @@ export class Changes {
     return new Changes({ ...this.options, documents });
   }
 
-  /** All that is known, once it has been read. */
+  /** The complete directory, once it is loaded. */
   directory(): Promise<Directory> {
     return this.options.identities.whole();
   }
 
-  /** The same with temporary credentials that others gave just now: nobody is told of those. */
+  /** Like `directory`, but includes temporary credentials that other processes just issued, which are not announced. */
   async latest(): Promise<Directory> {
     await this.options.refresh();
     return this.directory();
   }
 
-  /** Has everybody read documents that can be opened only now. */
+  /** Makes all processes load documents that have only now become decryptable. */
   async found(paths: readonly string[]): Promise<void> {
     if (paths.length === 0) return;
     await Promise.all([this.options.identities.learn(paths), this.options.announce(paths)]);
   }
 
-  /** Resolves when the change is durable and counts everywhere; what was written before a failure counts too. */
+  /** Resolves when the change is durable and in effect everywhere; writes made before a failure also take effect. */
   async make<T>(work: (draft: Draft) => Promise<T>): Promise<T> {
     const { identities, documents, root, clock, exclusively, announce } = this.options;
     const directory = await this.directory();

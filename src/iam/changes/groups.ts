@@ -22,7 +22,7 @@ export async function joinGroup(
   });
 }
 
-/** Takes some members out; with none, removes a group that has none. */
+/** Removes members. With an empty list, deletes the group, which must be empty. */
 export async function leaveGroup(draft: Draft, group: string, members: readonly string[]): Promise<void> {
   const { members: before } = knownGroup(draft, group);
   if (members.length > 0) {

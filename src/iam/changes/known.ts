@@ -1,4 +1,4 @@
-/** Look-ups that refuse what is not there. */
+/** Lookups that throw if the entity does not exist. */
 import { StorageError } from '../../base/index.js';
 import type { StoredPolicy } from '../accounts/directory.js';
 import { SITE_ACCESS_KEY, type Account, type Group } from '../accounts/documents.js';

@@ -1,7 +1,7 @@
-/** What names and keys may look like, by the rules of the servers that open the same drives. */
+/** Validates names and keys by the rules of MinIO, which can open the same drives. */
 import { StorageError } from '../../base/index.js';
 
-/** In bytes of UTF-8: two letters of some alphabets are a name. */
+/** In UTF-8 bytes: in some scripts, two characters are a valid name. */
 const ACCESS_KEY = { min: 3, max: 20 };
 const SECRET_KEY = { min: 8, max: 40 };
 
@@ -20,7 +20,7 @@ export function checkUserName(name: string): void {
 
 /** Throws access-key-invalid. */
 export function checkAccessKey(name: string): void {
-  // A comma ends it in the header that carries it.
+  // A comma would end the key in the Authorization header.
   if (!fits(name, ACCESS_KEY) || name.includes(','))
     throw new StorageError(
       'access-key-invalid',
@@ -29,7 +29,7 @@ export function checkAccessKey(name: string): void {
   checkName('access key', name);
 }
 
-/** True for the name of a group of an LDAP directory: no group of this server is called so. */
+/** True for the name of an LDAP group; no local group can have such a name. */
 export const isExternalGroup = (name: string): boolean => /[=,]/.test(name);
 
 /** Throws name-invalid. */

@@ -1,4 +1,4 @@
-/** Policies with names, and who has them. */
+/** Named policies and their attachments. */
 import { StorageError } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/documents.js';
@@ -8,7 +8,7 @@ import type { Draft } from './draft.js';
 import { knownGroup, policyOf, userOf } from './known.js';
 import { checkName } from './names.js';
 
-/** Who has policies: a user or a group; an outsider is a user whom another directory knows. */
+/** A user or group that policies are attached to; an outsider is a user of an external identity provider. */
 export type PolicyHolder =
   | { readonly user: string }
   | { readonly group: string }
@@ -31,7 +31,7 @@ export async function putPolicy(draft: Draft, name: string, input: unknown): Pro
   });
 }
 
-/** Harmless where there is none. Throws policy-in-use. */
+/** Does nothing if the policy does not exist. Throws policy-in-use. */
 export async function removePolicy(draft: Draft, name: string): Promise<void> {
   const { users, groups } = holdersOf(draft, name);
   if (users.length + groups.length > 0)
@@ -58,7 +58,7 @@ export function holdersOf(
   };
 }
 
-/** All policies of a user and his groups, as one document. */
+/** All policies of a user and their groups, as one document. */
 export function policyOfUser(directory: Directory, user: string, groups: readonly string[]): object {
   const documents = [...new Set(directory.attachedTo(user, groups))].flatMap(
     (name) => (directory.policy(name)?.document ?? []) as { readonly Statement?: readonly unknown[] },
@@ -66,7 +66,7 @@ export function policyOfUser(directory: Directory, user: string, groups: readonl
   return { Version: '2012-10-17', Statement: documents.flatMap(({ Statement = [] }) => Statement) };
 }
 
-/** Gives the policies that were not attached before. Throws policy-not-found, and policy-unchanged where there are none. */
+/** Returns the newly attached policies. Throws policy-not-found, and policy-unchanged if there are none. */
 export async function attachPolicies(
   draft: Draft,
   holder: PolicyHolder,
@@ -77,12 +77,12 @@ export async function attachPolicies(
   const added = [...new Set(names)].filter((name) => !before.includes(name));
   for (const name of added) policyOf(draft, name);
   if (added.length === 0) throw unchanged('already attached');
-  // In the order in which real servers keep them: who compares two servers sees no change.
+  // Sorted as in MinIO, so that comparing two servers shows no difference.
   await attach(draft, path, [...before, ...added].sort());
   return added;
 }
 
-/** Gives the policies that were attached before. Throws policy-unchanged where there are none. */
+/** Returns the detached policies. Throws policy-unchanged if there are none. */
 export async function detachPolicies(
   draft: Draft,
   holder: PolicyHolder,
@@ -100,7 +100,7 @@ export async function detachPolicies(
   return removed;
 }
 
-/** In place of all that were attached before; an empty list takes all away. */
+/** Replaces all attached policies; an empty list detaches all. */
 export async function setPolicies(draft: Draft, holder: PolicyHolder, list: string): Promise<void> {
   const names = namesIn(list);
   for (const name of names) policyOf(draft, name);

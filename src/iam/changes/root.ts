@@ -1,9 +1,9 @@
-/** What belonged to the root user under the name of before. */
+/** Migrates access keys after the root user is renamed. */
 import { objectOf, pathOf } from '../accounts/documents.js';
 import { signToken, tokenClaims } from '../accounts/session-token.js';
 import type { Draft } from './draft.js';
 
-/** Gives the root user's access keys to his name of now; gives how many there were. */
+/** Reassigns the root user's access keys to the current root name. Returns their number. */
 export async function adoptRoot(draft: Draft, formerName: string): Promise<number> {
   const { directory, root } = draft;
   if (formerName === root) return 0;

@@ -1,4 +1,4 @@
-/** Users: made, disabled, removed with all that is theirs. */
+/** Creates, disables and removes users, including everything that they own. */
 import { StorageError } from '../../base/index.js';
 import { objectOf, pathOf, SITE_ACCESS_KEY } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
@@ -8,7 +8,7 @@ import { checkSecretKey, checkUserName } from './names.js';
 
 const SECRET_LENGTH_MAX = 1024;
 
-/** A user with this name who is there already gets the new secret, and keeps policies and groups. */
+/** An existing user gets the new secret key and keeps their policies and groups. */
 export async function putUser(
   draft: Draft,
   name: string,

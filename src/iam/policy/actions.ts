@@ -1,4 +1,4 @@
-/** What a policy can speak of: the actions of each family, and the condition keys that each of them knows. */
+/** The policy actions of each family, and the condition keys that apply to each action. */
 import { matchesWildcard, shortened, suggestion } from '../../base/index.js';
 import { AWS_ONLY_ACTIONS } from './aws-actions.js';
 import { CONDITION_KEYS } from './condition-keys.js';
@@ -42,7 +42,7 @@ const KMS_ACTIONS = named(
   DescribeSelfIdentity ErrorLog GetPolicy ImportKey KeyStatus ListIdentities ListKeys ListPolicies Metrics SetPolicy
   Status Version`,
 );
-/** `*` alone belongs to this family, as real servers have it: whoever means everything of S3 writes `s3:*`. */
+/** As in MinIO, a bare `*` belongs to this family; all S3 actions are `s3:*`. */
 const STS_ACTIONS: ReadonlySet<string> = new Set(['*', 'sts:AssumeRoleWithWebIdentity']);
 
 export type ActionFamily = 's3' | 'admin' | 'sts' | 'kms';
@@ -53,7 +53,7 @@ const FAMILIES: Readonly<Record<Exclude<ActionFamily, 's3'>, ReadonlySet<string>
   kms: KMS_ACTIONS,
 };
 
-/** The family that a statement is of: the first of which it names an action in full. */
+/** A statement's family: the first one that has an exact match among its actions. */
 export function familyOf(actions: readonly string[]): ActionFamily {
   for (const family of ['admin', 'sts', 'kms'] as const)
     if (actions.some((action) => FAMILIES[family].has(action))) return family;
@@ -86,7 +86,7 @@ export function unknownAction(action: string): string {
   return `unknown action ${name}; ${suggestion(action, names)}`;
 }
 
-/** True where objects are acted on, or may be: the pattern fits such an action. */
+/** True if the name or pattern matches an object action. */
 export function isObjectAction(action: string): boolean {
   return fits(action, OBJECT_ACTIONS);
 }
@@ -98,7 +98,7 @@ const REQUESTER_KEYS = keysNamed(
   `aws:Referer aws:SourceIp aws:UserAgent aws:SecureTransport aws:CurrentTime aws:EpochTime aws:principaltype aws:userid
   aws:username aws:groups ldap:user ldap:username ldap:groups`,
 );
-/** Known to every action of S3, and what `${...}` in a policy can stand for. */
+/** Valid for every S3 action, and as `${...}` policy variables. */
 export const COMMON_KEYS: readonly string[] = [
   ...keysNamed('s3:signatureversion s3:authType s3:signatureAge s3:x-amz-content-sha256 s3:LocationConstraint'),
   ...REQUESTER_KEYS,
@@ -116,7 +116,7 @@ const LISTING_KEYS = ['s3:prefix', 's3:delimiter', 's3:max-keys'];
 const REMAINING_DAYS = 's3:object-lock-remaining-retention-days';
 const LEGAL_HOLD = 's3:object-lock-legal-hold';
 
-/** What an action knows beside the common keys. */
+/** The keys that an action supports in addition to the common ones. */
 const MORE_KEYS: Readonly<Record<string, readonly string[]>> = {
   DeleteObject: [VERSION],
   GetObject: [...SSE_KEYS, VERSION, EXISTING_TAG],
@@ -149,13 +149,13 @@ const MORE_KEYS: Readonly<Record<string, readonly string[]>> = {
   ),
 };
 
-/** For whom a service comes: only services have these. */
+/** The resource and account that a service acts for. Only requests by services have these. */
 const SERVICE_KEYS: readonly string[] = ['aws:SourceArn', 'aws:SourceAccount'];
 
 const ALL_KEYS: ReadonlySet<string> = new Set(CONDITION_KEYS.filter((key) => !SERVICE_KEYS.includes(key)));
 const ADMIN_KEYS: ReadonlySet<string> = new Set([...REQUESTER_KEYS, ...JWT_KEYS, 'svc:DurationSeconds']);
 
-/** True for a condition key that exists, without what may follow after a slash (`s3:ExistingObjectTag/team`). */
+/** True for a known condition key, given without its suffix (the `/team` of `s3:ExistingObjectTag/team`). */
 export function isConditionKey(key: string): boolean {
   return ALL_KEYS.has(key);
 }
@@ -166,7 +166,7 @@ export function isServiceKey(key: string): boolean {
   return SERVICE_KEYS.includes(key);
 }
 
-/** True where a request for the action can have a value for the key. */
+/** True if a request for the action can have a value for the key. */
 export function knowsKey(family: ActionFamily, action: string, key: string): boolean {
   if (isServiceKey(key)) return true;
   if (family === 'admin') return ADMIN_KEYS.has(key);

@@ -1,4 +1,4 @@
-/** Policies that every server has. One of the same name on the drives takes their place. */
+/** The built-in policies. A stored policy of the same name overrides a built-in one. */
 import { parsePolicy, type Policy } from './policy.js';
 
 const everywhere = (...actions: string[]): object => ({

@@ -29,7 +29,7 @@ const KEYS_BY_ORIGIN = {
 type KeyOrigin = keyof typeof KEYS_BY_ORIGIN;
 type ConditionKey<Origin extends KeyOrigin = KeyOrigin> = (typeof KEYS_BY_ORIGIN)[Origin][number];
 
-/** A key without its namespace, as `Facts` takes it: `prefix` for `s3:prefix`. */
+/** A key without its namespace, as `ConditionValues` takes it: `prefix` for `s3:prefix`. */
 export type KeyName<Origin extends KeyOrigin> = WithoutNamespace<ConditionKey<Origin>>;
 type WithoutNamespace<Key> = Key extends `${string}:${infer Name}` ? Name : never;
 

@@ -1,4 +1,4 @@
-/** The condition operators of policies: what each takes as values, and when it holds. */
+/** Policy condition operators: validation of their values, and evaluation. */
 import { BlockList, isIP } from 'node:net';
 import { matchesWildcard, booleanOf, suggestion } from '../../base/index.js';
 import { COMMON_KEYS, isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
@@ -14,7 +14,7 @@ export interface Condition {
 type Value = string | number | boolean;
 type Test = (given: readonly string[], facts: ConditionValues) => boolean;
 interface Given {
-  /** As it stands in the document, for refusals. */
+  /** As written in the document, for error messages. */
   readonly operator: string;
   readonly key: string;
   readonly values: readonly Value[];
@@ -37,7 +37,7 @@ const VARIABLE = /\$\{([^$}]*)\}/g;
  */
 export const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
 
-/** Puts values into the place of variables such as `${aws:username}`; one without a value stays as it is written. */
+/** Substitutes variables such as `${aws:username}`; a variable without a value is left unchanged. */
 export function substituted(text: string, facts: ConditionValues, escape = (value: string): string => value): string {
   if (!text.includes('${')) return text;
   return text.replace(VARIABLE, (variable, key: string) => {
@@ -52,7 +52,7 @@ function texts({ values }: Given): readonly string[] {
   );
 }
 
-/** Values that some keys can have; another would never hold. */
+/** The possible values of some keys; any other value would never match. */
 const KNOWN_VALUES: Readonly<Record<string, readonly string[]>> = {
   's3:x-amz-server-side-encryption-customer-algorithm': ['AES256'],
   's3:x-amz-server-side-encryption': ['AES256', 'aws:kms'],
@@ -193,7 +193,7 @@ const OPERATORS: Readonly<Record<string, (given: Given) => Test>> = {
   NumericGreaterThanIfExists: ordered(integerOf, 'a whole number', isGreater, true),
 };
 
-/** In statements for services alone: real servers know neither these nor the keys that they are for. */
+/** Only for service statements: MinIO supports neither these operators nor the keys that they apply to. */
 const SERVICE_OPERATORS: typeof OPERATORS = {
   ...OPERATORS,
   ArnEquals: alike,

@@ -1,6 +1,6 @@
 /**
- * Policies as real servers read, refuse and apply them: those of identities, and those of buckets, whose statements also say
- * for whom they are. Deny wins, then Allow; what nothing speaks of is denied.
+ * Parses, validates and evaluates policies as MinIO does: identity policies, and bucket policies, whose statements also
+ * name principals. Deny takes precedence over Allow; a request that no statement matches is denied.
  */
 import { matchesWildcard, shortened } from '../../base/index.js';
 import {
@@ -19,11 +19,11 @@ import { concernsBucket, isAbout, isOfBuckets, isOfObjects, parseResource, type 
 
 export const POLICY_VERSION = '2012-10-17';
 
-/** What somebody wants to do. */
+/** An action to authorize. */
 export interface AccessRequest {
   /** `s3:GetObject`, `admin:ServerInfo`. */
   readonly action: string;
-  /** Empty where the action concerns no single one. */
+  /** Empty if the action does not apply to a specific bucket. */
   readonly bucket: string;
   readonly key: string;
   readonly facts: ConditionValues;
@@ -37,7 +37,7 @@ interface Statement {
   readonly resources: readonly Resource[];
   readonly notResources: readonly Resource[];
   readonly conditions: readonly Condition[];
-  /** For whom; undefined in the policy of an identity, which is for that one. */
+  /** undefined in an identity policy, which applies to that identity. */
   readonly principals: readonly string[] | undefined;
 }
 
@@ -47,24 +47,24 @@ export interface Policy {
 
 export type Decision = 'allowed' | 'denied' | 'open';
 
-/** What the policies of an identity say together; `open` where they say nothing. */
+/** The combined decision of an identity's policies; `open` if no statement matches. */
 export function decide(policies: readonly Policy[], wish: AccessRequest): Decision {
-  // A bucket as a whole carries a slash here, so that `photos/*` covers the list of what is in it.
+  // A bucket name gets a trailing slash here, so that `photos/*` covers listing the bucket.
   const name = `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
   return decideBy(policies, (statement) => speaksOf(statement, wish, name));
 }
 
-/** True where a statement names a bucket, or a pattern that it fits. */
+/** True if a statement names the bucket or a pattern that matches it. */
 export const isAboutBucket = (policy: Policy, bucket: string): boolean =>
   policy.statements.some(({ resources }) => resources.some((resource) => concernsBucket(resource, bucket)));
 
-/** True where the policy of a bucket allows something to everybody, under whatever condition. */
+/** True if a bucket policy allows any anonymous access, regardless of conditions. */
 export const isPublic = ({ statements }: Policy): boolean =>
   statements.some(
     ({ isDeny, principals = [] }) => !isDeny && principals.some((pattern) => matchesWildcard(pattern, '')),
   );
 
-/** What the policy of a bucket says to somebody; `who` is empty for who does not sign. */
+/** Evaluates a bucket policy; `who` is empty for an anonymous request. */
 export function decideForBucket(policy: Policy, who: string, wish: AccessRequest): Decision {
   const name = wish.key === '' ? wish.bucket : `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
   return decideBy(
@@ -75,7 +75,7 @@ export function decideForBucket(policy: Policy, who: string, wish: AccessRequest
   );
 }
 
-/** What it says to a service that wants to write objects whose keys begin with `wish.key`. */
+/** Evaluates a bucket policy for a service that writes objects whose keys begin with `wish.key`. */
 export function decideForService(policy: Policy, service: string, wish: AccessRequest): Decision {
   const name = `${wish.bucket}/${wish.key}`;
   return decideBy(
@@ -109,7 +109,7 @@ function speaksOf(statement: Statement, { action, facts }: AccessRequest, name: 
   return conditions.every(({ holds }) => holds(facts));
 }
 
-/** Who may read versions may read the latest one too. */
+/** Permission to read versions includes the latest version. */
 function covers(patterns: readonly string[], action: string): boolean {
   return patterns.some(
     (pattern) => matchesWildcard(pattern, action) || (pattern === 's3:GetObjectVersion' && action === 's3:GetObject'),
@@ -137,9 +137,9 @@ const DENY_ALL: Statement = {
 };
 
 /**
- * As `parsePolicy`, for one that a server has stored: older releases took some that none takes today, and real servers go by these
- * as well. Of what makes no sense, an Allow grants nothing, and a Deny denies everything: nobody can tell what it kept from whom.
- * Throws policy-invalid.
+ * Like `parsePolicy`, for a stored policy: older releases accepted policies that are now rejected, and MinIO still
+ * applies them. An unparsable Allow grants nothing; an unparsable Deny denies everything, because its intended scope is
+ * unknown. Throws policy-invalid.
  */
 export function parseStoredPolicy(document: unknown): Policy {
   return parse(document, (fields) => {
@@ -174,8 +174,8 @@ function bucketStatementOf(fields: Fields, bucket: string, isForServices: boolea
 }
 
 /**
- * True for what consoles send for an access key without a policy of its own, and for what real servers make of it:
- * `null`, `{}`, `{"Version":"","Statement":null}`.
+ * True for what consoles send for an access key without its own policy, and for what MinIO turns that into: `null`,
+ * `{}`, `{"Version":"","Statement":null}`.
  */
 export function isNoPolicy(document: unknown): boolean {
   if (document === null) return true;
@@ -184,7 +184,7 @@ export function isNoPolicy(document: unknown): boolean {
   return ['ID', 'Version', 'Statement'].every((name) => (fields(name) ?? '') === '');
 }
 
-/** Gives a member by its name, written in any case. */
+/** Returns a field by its case-insensitive name. */
 type Fields = (name: string) => unknown;
 
 function fieldsOf(value: unknown): Fields {
@@ -193,7 +193,7 @@ function fieldsOf(value: unknown): Fields {
   return (name) => members.get(name.toLowerCase());
 }
 
-/** @param read gives undefined for a statement that is to be left out */
+/** @param read returns undefined to skip a statement */
 function parse(document: unknown, read: (fields: Fields) => Statement | undefined): Policy {
   const fields = fieldsOf(document);
   const version = fields('Version') ?? '';
@@ -217,7 +217,7 @@ function statementOf(fields: Fields, principals: readonly string[] | undefined, 
   const conditions = fields('Condition');
   return {
     isDeny: effect === 'Deny',
-    // What is for the server as a whole means nothing in the policy of a bucket.
+    // Server-wide actions have no meaning in a bucket policy.
     family: principals === undefined ? familyOf(actions) : 's3',
     actions,
     notActions,
@@ -248,7 +248,7 @@ function principalsOf(principal: unknown): readonly string[] {
   return names.length === 0 ? refuse('expected "*" or an object such as {"AWS": ["*"]}', 'Principal') : names;
 }
 
-/** None where it is for others, whom no service is. */
+/** Empty if the principal is not a service. */
 function servicesOf(principal: unknown): readonly string[] {
   const services = principal === '*' ? [] : textsOf(fieldsOf(principal ?? {}), 'Service');
   if (services.length === 0) principalsOf(principal);
@@ -276,7 +276,7 @@ function checkForIdentity({ family, actions, resources, notResources, conditions
 
 function checkForBucket(statement: Statement, bucket: string): void {
   const { actions, notActions, resources, notResources, conditions } = statement;
-  // A real server reads such a statement, and then cannot give the policy back.
+  // MinIO accepts such a statement, but then cannot return the policy.
   if (notActions.length > 0) refuse('is not supported in bucket policies; list the actions in Action', 'NotAction');
   checkResourcesGiven(resources, notResources);
   const named = resources.length > 0 ? resources : notResources;

@@ -1,4 +1,4 @@
-/** What a statement is about: patterns over buckets and keys (`arn:aws:s3:::photos/2025/*`), or over keys of a KMS. */
+/** Statement resources: patterns for buckets and objects (`arn:aws:s3:::photos/2025/*`), or for KMS keys. */
 import { matchesWildcard } from '../../base/index.js';
 import { literal, substituted } from './conditions.js';
 import type { ConditionValues } from './condition-values.js';
@@ -15,9 +15,9 @@ export interface Resource {
 /** Throws policy-invalid. */
 export function parseResource(text: string): Resource {
   const resource: Resource | undefined = text.startsWith('*')
-    ? // Real servers write `**` for what came to them as `*`.
+    ? // MinIO stores `*` as `**`.
       { kind: 'any', pattern: text === '*' ? text : text.slice(1) }
-    : // A name that was left out is about nothing.
+    : // An ARN without a name matches nothing.
       text === S3
       ? { kind: 'any', pattern: text }
       : text.startsWith(S3)
@@ -35,12 +35,12 @@ export function parseResource(text: string): Resource {
   return resource;
 }
 
-/** True for one that can be a bucket as a whole. */
+/** True if the pattern can match a bucket. */
 export function isOfBuckets({ pattern }: Resource): boolean {
   return !pattern.includes('/') || pattern === '*';
 }
 
-/** True for one that can be an object. */
+/** True if the pattern can match an object. */
 export function isOfObjects({ pattern }: Resource): boolean {
   return /[/*]/.test(pattern);
 }
@@ -51,12 +51,12 @@ export function isAbout({ pattern }: Resource, name: string, facts: ConditionVal
   return matchesWildcard(wanted, text) || (text.endsWith('/') && text.length > 1 && wanted === text.slice(0, -1));
 }
 
-/** True where the pattern can be about the bucket, or about something in it. */
+/** True if the pattern can match the bucket or an object in it. */
 export function concernsBucket({ pattern }: Resource, bucket: string): boolean {
   return matchesWildcard(pattern, bucket) || beginsLike(pattern, `${bucket}/`);
 }
 
-/** True where the text is how something that fits the pattern begins. */
+/** True if the text is a prefix of some string that matches the pattern. */
 function beginsLike(pattern: string, text: string): boolean {
   for (let at = 0; at < text.length; at++) {
     if (pattern[at] === '*') return true;

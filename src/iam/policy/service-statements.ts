@@ -1,6 +1,6 @@
 /**
- * What the policy of a bucket says to services, such as the one that writes access logs, is kept beside it: real servers know no such
- * statements, and could not open a bucket whose policy has some.
+ * A bucket policy's statements for services, such as access logging, are stored separately: MinIO does not support them
+ * and could not open a bucket whose policy contains them.
  */
 import { isServiceKey } from './actions.js';
 
@@ -19,8 +19,8 @@ const entryOf = (value: unknown, name: string): readonly [string, unknown] | und
     : undefined;
 
 /**
- * Also what everybody is allowed when a service comes for a certain bucket: it can never be said of who comes by himself. Operators that
- * hold where nothing is known are not among these.
+ * An Allow with one of these operators on a service key is also a service statement, because it can never match a
+ * direct client request. Operators that match when the key is absent are excluded.
  */
 const OF_CALLS_BY_SERVICES = /^(?:Arn|String)(?:Equals|Like)$/;
 
@@ -48,7 +48,7 @@ export function policyParts(document: unknown): Parts {
   };
 }
 
-/** One document again, of parts in their stored form. */
+/** Merges the stored parts back into one document. */
 export function joinedPolicy(ofUsers: unknown, ofServices: unknown): object {
   const parts = [ofUsers, ofServices] as readonly Members[];
   return { ...parts[1], Statement: parts.flatMap(({ Statement }) => Statement) };

@@ -1,20 +1,20 @@
-/** Clients with a certificate: its name is the name of their policy. */
+/** Client certificate authentication: the common name selects the policy. */
 import type { X509Certificate } from 'node:crypto';
 import { StorageError, type Clock } from '../../base/index.js';
 import type { IdentitySource, ExternalIdentity } from './source.js';
 
 export interface ClientCertificate {
-  /** The client's own, without those of the authorities above it. */
+  /** The leaf certificate, without its CA chain. */
   readonly certificate: X509Certificate;
-  /** Why the connection does not trust it; undefined where it does. */
+  /** Why TLS verification failed; undefined if it succeeded. */
   readonly fault: string | undefined;
 }
 
-/** Extended key usages that let a client in: for clients, and for anything. */
+/** The accepted extended key usages: clientAuth and anyExtendedKeyUsage. */
 const FOR_CLIENTS = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 
 export class CertificateSource implements IdentitySource<ClientCertificate> {
-  /** @param isTrusting takes certificates of any authority: for trials only, since anybody can make one */
+  /** @param isTrusting accepts certificates from any CA: for testing only, since anyone can create one */
   constructor(
     private readonly isTrusting: boolean,
     private readonly clock: Pick<Clock, 'now'>,
@@ -27,7 +27,7 @@ export class CertificateSource implements IdentitySource<ClientCertificate> {
     if (fault !== undefined && !this.isTrusting) return refuse(`is not trusted: ${fault}`, name);
     if (Date.parse(certificate.validFrom) > this.clock.now()) return refuse('is not valid yet', name);
     if (!(endsLatestMs > this.clock.now())) return refuse('has expired', name);
-    // One that says nothing of its use is for all, where an authority stands behind it.
+    // A certificate without extended key usages is valid for any purpose, provided that its CA is verified.
     const usages = certificate.keyUsage ?? (this.isTrusting ? [] : FOR_CLIENTS);
     if (certificate.ca || !FOR_CLIENTS.some((usage) => usages.includes(usage)))
       return refuse('is not valid for client authentication', name);

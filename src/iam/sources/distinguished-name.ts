@@ -1,19 +1,19 @@
 /**
- * Names in LDAP directories (RFC 4514), written as real servers write them: types in lower case, no blanks between the parts,
- * bytes that are no printable ASCII as `\c3\a9`. Policies are kept under this form.
+ * LDAP distinguished names (RFC 4514), normalized as in MinIO: lower-case types, no spaces between the parts, and bytes
+ * other than printable ASCII escaped as `\c3\a9`. Policies are stored under this form.
  */
 
-/** undefined for a text that is no such name. */
+/** Returns undefined if the text is not a valid DN. */
 export function normalName(text: string): string | undefined {
   return partsOf(text)?.join(',');
 }
 
-/** For people: `uid=zoë` of `uid=zo\c3\ab`. */
+/** For display: `uid=zo\c3\ab` becomes `uid=zoë`. */
 export function readableName(name: string): string {
   return bytesOf(name)?.toString('utf8') ?? name;
 }
 
-/** True for a name in the subtree of another, or that one itself; both in any form. */
+/** True if `name` is `base` or in its subtree. Neither needs to be normalized. */
 export function isWithin(name: string, base: string): boolean {
   const [inner, outer] = [partsOf(name.toLowerCase()), partsOf(base.toLowerCase())];
   if (inner === undefined || outer === undefined || inner.length < outer.length) return false;
@@ -24,7 +24,7 @@ export function isWithin(name: string, base: string): boolean {
 function partsOf(text: string): readonly string[] | undefined {
   const parts: string[] = [];
   let part: string[] = [];
-  // Type, value, and what ends them: a plus stands between several of one part.
+  // Type, value and terminator: a plus separates the attributes of a multi-valued RDN.
   const attribute = /((?:\\.|[^\\,;+=])+)=((?:\\.|[^\\,;+])*)([,;+]|$)/suy;
   for (;;) {
     const [, type = '', value = '', end = ''] = attribute.exec(text) ?? [];
@@ -38,7 +38,7 @@ function partsOf(text: string): readonly string[] | undefined {
   }
 }
 
-/** undefined where an escape is none. */
+/** Returns undefined if an escape is invalid. */
 function bytesOf(text: string): Buffer | undefined {
   const bare = text.replace(/^ +| +$/g, '');
   const trimmed = bare.endsWith('\\') && text.endsWith(' ') ? `${bare} ` : bare;

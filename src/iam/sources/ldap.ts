@@ -1,4 +1,4 @@
-/** Users of an LDAP directory: who can bind there is let in, with the groups that the directory tells. */
+/** LDAP authentication: a successful bind authenticates the user, and the directory supplies the groups. */
 import { resolveSrv } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
@@ -21,16 +21,16 @@ export interface Login {
   readonly password: string;
 }
 
-/** Somebody or a group, as the directory has it. */
+/** The directory entry of a user or group. */
 interface Entry {
-  /** As policies are kept for it. */
+  /** The normalized DN, under which policies are stored. */
   readonly name: string;
-  /** As the directory writes it. */
+  /** The DN as the directory returns it. */
   readonly written: string;
   readonly attributes: readonly (readonly [name: string, values: readonly string[]])[];
 }
 
-/** `%s` in a filter stands for what somebody calls himself, `%d` for the name of his entry. */
+/** In a filter, `%s` stands for the login name and `%d` for the user's DN. */
 interface Search {
   readonly bases: readonly string[];
   readonly filter: string;
@@ -50,7 +50,7 @@ export class LdapSource implements IdentitySource<Login> {
   readonly #users: Search;
   readonly #groups: Search;
 
-  /** @param authorities PEM, beside the usual ones. Throws a UsageError where the settings make no directory. */
+  /** Throws a UsageError if the settings are invalid. @param authorities additional CA certificates, PEM */
   constructor(
     values: Values,
     private readonly authorities: readonly string[],
@@ -82,19 +82,19 @@ export class LdapSource implements IdentitySource<Login> {
   }
 
   async identify({ name, password }: Login): Promise<ExternalIdentity> {
-    // A directory takes a bind without a password for one of nobody, and lets it pass.
+    // A directory treats a bind without a password as anonymous, and accepts it.
     if (name === '' || password === '') refuseExternalUser('A user name and a password are required');
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
       if (typeof user === 'string') return wrongLogin(user);
       await logIn(client, user, password);
-      // Not everybody may search for groups.
+      // The user may lack permission to search for groups.
       await stillThere(client).bind(...this.#asker);
       return this.#vouch(client, name, user);
     });
   }
 
-  /** The same of somebody who is not here to sign in; undefined where nobody is called so. */
+  /** Like `identify`, without a password. Returns undefined if the user is not found. */
   lookUp(name: string): Promise<ExternalIdentity | undefined> {
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
@@ -102,7 +102,7 @@ export class LdapSource implements IdentitySource<Login> {
     });
   }
 
-  /** How policies are kept for a user, by what he calls himself or the name of his entry; undefined where he is not there. */
+  /** The normalized DN of a user, by login name or DN; undefined if the user is not found. */
   userNamed(name: string): Promise<string | undefined> {
     return this.#ask(async (client) => {
       if (this.isUser(name)) return entryAt(client, name);
@@ -111,7 +111,7 @@ export class LdapSource implements IdentitySource<Login> {
     });
   }
 
-  /** The same for a group, by the name of its entry. */
+  /** The same for a group, by DN. */
   async groupNamed(name: string): Promise<string | undefined> {
     return this.isGroup(name) ? this.#ask((client) => entryAt(client, name)) : undefined;
   }
@@ -137,7 +137,7 @@ export class LdapSource implements IdentitySource<Login> {
     return this.#groups.bases.some((base) => isWithin(name, base));
   }
 
-  /** Throws outsider-refused where the server does not let itself be searched as the settings say. */
+  /** Throws outsider-refused if the server cannot be searched with these settings. */
   async check(): Promise<void> {
     await this.#ask(async (client) => {
       for (const base of [...this.#users.bases, ...this.#groups.bases])
@@ -153,7 +153,7 @@ export class LdapSource implements IdentitySource<Login> {
     });
   }
 
-  /** Or the reason why nobody is. */
+  /** Returns the user's entry, or the reason why there is no unique match. */
   async #userCalled(client: Client, name: string): Promise<Entry | string> {
     const found = await search(client, this.#users, { name });
     const [user] = found;
@@ -176,7 +176,7 @@ export class LdapSource implements IdentitySource<Login> {
     };
   }
 
-  /** One connection for one question: binds of several users do not get into each other's way. */
+  /** Uses one connection per operation, so that the binds of different users do not interfere. */
   async #ask<T>(work: (client: Client) => Promise<T>): Promise<T> {
     const { Client: LdapClient } = await import('ldapts');
     let client: Client | undefined;
@@ -222,7 +222,7 @@ export class LdapSource implements IdentitySource<Login> {
   }
 }
 
-/** By itself the client would connect anew to a server that hung up: without TLS, or as nobody. */
+/** After a disconnect, the client would reconnect automatically: without TLS, or anonymously. */
 function stillThere(client: Client): Client {
   if (!client.isConnected) throw new Error('the LDAP server closed the connection');
   return client;
@@ -238,7 +238,7 @@ async function logIn(client: Client, user: Entry, password: string): Promise<voi
   }
 }
 
-/** How the name of an entry is written that is there. */
+/** The normalized DN of an entry, if it exists. */
 async function entryAt(client: Client, name: string, filter = '(objectClass=*)'): Promise<string | undefined> {
   const { NoSuchObjectError } = await import('ldapts');
   try {
@@ -282,16 +282,16 @@ async function search(
   return found;
 }
 
-/** What somebody typed stays a value, whatever is in it (RFC 4515). */
+/** Escapes user input so that it stays a literal filter value (RFC 4515). */
 const escaped = (text: string): string =>
   text.replace(/[\\*()\0]/g, (letter) => `\\${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
 
-/** Who guesses learns not whether it was the name or the password. */
+/** Does not reveal whether the name or the password was wrong. */
 function wrongLogin(reason: unknown): never {
   refuseExternalUser('The user name or password is incorrect', reason);
 }
 
-/** Throws a UsageError where it is not set, or does not fit. */
+/** Throws a UsageError if the setting is missing or does not match the pattern. */
 function needed(values: Values, name: string, pattern = /./): string {
   const value = values(name);
   if (!pattern.test(value))

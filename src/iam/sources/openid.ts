@@ -1,4 +1,4 @@
-/** Users of OpenID providers: whoever brings a token that his provider signed for this server. */
+/** OpenID authentication: accepts tokens that a provider has signed for this server. */
 import { createHash } from 'node:crypto';
 import type * as Jose from 'jose';
 import type { JWTPayload, JWTVerifyGetKey } from 'jose';
@@ -18,23 +18,23 @@ import {
 
 export interface WebIdentity {
   readonly token: string;
-  /** For the provider's user info, where that is asked; else empty. */
+  /** For the provider's UserInfo endpoint, if it is used; otherwise empty. */
   readonly accessToken: string;
 }
 
-/** What ties the return of a browser from its provider to its departure (RFC 7636; OpenID Connect Core, 3.1.2.1). */
+/** Binds a browser's callback to its authorization request (RFC 7636; OpenID Connect Core, 3.1.2.1). */
 export interface AuthorizationFlow {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
-  /** Where it comes back to, unless the settings say so. */
+  /** The redirect URI, unless one is configured. */
   readonly returnTo: string;
 }
 
 interface OpenIdTools {
-  /** Part of the names of roles. */
+  /** Part of role ARNs. */
   readonly region: string;
-  /** PEM, beside the usual ones. */
+  /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -44,7 +44,7 @@ type Fetch = (
   init?: { readonly method: string; readonly headers: Record<string, string>; readonly body?: string },
 ) => Promise<Response>;
 
-/** What a provider says of itself. */
+/** A provider's discovery document and signing keys. */
 interface Provider {
   readonly jose: typeof Jose;
   readonly fetch: Fetch;
@@ -52,24 +52,24 @@ interface Provider {
   readonly description: Claims;
 }
 
-/** No document of a provider is as large. */
+/** Larger than any provider document. */
 const ANSWER_BYTES_MAX = 1024 * 1024;
-/** Keys are asked for again as soon as a token has one that is not known, but not for every such token. */
+/** A token with an unknown key triggers a refetch of the keys, at most once per this interval. */
 const KEYS_PAUSE_MS = 1000;
-/** Of the tokens that this server makes itself: a provider has no say in them. */
+/** Claims that this server sets in its own tokens; a provider cannot supply them. */
 const OWN_CLAIMS = /^(?:accessKey|parent|roleArn|sa-policy|sessionPolicy|tokenRevokeType|ldap.*)$/;
 
 export class OpenIdSource implements IdentitySource<WebIdentity> {
-  /** `arn:minio:iam:::role/…` where all users of the provider have the same policies; else empty. */
+  /** `arn:minio:iam:::role/…` if all users of the provider have the same policies; otherwise empty. */
   readonly roleArn: string;
   readonly rolePolicies: readonly string[];
-  /** The claim with the names of a user's policies, where he has no role. */
+  /** The claim that names a user's policies if there is no role. */
   readonly policyClaim: string;
   readonly clientId: string;
   /** Claims by which administrators tell users apart. */
   readonly idClaim: string;
   readonly nameClaim: string;
-  /** For who chooses where to log in; empty where nobody gave one. */
+  /** Shown when choosing a login provider; empty if not configured. */
   readonly displayName: string;
   /** Browsers return to the host that they came from, whatever URL is configured. */
   readonly hasDynamicRedirect: boolean;
@@ -81,7 +81,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   readonly #asksUserInfo: boolean;
   #provider: Promise<Provider> | undefined;
 
-  /** Throws a UsageError where the settings make no provider. */
+  /** Throws a UsageError if the settings are invalid. */
   constructor(
     values: Values,
     private readonly tools: OpenIdTools,
@@ -120,7 +120,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     const { sub = '', iss = '', exp = 0 } = told;
     const claims = Object.fromEntries(Object.entries(told).filter(([name]) => !OWN_CLAIMS.test(name)));
     return {
-      // A name alone says nobody: another provider may have the same one.
+      // The subject alone is not unique: another provider may use the same one.
       user: createHash('sha256').update(`openid:${sub}:${iss}`).digest('base64url'),
       claims: this.roleArn === '' ? claims : { ...claims, roleArn: this.roleArn },
       groups: [],
@@ -149,9 +149,9 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   }
 
   /**
-   * Who came back with a code.
+   * Identifies the user who returned with an authorization code.
    *
-   * @param issuer who sent him, where that is said (RFC 9207); else empty
+   * @param issuer the callback's `iss` parameter (RFC 9207); empty if absent
    */
   async welcome(code: string, issuer: string, visit: AuthorizationFlow): Promise<ExternalIdentity> {
     const provider = await this.#found();
@@ -163,7 +163,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     return who;
   }
 
-  /** Throws outsider-refused where the provider does not describe itself. */
+  /** Throws outsider-refused if discovery fails. */
   async check(): Promise<void> {
     await inTime(this.#found(), () => unreachable(`no response within ${SOURCE_MS} ms`));
   }
@@ -233,7 +233,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     }
   }
 
-  /** Its description is read once; a provider that was away is asked again with the next token. */
+  /** Discovery runs once; if the provider was unreachable, it is retried with the next token. */
   #found(): Promise<Provider> {
     this.#provider ??= this.#find().catch((error: unknown) => {
       this.#provider = undefined;
@@ -269,7 +269,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   }
 }
 
-/** Some providers tell groups there and not in their tokens. */
+/** Some providers report groups in UserInfo and not in their tokens. */
 async function userInfo({ fetch, description }: Provider, accessToken: string): Promise<Claims> {
   try {
     return await jsonOf(
@@ -283,14 +283,14 @@ async function userInfo({ fetch, description }: Provider, accessToken: string): 
   }
 }
 
-/** Throws outsider-refused where the provider does not name it. */
+/** Throws outsider-refused if the discovery document lacks the URL. */
 function addressIn(description: Claims, name: string): string {
   const address = description[name];
   if (typeof address === 'string' && URL.canParse(address)) return address;
   throw unreachable(`the discovery document has no valid ${name}`);
 }
 
-/** All that the provider tells of somebody. Nobody here comes back for more while he is away. */
+/** All scopes that the provider advertises, except `offline_access`: this server never refreshes tokens. */
 function advertisedScopes({ scopes_supported: scopes }: Claims): string {
   const names = Array.isArray(scopes) ? scopes.map(String).filter((name) => name !== 'offline_access') : [];
   return [...new Set(['openid', ...names])].join(' ');

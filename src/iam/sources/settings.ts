@@ -1,9 +1,9 @@
-/** What of a server's settings is about outside identities, as `mc idp` writes them. */
+/** The settings of external identity providers, as `mc idp` writes them. */
 import type { SettingName, Settings } from '../../config/index.js';
 import type { Values } from './source.js';
 import type { SourceSettings } from './sources.js';
 
-/** As they were written: a source says itself what is wrong with them. */
+/** Returns unvalidated values: each source reports its own configuration errors. */
 export function sourceSettings(settings: Settings): SourceSettings {
   const values =
     (subsystem: 'identity_openid' | 'identity_ldap' | 'identity_tls', target?: string): Values =>
@@ -13,7 +13,7 @@ export function sourceSettings(settings: Settings): SourceSettings {
   return {
     openId: new Map(settings.targets('identity_openid').map((target) => [target, values('identity_openid', target)])),
     ldap: values('identity_ldap'),
-    // It is asked for before the drives can be read.
+    // This setting is needed before the drives can be read.
     certificates: (key) =>
       key === 'enable' ? (settings.environment['MINIO_IDENTITY_TLS_ENABLE'] ?? '') : certificates(key),
   };

@@ -1,36 +1,36 @@
-/** What all sources of outside identities have in common: an OpenID provider, an LDAP directory, certificates of clients. */
+/** Shared by the sources of external identities: OpenID providers, LDAP directories and client certificates. */
 import { StorageError, switchOf, UsageError } from '../../base/index.js';
 import type { Claims } from '../accounts/session-token.js';
 
-/** Somebody whom a source vouches for. */
+/** An identity that a source has verified. */
 export interface ExternalIdentity {
-  /** Under which his access keys and policies are kept. */
+  /** The name under which the user's access keys and policies are stored. */
   readonly user: string;
-  /** What the source says of him: kept in his session token, for the conditions of policies. */
+  /** The source's claims, kept in the session token for policy conditions. */
   readonly claims: Claims;
   readonly groups: readonly string[];
-  /** Names of his policies; undefined: those of his role, or attached to him and his groups. */
+  /** Policy names; undefined: the role's policies, or those attached to the user and their groups. */
   readonly policies?: readonly string[] | undefined;
-  /** The action by which a policy can refuse him credentials. */
+  /** The action with which a policy can deny the user credentials. */
   readonly action?: string;
-  /** When his credentials end where he asks for no time; the usual hour where it is left out. */
+  /** The expiration if the request specifies no duration; defaults to one hour from now. */
   readonly endsMs?: number;
-  /** When they end at the latest. */
+  /** The latest allowed expiration. */
   readonly endsLatestMs?: number;
 }
 
 export interface IdentitySource<Proof> {
-  /** Answers within SOURCE_MS. Throws outsider-refused, with the reason for the log as its cause. */
+  /** Settles within SOURCE_MS. Throws outsider-refused, with the reason for the log as its cause. */
   identify(proof: Proof): Promise<ExternalIdentity>;
 }
 
-/** How long a source may take for one sign-in, all questions to its server together. */
+/** The timeout for one login, including all requests to the source's server. */
 export const SOURCE_MS = 10_000;
 
 /** A value of a setting such as `client_id`; empty where it is not set. */
 export type Values = (name: string) => string;
 
-/** Throws a UsageError for what is neither on nor off; what is not set is off. */
+/** Throws a UsageError if the value is neither on nor off. Unset means off. */
 export function isOn(values: Values, name: string): boolean {
   const value = values(name);
   const isTrue = value === '' ? false : switchOf(value);
@@ -38,12 +38,12 @@ export function isOn(values: Values, name: string): boolean {
   return isTrue;
 }
 
-/** @param reason what only the operator should read */
+/** @param reason details for the operator only */
 export function refuseExternalUser(message: string, reason: unknown = message): never {
   throw new StorageError('outsider-refused', message, { cause: reason });
 }
 
-/** Rejects with the error that `late` gives where the work takes longer than SOURCE_MS. */
+/** Rejects with the error from `late` if the work takes longer than SOURCE_MS. */
 export async function inTime<T>(work: Promise<T>, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<never>((_, reject) => {

@@ -1,4 +1,4 @@
-/** The sources of outside identities that the settings name. One whose settings make no sense refuses, and the log says why. */
+/** The configured sources of external identities. A misconfigured source rejects logins, and the reason is logged. */
 import { UsageError, type Clock, type Log } from '../../base/index.js';
 import type { Claims } from '../accounts/session-token.js';
 import { CertificateSource } from './certificate.js';
@@ -16,9 +16,9 @@ export interface SourceSettings {
 }
 
 interface SourceTools {
-  /** Part of the names of roles. */
+  /** Part of role ARNs. */
   readonly region: string;
-  /** PEM, beside the usual ones. */
+  /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
   readonly clock: Clock;
   readonly log: Log;
@@ -29,7 +29,7 @@ export interface Sources {
   readonly providers: ReadonlyMap<string, OpenIdSource>;
   readonly ldap: LdapSource | undefined;
   readonly certificates: CertificateSource | undefined;
-  /** The provider of a role, or the one that has none, whose users bring the names of their policies. */
+  /** The provider of a role, or else the provider without a role, whose tokens name their policies. */
   readonly providerOf: (roleArn: string) => OpenIdSource | undefined;
   /**
    * False for an LDAP user who can no longer be checked against the directory: the LDAP settings are invalid, or their
@@ -76,7 +76,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
     providers,
     ldap,
     certificates,
-    // Clients that must name a role name any where there is none.
+    // Clients that must specify a role send an arbitrary one if there is none.
     providerOf: (roleArn) => byRole.get(roleArn) ?? byRole.get(''),
     covers: (user, claims) => {
       if (isLdapOff || !('ldapUser' in claims) || covered.has(claims)) return true;
@@ -87,7 +87,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
   };
 }
 
-/** Before there was a switch, to name a server was to switch it on. */
+/** Configurations that predate `enable` turn a source on by naming its server. */
 function isWanted(values: Values, ...names: readonly string[]): boolean {
   return values('enable') === '' ? names.some((name) => values(name) !== '') : isOn(values, 'enable');
 }
