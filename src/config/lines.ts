@@ -1,6 +1,6 @@
 /**
- * Settings as administrators type them and are shown them, a line for each target: `notify_webhook:primary endpoint="http://hooks/" queue_limit=100`.
- * Lines that begin with `#` say nothing.
+ * The text syntax of settings, one line per target: `notify_webhook:primary endpoint="http://hooks/" queue_limit=100`.
+ * Lines that begin with `#` are comments.
  */
 import { closest, UsageError } from '../base/index.js';
 import { nameOf, placeNamed, quoted, shown, type Place } from './place.js';
@@ -11,13 +11,13 @@ import { normalizedValue, expectedValues } from './value-types.js';
 
 export interface Edit {
   readonly stored: StoredSettings;
-  /** What was touched. */
+  /** The edited targets. */
   readonly places: readonly Place[];
-  /** `api requests_max`: what was set and this server does not act on. */
+  /** Settings that were set but that this server does not apply, such as `api requests_max`. */
   readonly idle: readonly string[];
 }
 
-/** Throws a UsageError for the first line that is wrong. */
+/** Throws a UsageError for the first invalid line. */
 export function setLines(stored: StoredSettings, text: string): Edit {
   return editLines(stored, text, (before, place, rest) => {
     const values = valuesIn(place, rest);
@@ -31,7 +31,7 @@ export function setLines(stored: StoredSettings, text: string): Edit {
   });
 }
 
-/** `api requests_max` has its default again, `notify_webhook:primary` is gone. Throws a UsageError. */
+/** Resets a setting (`api requests_max`) or removes a target (`notify_webhook:primary`). Throws a UsageError. */
 export function resetLines(stored: StoredSettings, text: string): Edit {
   return editLines(stored, text, (before, place, rest) => {
     const keys = rest.split(/\s+/).filter((key) => key !== '');
@@ -69,7 +69,7 @@ function editLines(
   return { stored: after, places, idle };
 }
 
-/** A value goes on until the next key: blanks need quotes only where a key stands in it. */
+/** A value extends to the next key, so spaces need quotes only if the value contains a key. */
 function valuesIn(place: Place, text: string): Map<string, string> {
   const { subsystem } = place;
   const keys = [...subsystem.settings, COMMENT].map(({ key }) => key).join('|');
@@ -92,7 +92,7 @@ function valuesIn(place: Place, text: string): Map<string, string> {
   return values;
 }
 
-/** `start` where no quotes begin there, or they do not end. */
+/** Returns `start` if no quote opens there or the quote is not closed. */
 function endOfQuotes(text: string, start: number): number {
   const quote = text[start];
   if (quote !== '"' && quote !== "'") return start;

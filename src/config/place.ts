@@ -1,4 +1,4 @@
-/** Where a setting belongs, and how it is named for people. */
+/** A setting's subsystem and target, and their display name. */
 import { closest, UsageError } from '../base/index.js';
 import { MAIN_TARGET } from './stored.js';
 import { subsystemNamed, SUBSYSTEMS } from './table/index.js';
@@ -30,7 +30,7 @@ export function placeNamed(text: string): Place {
 export const nameOf = ({ subsystem, target }: Place): string =>
   target === MAIN_TARGET ? subsystem.name : `${subsystem.name}:${target}`;
 
-/** Addresses may have passwords in them. */
+/** Formats an invalid value for an error message. Hides secrets, and URLs that may contain a password. */
 export const shown = ({ isSecret, type }: Setting, text: string): string =>
   isSecret === true || (/^ur[il]$/.test(type) && text.includes('@')) ? 'an invalid value' : quoted(text);
 

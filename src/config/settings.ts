@@ -1,4 +1,6 @@
-/** What counts: the environment, then what is stored, then the default. A stored value that is wrong counts as not there. */
+/**
+ * Precedence: the environment, then the stored value, then the default. An invalid stored value is treated as unset.
+ */
 import { nameOf, shown } from './place.js';
 import { MAIN_TARGET, storedValue, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed, SUBSYSTEMS, subsystemNamed, type SettingName } from './table/index.js';
@@ -17,24 +19,24 @@ export class Settings {
     return this.given(name, target) ?? placeOf(name).setting.default;
   }
 
-  /** undefined where nobody has set it, or it is wrong. */
+  /** Undefined if the setting is unset or invalid. */
   given(name: SettingName, target = MAIN_TARGET): string | undefined {
     return normalizedValue(placeOf(name).setting.type, this.said(name, target)) || undefined;
   }
 
-  /** undefined also where it is the default: servers store those too. */
+  /** Like `given`, but also undefined for the default value, because servers store defaults too. */
   chosen(name: SettingName): string | undefined {
     const value = this.given(name);
     return value === placeOf(name).setting.default ? undefined : value;
   }
 
-  /** As it was written, right or wrong; empty where nobody has set it. */
+  /** The raw value, valid or not; empty if unset. */
   said(name: SettingName, target = MAIN_TARGET): string {
     const { subsystem, setting } = placeOf(name);
     return this.#said(subsystem, setting, target);
   }
 
-  /** A sentence for each value that is wrong, of those that this server acts on. */
+  /** One message per invalid value among the settings that this server applies. */
   faults(): string[] {
     return SUBSYSTEMS.flatMap(({ name }) => {
       const subsystem = subsystemNamed(name);
@@ -62,12 +64,12 @@ export class Settings {
     return this.text(name, target) === 'on';
   }
 
-  /** Of a setting that is a time. */
+  /** Parses a duration setting. */
   milliseconds(name: SettingName, target = MAIN_TARGET): number {
     return milliseconds(this.text(name, target));
   }
 
-  /** Of a setting with commas between its items. */
+  /** Parses a comma-separated setting. */
   list(name: SettingName): readonly string[] {
     return this.text(name)
       .split(',')
@@ -75,7 +77,7 @@ export class Settings {
       .filter((item) => item !== '');
   }
 
-  /** Those that somebody set up, first the one without a name. */
+  /** The configured targets, starting with the unnamed one. */
   targets(name: string): readonly string[] {
     const subsystem = subsystemNamed(name);
     const named = subsystem?.hasTargets ? Object.keys(this.environment) : [];
@@ -87,7 +89,7 @@ export class Settings {
     return [MAIN_TARGET, ...[...all].sort()];
   }
 
-  /** The variable of the environment that says it. */
+  /** The environment variable that sets the value. */
   variable(
     subsystem: Subsystem,
     setting: Setting,
@@ -111,7 +113,7 @@ function placeOf(name: SettingName): { readonly subsystem: Subsystem; readonly s
 
 const variableOf = ({ name }: Subsystem, { key }: Setting): string => `MINIO_${name}_${key}`.toUpperCase();
 
-/** First the one that counts most. */
+/** In order of precedence. */
 export function variablesOf(subsystem: Subsystem, setting: Setting, target = MAIN_TARGET): readonly string[] {
   const name = variableOf(subsystem, setting);
   return target === MAIN_TARGET ? [name, ...(setting.variables ?? [])] : [`${name}_${target}`];
@@ -121,7 +123,7 @@ export function variablesOf(subsystem: Subsystem, setting: Setting, target = MAI
 function targetIn(variable: string, subsystem: Subsystem | undefined): string | undefined {
   if (subsystem === undefined || !variable.startsWith(`MINIO_${subsystem.name.toUpperCase()}_`)) return undefined;
   const starts = [...subsystem.settings, COMMENT].map((setting) => variableOf(subsystem, setting));
-  // The longest: REDIRECT_URI_DYNAMIC is no REDIRECT_URI of DYNAMIC.
+  // Longest match: REDIRECT_URI_DYNAMIC is not the REDIRECT_URI of a target DYNAMIC.
   const [start = variable] = starts
     .filter((text) => variable === text || variable.startsWith(`${text}_`))
     .sort((a, b) => b.length - a.length);

@@ -4,13 +4,13 @@ import type { Settings } from './settings.js';
 import { isInUse, MAIN_TARGET, storedValue } from './stored.js';
 import { COMMENT, subsystemNamed, SUBSYSTEMS } from './table/index.js';
 
-/** What is stored for one target, but for secrets; before it, what the environment says instead. */
+/** One target's stored settings without secrets, preceded by the environment variables that override them. */
 export const shownTarget = (settings: Settings, place: Place): string => linesOf(settings, place, false);
 
-/** The same for another server, with secrets; commented out where it is not in use. */
+/** Like `shownTarget`, for export to another server: with secrets, and commented out if the target is not in use. */
 export const exportedTarget = (settings: Settings, place: Place): string => linesOf(settings, place, true);
 
-/** All that is stored. */
+/** Exports all stored settings. */
 export function exportedLines(settings: Settings): string {
   return SUBSYSTEMS.flatMap(({ name }) => {
     const subsystem = subsystemNamed(name);

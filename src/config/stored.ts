@@ -1,12 +1,12 @@
 /** Settings as MinIO keeps them on the drives, in `config/config.json`: `{"api":{"_":[{"key":"root_access","value":"on"}]}}`. */
 import type { Subsystem } from './table/setting.js';
 
-/** By subsystem and target. What is not there has its default. */
+/** By subsystem and target. Absent settings have their default values. */
 export type StoredSettings = Readonly<
   Record<string, Readonly<Record<string, readonly { readonly key: string; readonly value: string }[] | null>>>
 >;
 
-/** The target that has no name of its own. */
+/** The unnamed target. */
 export const MAIN_TARGET = '_';
 
 export const storedValue = (
@@ -16,7 +16,7 @@ export const storedValue = (
   key: string,
 ): string | undefined => stored[subsystem]?.[target]?.find((setting) => setting.key === key)?.value;
 
-/** With these values in place of those that were there. */
+/** Returns a copy with these values set. */
 export function withValues(
   stored: StoredSettings,
   subsystem: string,
@@ -28,7 +28,7 @@ export function withValues(
   return { ...stored, [subsystem]: { ...stored[subsystem], [target]: settings } };
 }
 
-/** Without a target, or without some of its values. */
+/** Returns a copy without the target, or without the given keys of the target. */
 export function withoutValues(
   stored: StoredSettings,
   subsystem: string,
@@ -43,7 +43,7 @@ export function withoutValues(
   };
 }
 
-/** True where a target is on, or, where nobody said so, has something that it needs. */
+/** True if a target is enabled or, if `enable` is unset, has a value for a required setting. */
 export function isInUse(stored: StoredSettings, { settings, name }: Subsystem, target: string): boolean {
   const valueOf = (key: string): string | undefined => {
     const setting = settings.find((one) => one.key === key);

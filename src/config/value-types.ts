@@ -1,4 +1,4 @@
-/** What values must look like. A type with a bar in it is a choice: `on|off`; with dots it is a range: `1..500`. */
+/** Validates setting values. A type with a bar is a choice (`on|off`); a type with dots is a range (`1..500`). */
 import { switchOf } from '../base/index.js';
 
 const DURATION = /^[-+]?(0|(\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))*)$/;
@@ -44,7 +44,7 @@ const TYPES = {
 
 export type ValueType = keyof typeof TYPES | `${string}|${string}` | `${number}..${number}`;
 
-/** The value as it is to be stored; undefined where it is wrong. An empty one stands for the default. */
+/** The value to store; undefined if it is invalid. An empty value means the default. */
 export function normalizedValue(type: ValueType, text: string): string | undefined {
   if (text === '') return text;
   const known = typeOf(type);
@@ -56,13 +56,13 @@ export function normalizedValue(type: ValueType, text: string): string | undefin
   return type.split('|').includes(text) ? text : undefined;
 }
 
-/** MinIO takes `true` for `on` in some settings and for `off` in others: it is stored in the word that all have. */
+/** MinIO reads `true` as `on` in some settings and as `off` in others, so only `on` and `off` are stored. */
 function storedSwitch(text: string): string | undefined {
   const isOn = switchOf(text);
   return isOn === undefined ? undefined : isOn ? 'on' : 'off';
 }
 
-/** For people: `on or off`. */
+/** Describes the valid values for messages: `on or off`. */
 export function expectedValues(type: ValueType): string {
   const known = typeOf(type);
   if (known !== undefined) return known.wanted;
@@ -80,7 +80,7 @@ function rangeOf(type: ValueType): readonly [number, number] | undefined {
 const typeOf = (type: ValueType): (typeof TYPES)[keyof typeof TYPES] | undefined =>
   Object.hasOwn(TYPES, type) ? TYPES[type as keyof typeof TYPES] : undefined;
 
-/** Of a text that is a right duration. */
+/** @param text a valid duration */
 export function milliseconds(text: string): number {
   const sum = [...text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)].reduce(
     (total, [, count, unit]) => total + Number(count) * MS_OF[unit as keyof typeof MS_OF],

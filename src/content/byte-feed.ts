@@ -1,4 +1,4 @@
-/** A stream of buffers, each valid until the next is asked for, taken in pieces of the reader's choice. */
+/** Reads a stream of buffers, each valid until the next is requested, in pieces of any size. */
 import { copyBytes } from '../base/index.js';
 
 export class ByteFeed {
@@ -9,7 +9,7 @@ export class ByteFeed {
     this.#buffers = stream[Symbol.asyncIterator]();
   }
 
-  /** Fills `target` as far as the stream goes; gives the bytes filled. */
+  /** Fills `target` until it is full or the stream ends. Returns the number of bytes copied. */
   async fill(target: Uint8Array): Promise<number> {
     let filled = 0;
     for (;;) {
@@ -34,7 +34,7 @@ export class ByteFeed {
     return false;
   }
 
-  /** Passes over bytes; gives how many there were. */
+  /** Skips up to `count` bytes. Returns the number skipped. */
   async skip(count: number): Promise<number> {
     const scratch = new Uint8Array(Math.min(count, 64 * 1024));
     let skipped = 0;
@@ -46,7 +46,7 @@ export class ByteFeed {
     return skipped;
   }
 
-  /** The next `count` bytes as a stream of its own, to be read before this one goes on. */
+  /** The next `count` bytes as a separate stream, which must be consumed before this one is read again. */
   async *take(count: number): AsyncGenerator<Uint8Array, void> {
     for (let left = count; left > 0;) {
       if (this.#rest.length === 0) {
@@ -61,7 +61,7 @@ export class ByteFeed {
     }
   }
 
-  /** The rest is not wanted. */
+  /** Discards the rest of the stream. */
   async close(): Promise<void> {
     this.#rest = new Uint8Array();
     await this.#buffers.return?.();

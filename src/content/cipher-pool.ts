@@ -1,18 +1,18 @@
 /**
- * The threads that seal and open the packages of large objects, so that the event loop does not stand still meanwhile: started when first needed, never
- * keeping the process alive by themselves.
+ * Worker threads that encrypt and decrypt the packages of large objects without blocking the event loop. They start on
+ * demand and do not keep the process alive when idle.
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import { PlaceSender, startThread, StorageError, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Opened, PackagePlace } from './dare.js';
 
-/** What a cipher thread is told; it answers all but memory, in order. */
+/** A message to a cipher thread. The thread responds in order to all but memory messages. */
 export type CipherRequest = OpenRequest | SealRequest | RetainedMemory;
 
 interface OpenRequest extends PackagePlace {
   readonly kind: 'open';
-  /** What they hold takes their place, from its start. */
+  /** Decrypted in place; the plaintext starts at offset 0. */
   readonly packages: Uint8Array | SharedPlace;
 }
 
@@ -23,28 +23,28 @@ interface SealRequest extends PackagePlace {
 }
 
 export interface CipherResponse {
-  /** Bytes that were opened or sealed. */
+  /** Number of bytes decrypted or encrypted. */
   readonly length: number;
-  /** The message of what is wrong with the package behind them. */
+  /** Error message for the corrupted package that follows those bytes. */
   readonly damage?: string | undefined;
 }
 
-/** One core is the event loop's; more than four threads outrun any network. */
+/** One core is left for the event loop; more than four threads outrun any network. */
 const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 
-/** Its garbage is a message for each request, and small change for each package. */
+/** A thread allocates only one message per request and a few small objects per package. */
 const YOUNG_HEAP_MB = 3;
 
 const threads = new Set<CipherThread>();
 
-/** As openInPlace, in shared memory, which is the thread's until this resolves. */
+/** Like openInPlace, on shared memory that the thread owns until this resolves. */
 export async function openInThread(packages: Uint8Array, place: PackagePlace): Promise<Opened> {
   const thread = pickThread();
   const { length, damage } = await thread.ask({ kind: 'open', packages: thread.places.placeOf(packages), ...place });
   return damage === undefined ? { length } : { length, damage: new StorageError('content-corrupt', damage) };
 }
 
-/** As sealInto, with both in shared memory, which is the thread's until this resolves. */
+/** Like sealInto, with both buffers in shared memory that the thread owns until this resolves. */
 export async function sealInThread(target: Uint8Array, payload: Uint8Array, place: PackagePlace): Promise<void> {
   const thread = pickThread();
   await thread.ask({
@@ -55,7 +55,7 @@ export async function sealInThread(target: Uint8Array, payload: Uint8Array, plac
   });
 }
 
-/** The thread with the least to do; a new one as long as all are busy and there may be more. */
+/** Returns the least busy thread, or starts a new one if all are busy and the limit allows it. */
 function pickThread(): CipherThread {
   const [best] = [...threads].sort((a, b) => a.pendingCount - b.pendingCount);
   if (best !== undefined && (best.pendingCount === 0 || threads.size >= THREAD_COUNT_MAX)) return best;

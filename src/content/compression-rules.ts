@@ -1,13 +1,13 @@
-/** Which new objects are compressed: by their names and types, as MinIO's settings say. */
+/** Selects new objects for compression by extension and content type, following MinIO's settings. */
 import { matchesWildcard } from '../base/index.js';
 
-/** An object is compressed where its name or its type fits; where neither is listed, all are. */
+/** An object is compressed if its extension or content type matches. If both lists are empty, all objects match. */
 export interface CompressionRules {
-  /** Ends of names, as `.txt`; `*` for all. */
+  /** Key suffixes such as `.txt`; `*` matches all. */
   readonly extensions: readonly string[];
   /** Patterns, as `text/*`. */
   readonly types: readonly string[];
-  /** How long a compressed object is tells something of what is in it, also where that is encrypted. */
+  /** The compressed size leaks information about the content, even if it is encrypted. */
   readonly includesEncrypted: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface Compressible {
   readonly isEncrypted: boolean;
 }
 
-/** Up to this size nothing is gained: what a drive allocates for a file is as large. */
+/** Compression saves nothing up to this size: a drive allocates as much for any file. */
 const SIZE_MAX_AS_IT_IS = 4096;
 const COMPRESSED_EXTENSIONS = '.gz .bz2 .rar .zip .7z .xz .mp4 .mkv .mov .jpg .png .gif'.split(' ');
 const COMPRESSED_TYPES = [

@@ -1,4 +1,4 @@
-/** What an object's metadata says about how its bytes are kept, and about the client's bytes, without any key. */
+/** Derives an object's encoding and original size from its metadata, without any key. */
 import { StorageError } from '../base/index.js';
 import { findName, type ObjectVersion } from '../format/index.js';
 import { openedSize } from './dare.js';
@@ -7,18 +7,18 @@ import { encryptionKind, type EncryptionKind } from './object-key.js';
 export type StoredObject = Pick<ObjectVersion, 'metaSys' | 'metaUser' | 'parts' | 'size'>;
 
 const ACTUAL_SIZE = 'x-minio-internal-actual-size';
-/** Names of MinIO's own metadata that says that stored bytes are not the client's. */
+/** MinIO's internal metadata keys that mark an object as compressed or encrypted. */
 const TRANSFORMED = /^x-minio-internal-(?:compression|server-side-encryption-)/i;
 export const S2 = 'klauspost/compress/s2';
 const SNAPPY = 'golang/snappy/LZ77';
 
-/** True where the stored bytes are not the client's. */
+/** True if the object is stored compressed or encrypted. */
 export function isTransformed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolean {
   for (const name of metaSys.keys()) if (TRANSFORMED.test(name)) return true;
   return false;
 }
 
-/** Throws content-unknown for a compression that no release had. */
+/** Throws content-unknown for an algorithm that no MinIO release used. */
 export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolean {
   const value = findName(metaSys, 'x-minio-internal-compression');
   if (value === undefined) return false;
@@ -28,7 +28,7 @@ export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolea
   return true;
 }
 
-/** The client's bytes; the stored size where the metadata makes no sense. */
+/** The size that clients see; the stored size if the metadata is invalid. */
 export function clientSize(stored: StoredObject): number {
   if (!isTransformed(stored)) return toldSize(stored) ?? stored.size;
   try {
@@ -41,18 +41,18 @@ export function clientSize(stored: StoredObject): number {
 
 export interface ClientPart {
   readonly number: number;
-  /** Bytes of the client's. */
+  /** Size before compression and encryption. */
   readonly size: number;
   readonly storedSize: number;
-  /** As it is kept; sealed where the object is encrypted. */
+  /** The compression index as stored; encrypted if the object is. */
   readonly index: Uint8Array | undefined;
 }
 
-/** The parts of an object whose stored bytes are not the client's. Throws content-corrupt, content-unknown. */
+/** The parts of a compressed or encrypted object. Throws content-corrupt, content-unknown. */
 export function clientParts(stored: StoredObject): ClientPart[] {
   const compressed = isCompressed(stored);
   const isEncrypted = encryptionKind(stored.metaSys) !== undefined;
-  // Objects without content have no part in old generations.
+  // Empty objects have no parts in old format generations.
   return stored.parts.map(({ number, size: storedSize, actualSize, index }) => {
     if (!compressed) return { number, storedSize, index, size: isEncrypted ? openedSize(storedSize) : storedSize };
     // When MinIO restores an object from a tier, it records the compressed size as the part's actual size.
@@ -70,7 +70,7 @@ function toldSize({ metaSys }: Pick<StoredObject, 'metaSys'>): number | undefine
   return Number.isSafeInteger(size) && size >= 0 ? size : undefined;
 }
 
-/** How the bytes are kept: none for the client's own. Throws content-unknown. */
+/** The encryption and compression of the stored bytes; empty if there is none. Throws content-unknown. */
 export function transformations(stored: Pick<StoredObject, 'metaSys'>): (EncryptionKind | 'compressed')[] {
   const kind = encryptionKind(stored.metaSys);
   return [...(kind === undefined ? [] : [kind]), ...(isCompressed(stored) ? (['compressed'] as const) : [])];

@@ -1,5 +1,5 @@
 /**
- * DARE, the format in which MinIO encrypts: a stream of packages, each sealed with its place in the stream.
+ * DARE, MinIO's encryption format: a stream of packages, each authenticated with its position in the stream.
  *
  * | bytes  | 2.0                                                  | 1.0 (early 2018)          |
  * |--------|------------------------------------------------------|---------------------------|
@@ -11,7 +11,7 @@
  * | last 16| tag                                                  | the same                  |
  *
  * The cipher's nonce is bytes 4-15, in 2.0 with the package's number (u32 LE) XORed into the last four; bytes 0-3 are
- * authenticated along.
+ * the additional authenticated data.
  */
 import { createDecipheriv, type Cipher } from 'node:crypto';
 import { copyBytes, freeMemory, isStorageError, StorageError } from '../base/index.js';
@@ -22,25 +22,25 @@ export const TAG_BYTES = 16;
 const OVERHEAD_BYTES = HEADER_BYTES + TAG_BYTES;
 export const PACKAGE_BYTES = PAYLOAD_BYTES + OVERHEAD_BYTES;
 
-/** Bytes that a sealed stream of this size holds. Throws content-corrupt for a size that none has. */
+/** Plaintext size of an encrypted stream. Throws content-corrupt for an impossible size. */
 export function openedSize(sealedSize: number): number {
   const rest = sealedSize % PACKAGE_BYTES;
   if (rest > 0 && rest <= OVERHEAD_BYTES) throw damaged('its size is not valid for an encrypted object');
   return sealedSize - Math.ceil(sealedSize / PACKAGE_BYTES) * OVERHEAD_BYTES;
 }
 
-/** Bytes of the stream that so many are sealed in. */
+/** Encrypted size of `size` bytes of plaintext. */
 export function sealedSize(size: number): number {
   return size + Math.ceil(size / PAYLOAD_BYTES) * OVERHEAD_BYTES;
 }
 
-/** Where the packages lie that hold a range of the opened stream. */
+/** Location of the packages that hold a plaintext range. */
 export interface PackageRange {
   readonly firstPackage: number;
-  /** In the sealed stream. */
+  /** Offset in the encrypted stream. */
   readonly start: number;
   readonly end: number;
-  /** Opened bytes before the range in its first package. */
+  /** Plaintext bytes that precede the range in its first package. */
   readonly skip: number;
 }
 
@@ -50,7 +50,7 @@ export function packagesOf(sealedSize: number, from: number, to: number): Packag
   return { firstPackage, start: firstPackage * PACKAGE_BYTES, end, skip: from - firstPackage * PAYLOAD_BYTES };
 }
 
-/** Opens a small sealed value, such as a key. Throws content-corrupt. */
+/** Decrypts a small value, such as a key. Throws content-corrupt. */
 export function openSealed(sealed: Uint8Array, key: Uint8Array): Uint8Array {
   openedSize(sealed.length);
   const bytes = new Uint8Array(sealed);
@@ -59,33 +59,33 @@ export function openSealed(sealed: Uint8Array, key: Uint8Array): Uint8Array {
   return bytes.subarray(0, length);
 }
 
-/** Where packages that lie one behind another belong. */
+/** Position of a run of consecutive packages in its stream. */
 export interface PackagePlace {
   readonly key: Uint8Array;
-  /** As `streamNonceOf` gives it. */
+  /** As returned by `streamNonceOf`. */
   readonly streamNonce: Uint8Array;
-  /** Of the first of them. */
+  /** Sequence number of the first package. */
   readonly number: number;
-  /** The last of them is the stream's last. */
+  /** True if the run ends the stream. */
   readonly isEnd: boolean;
 }
 
-/** What all packages of a stream have in common, from any of them: bytes 4-15 without the mark of the last one. */
+/** The nonce shared by all packages of a stream: bytes 4-15 of any package, without the final-package bit. */
 export function streamNonceOf(sealed: Uint8Array): Uint8Array {
   const nonce = new Uint8Array(sealed.subarray(4, HEADER_BYTES));
   nonce[0] = (nonce[0] ?? 0) & 0x7f;
   return nonce;
 }
 
-/** How far packages could be opened. */
+/** Result of decrypting a run of packages. */
 export interface Opened {
-  /** Bytes that were found right. */
+  /** Number of authenticated plaintext bytes. */
   readonly length: number;
-  /** What is wrong with the package behind them: content-corrupt. */
+  /** The content-corrupt error of the package that follows those bytes. */
   readonly damage?: StorageError;
 }
 
-/** Opens packages where they lie: what they hold takes their place, from its start, once the tag of each was found right. */
+/** Decrypts in place: each package's plaintext is written, from offset 0 on, once its tag is verified. */
 export function openInPlace(packages: Uint8Array, { key, streamNonce, number, isEnd }: PackagePlace): Opened {
   let length = 0;
   try {
@@ -95,7 +95,7 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
       for (const opened of openOne(sealed, key, { streamNonce, number: i, isEnd: isEnd && end === packages.length })) {
         copyBytes(opened, packages.subarray(length, length + opened.length));
         length += opened.length;
-        // Its memory is the next one's, while it is still in the processor's cache.
+        // Lets the next piece reuse this memory while it is still in the CPU cache.
         freeMemory(opened);
       }
     }
@@ -106,7 +106,7 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
   }
 }
 
-/** What a package holds, in pieces. */
+/** Decrypts one package and returns its plaintext in pieces. */
 function openOne(sealed: Buffer, key: Uint8Array, place: Omit<PackagePlace, 'key'>): readonly Uint8Array[] {
   const { number } = place;
   const version = sealed[0];
@@ -127,8 +127,8 @@ function openOne(sealed: Buffer, key: Uint8Array, place: Omit<PackagePlace, 'key
 }
 
 /**
- * A payload through a cipher. Node copies what each update gives to memory right behind it. Where that is a few bytes off a multiple of a page,
- * as with 64 KiB, AMD's processors take longer for it than for the cipher.
+ * Runs a payload through a cipher. Node copies the output of each update to the memory right after it. If the distance
+ * is a few bytes off a multiple of the page size, as with 64 KiB, the copy takes longer than the cipher on AMD CPUs.
  */
 export function updateInPieces(cipher: Cipher, payload: Uint8Array): readonly Uint8Array[] {
   const cut = PAYLOAD_BYTES - 2048;

@@ -1,6 +1,6 @@
 /**
- * The key of an encrypted object, kept with it under a seal. What opens the seal is the client's own key (SSE-C), or a data key that the KMS
- * key opens (SSE-S3, SSE-KMS).
+ * The object key of an encrypted object, stored sealed in its metadata. It is unsealed with the customer-provided key
+ * (SSE-C), or with a data key that the KMS unseals (SSE-S3, SSE-KMS).
  *
  * | metadata (`X-Minio-Internal-Server-Side-Encryption-` ...) | meaning                                              |
  * |---|---|
@@ -17,10 +17,10 @@ import { keyMissing, plainKeyName, type Kms, type KmsContext } from './kms/kms.j
 
 export type EncryptionKind = 'SSE-C' | 'SSE-S3' | 'SSE-KMS';
 
-/** What keys there are to open an object with. */
+/** The keys available for decrypting an object. */
 export interface ContentKeys {
   readonly kms?: Kms | undefined;
-  /** The client's, 32 bytes. */
+  /** The SSE-C key, 32 bytes. */
   readonly customer?: Uint8Array | undefined;
   /** What an SSE-S3 data key is bound to besides the object's name; it is not stored. */
   readonly context?: KmsContext | undefined;
@@ -39,7 +39,7 @@ const SEALED_KEY_NAMES: Readonly<Record<EncryptionKind, string>> = {
   'SSE-S3': 's3-sealed-key',
   'SSE-KMS': 'kms-sealed-key',
 };
-/** The one that new keys are sealed by. */
+/** Used to seal new keys. */
 export const SEAL_ALGORITHM = 'DAREv2-HMAC-SHA256';
 export const KEY_BYTES = 32;
 
@@ -62,12 +62,12 @@ export function isEncryptedInParts(metaSys: Metadata): boolean {
   return findName(metaSys, 'x-minio-internal-encrypted-multipart') !== undefined;
 }
 
-/** The name of the KMS key that an object needs; empty where it does not say. */
+/** The name of the KMS key that an object needs; empty if it is not recorded. */
 export function kmsKeyName(metaSys: Metadata): string {
   return textOf(metaSys, 's3-kms-key-id') ?? '';
 }
 
-/** The client's context as it was given, base64 of JSON; undefined where there was none. */
+/** The client's encryption context as base64 JSON; undefined if there was none. */
 export function kmsContextText(metaSys: Metadata): string | undefined {
   return textOf(metaSys, 'context');
 }
@@ -105,12 +105,12 @@ export async function openObjectKey(
   throw new StorageError('content-corrupt', `The key of ${path} has an invalid length`, { bucket, key });
 }
 
-/** The object as its keys are bound to it. As Go's path.Join has it: folders without their slash. */
+/** The path that an object's keys are bound to. As with Go's path.Join, trailing slashes are removed. */
 export function objectPath({ bucket, key }: ObjectName): string {
   return `${bucket}/${key}`.replace(/\/+$/, '');
 }
 
-/** What an object's key is sealed with, given the client's key or the data key. */
+/** Derives the key that seals an object key from the SSE-C key or the data key. */
 export function sealingKeyOf(outer: Uint8Array, iv: Uint8Array, kind: EncryptionKind, path: string): Uint8Array {
   return createHmac('sha256', outer).update(iv).update(kind).update(SEAL_ALGORITHM).update(path).digest();
 }
@@ -122,7 +122,7 @@ export function partKey(objectKey: Uint8Array, partNumber: number): Uint8Array {
   return createHmac('sha256', objectKey).update(number).digest();
 }
 
-/** Opens a small value that is kept sealed with the object: `SSE-etag`, `object-checksum`, `compression-index`. Throws content-corrupt. */
+/** Decrypts a small metadata value: `SSE-etag`, `object-checksum`, `compression-index`. Throws content-corrupt. */
 export function openValue(objectKey: Uint8Array, name: string, sealed: Uint8Array): Uint8Array {
   return openSealed(sealed, createHmac('sha256', objectKey).update(name).digest());
 }
@@ -162,7 +162,7 @@ function boundContext(metaSys: Metadata, bucket: string, path: string): KmsConte
     )
       return { [bucket]: path, ...document };
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new StorageError('content-corrupt', `The KMS context stored with ${path} cannot be read`);
 }

@@ -11,8 +11,8 @@ const IV = 'x-minio-internal-server-side-encryption-iv';
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
 
 /**
- * Asks the KMS, and returns a function that applies the new seal to the version's metadata as it is then. That returns
- * undefined if the version has another seal by then. Throws what opening and creating a key throw.
+ * Calls the KMS and returns a function that applies the new seal to the version's current metadata, or returns
+ * undefined if the seal has changed meanwhile. Throws the errors of unsealing and creating a key.
  */
 export async function rotatedKey(
   stored: Metadata,

@@ -1,6 +1,6 @@
 /**
- * The server's own documents on drives: settings, users, policies. They lie there in the clear, sealed with the root credential
- * (2019 to early 2021), or under a data key of the server's KMS key (since 2021, where it had one):
+ * System documents on the drives: settings, users, policies. They are stored unencrypted, encrypted with the root
+ * credentials (2019 to early 2021), or encrypted with a KMS data key (since 2021, if a KMS is configured):
  *
  * | offset | size | meaning |
  * |---|---|---|
@@ -17,7 +17,7 @@ export interface DocumentKeys {
   readonly kms?: Kms | undefined;
   /** `USER:PASSWORD` of the root user. */
   readonly rootCredential?: string | undefined;
-  /** The one before it. */
+  /** The previous root credentials. */
   readonly formerRootCredential?: string | undefined;
 }
 
@@ -28,7 +28,7 @@ interface KmsHeader {
   readonly nonce: string;
 }
 
-/** With what a document is sealed. */
+/** Detects how a document is encrypted. */
 export function sealOf(bytes: Uint8Array): 'nothing' | 'kms' | 'root credential' {
   if (bytes[0] === 1 && bytes[5] === 0x7b) return 'kms';
   try {
@@ -39,7 +39,7 @@ export function sealOf(bytes: Uint8Array): 'nothing' | 'kms' | 'root credential'
   }
 }
 
-/** @param path below `.minio.sys/`; undefined where the key is not there, or is another one */
+/** Returns undefined if the key is missing or wrong. @param path below `.minio.sys/` */
 export async function openDocument(
   bytes: Uint8Array,
   path: string,
@@ -70,7 +70,7 @@ async function openWith(credential: string | undefined, bytes: Uint8Array): Prom
   }
 }
 
-/** As real servers keep their own documents: sealed where the server has a key, else in the clear. @param path below `.minio.sys/` */
+/** Encrypts a document if a KMS is configured, as MinIO does. @param path below `.minio.sys/` */
 export async function sealDocument(bytes: Uint8Array, path: string, kms: Kms | undefined): Promise<Uint8Array> {
   if (kms === undefined) return bytes;
   const { sealedBy, plain, sealed } = await kms.newDataKey({ '.minio.sys': `.minio.sys/${path}` });

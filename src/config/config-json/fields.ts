@@ -1,10 +1,10 @@
 /**
- * Every field that the `config.json` of a MinIO had, in its versions 1 (2015) to 33 (2019), and what it is called today. A star stands for
- * the name of a target. In version 5 targets were kinds of logs: `logger.amqp` stands here as `notify.amqp.1`, as its successors called it.
+ * Every field of MinIO's `config.json`, versions 1 (2015) to 33 (2019), and its current name. `*` stands for a target
+ * name. In version 5, targets were loggers: `logger.amqp` is listed as `notify.amqp.1`, its name in later versions.
  */
 import type { SettingName } from '../table/index.js';
 
-/** What must stand there. `switch`: true, false, "on" or "off". `nanoseconds`: a time, as Go writes it into JSON. */
+/** The expected type. `switch`: true, false, "on" or "off". `nanoseconds`: a duration, as Go writes it to JSON. */
 export type FieldKind = 'text' | 'switch' | 'number' | 'texts' | 'nanoseconds' | 'anything';
 
 export interface Field {
@@ -12,9 +12,9 @@ export interface Field {
   readonly kind: FieldKind;
   /** First and last version that had it. */
   readonly versions: readonly [number, number];
-  /** What it is called today: a setting, a variable of the environment, or part of a text that is put together from several fields. */
+  /** The current equivalent: a setting, an environment variable, or part of a string built from several fields. */
   readonly to: SettingName | `MINIO_${string}` | `part ${string}` | undefined;
-  /** Why there is no such setting; empty where it says nothing of the server. */
+  /** Why the field has no equivalent; empty if it did not configure the server. */
   readonly gone?: string;
 }
 
@@ -30,7 +30,7 @@ const gone = (since: number, until: number, why: string, paths: readonly string[
 
 const NO_LOG_FILES = 'the log is written to standard output and standard error';
 
-/** Where events wait. */
+/** A target's event queue fields. */
 const queued = (name: string): Row[] => [
   [`notify.${name}.*.queueDir`, 'text', `notify_${name === 'postgresql' ? 'postgres' : name}.queue_dir` as SettingName],
   [

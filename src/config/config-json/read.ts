@@ -1,4 +1,4 @@
-/** The `config.json` that a MinIO of 2015 to 2019 kept in its folder, or on its drives, as today's settings. */
+/** Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings. */
 import { closest, UsageError } from '../../base/index.js';
 import { cut, shown } from '../place.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';
@@ -9,25 +9,25 @@ import { FIELDS, type Field, type FieldKind } from './fields.js';
 
 export interface ConfigJson {
   readonly version: number;
-  /** What only the environment of a server says today, the root user's keys above all. */
+  /** Values that are now set only through environment variables, mainly the root credentials. */
   readonly environment: Readonly<Record<string, string>>;
   readonly stored: StoredSettings;
-  /** A sentence for each field that is wrong, with its path; the others are read. */
+  /** One message per invalid field, with its path; the other fields are still read. */
   readonly faults: readonly string[];
-  /** A sentence for each field that there is no setting for any more. */
+  /** One message per field that no longer has a setting. */
   readonly dropped: readonly string[];
 }
 
 const VERSION_MAX = 33;
 
 interface Leaf {
-  /** As it stands in the file. */
+  /** As spelled in the file. */
   readonly name: string;
   readonly path: readonly string[];
   readonly value: unknown;
 }
 
-/** One target, before it is known to be wanted. */
+/** A target found in the file, which may still be discarded. */
 interface Found {
   readonly subsystem: Subsystem;
   readonly target: string;
@@ -36,13 +36,13 @@ interface Found {
   readonly parts: Map<string, string>;
 }
 
-/** @param name of the file, for people. Throws a UsageError for what is no such file. */
+/** @param name the file name for messages. Throws a UsageError if the text is not a `config.json`. */
 export function readConfigJson(text: string, name: string): ConfigJson {
   const document = parse(text, name);
   return new Reader(versionOf(document, name)).read(document);
 }
 
-/** The document of settings on drives, where servers of 2019 kept a `config.json` of their time; undefined where it makes no sense. */
+/** Parses the configuration on the drives, including the legacy `config.json` of 2019; undefined if it is invalid. */
 export function openStored(bytes: Uint8Array): StoredSettings | undefined {
   const text = Buffer.from(bytes).toString('utf8');
   try {
@@ -54,7 +54,7 @@ export function openStored(bytes: Uint8Array): StoredSettings | undefined {
   }
 }
 
-/** Only what has the shape of settings: somebody may have written it by hand. */
+/** Keeps only well-formed settings, because the file may have been edited by hand. */
 function wellFormed(document: object): StoredSettings {
   const subsystems = Object.entries(document).filter(([, targets]) => isObject(targets));
   return Object.fromEntries(
@@ -163,7 +163,7 @@ class Reader {
     return found;
   }
 
-  /** Without what has its default. Targets that are off and were never set up are left out: each file has examples of them. */
+  /** Omits default values, and targets that are disabled and unconfigured: every file has such placeholders. */
   #finished({ subsystem, path, values, parts }: Found): ReadonlyMap<string, string> {
     joinParts(subsystem.name, values, parts);
     const missing = subsystem.settings.filter(({ isRequired, key }) => isRequired === true && !values.has(key));
@@ -183,7 +183,7 @@ class Reader {
 
 const SUBSYSTEM_OF_PARTS: Readonly<Record<string, string>> = { mysql: 'notify_mysql', postgresql: 'notify_postgres' };
 
-/** Databases could be named piece by piece. */
+/** Builds a database connection string from the separate legacy fields. */
 function joinParts(name: string, values: Map<string, string>, parts: ReadonlyMap<string, string>): void {
   if (parts.size === 0) return;
   const part = (key: string, otherwise: string): string => parts.get(key) ?? otherwise;
@@ -203,7 +203,7 @@ function joinParts(name: string, values: Map<string, string>, parts: ReadonlyMap
   }
 }
 
-/** As PostgreSQL reads it. */
+/** Quotes a value for a PostgreSQL connection string. */
 const quoted = (text: string): string =>
   /[\s'\\]/.test(text) ? `'${text.replaceAll(/['\\]/g, String.raw`\$&`)}'` : text;
 
@@ -216,7 +216,7 @@ const WANTED: Readonly<Record<FieldKind, string>> = {
   anything: '',
 };
 
-/** Secrets stay secret also where they are wrong. */
+/** Secrets are hidden even if they are invalid. */
 const described = (name: string, value: unknown): string =>
   /password|secret|token/i.test(name) ? 'an invalid value' : valueText(value);
 
@@ -226,7 +226,7 @@ const valueText = (value: unknown): string =>
     ? 'a nested value'
     : cut(JSON.stringify(value));
 
-/** As settings have it; undefined where something else stands there. */
+/** Converts a JSON value to a setting's text; undefined if it has the wrong type. */
 function textOf(kind: FieldKind, value: unknown): string | undefined {
   if (value === null) return '';
   switch (kind) {
@@ -288,7 +288,7 @@ function leavesOf(value: object, path: readonly string[]): Leaf[] {
   });
 }
 
-/** Targets of events were kinds of logs at first. */
+/** Notification targets were originally loggers. */
 const sinceVersion6 = ([log = '', kind = '', ...rest]: readonly string[]): readonly string[] =>
   log === 'logger' && /^(amqp|elasticsearch|redis)$/.test(kind)
     ? ['notify', kind, '1', ...rest]

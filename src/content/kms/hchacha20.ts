@@ -1,4 +1,4 @@
-/** HChaCha20 (draft-irtf-cfrg-xchacha-03, 2.2): a key from a key and 16 bytes. */
+/** HChaCha20 (draft-irtf-cfrg-xchacha-03, 2.2): derives a subkey from a key and a 16-byte input. */
 
 /** "expand 32-byte k". */
 const CONSTANTS = [0x61707865, 0x3320646e, 0x79622d32, 0x6b206574];

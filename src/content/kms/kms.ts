@@ -1,6 +1,6 @@
 /**
- * Who has the keys of the server: it seals data keys with them, and opens those that are kept with objects. One that is asked over the
- * network throws kms-away where it does not answer, and kms-denied where this server may not do what is wanted.
+ * The KMS interface: holds the server's master keys, seals new data keys and unseals those stored with objects. A
+ * remote KMS throws kms-away if it is unreachable, and kms-denied if this server lacks permission.
  */
 import { StorageError } from '../../base/index.js';
 
@@ -8,22 +8,22 @@ import { StorageError } from '../../base/index.js';
 export type KmsContext = Readonly<Record<string, string>>;
 
 export interface DataKey {
-  /** Of the key that sealed it. */
+  /** Name of the KMS key that sealed it. */
   readonly sealedBy: string;
   readonly plain: Uint8Array;
   readonly sealed: Uint8Array;
 }
 
-/** What does not work of a key; neither where it is as it should be. */
+/** Errors from testing a key; neither is set if the key works. */
 export interface KeyErrors {
   readonly sealing?: StorageError;
   readonly opening?: StorageError;
 }
 
-/** Questions to the servers of a KMS, by what became of them. */
+/** KMS requests by outcome. */
 export interface KmsCounts {
   readonly answered: number;
-  /** The question was wrong, or not allowed. */
+  /** The request was invalid or denied. */
   readonly refused: number;
   readonly failed: number;
 }
@@ -31,32 +31,35 @@ export interface KmsCounts {
 export const NO_COUNTS: KmsCounts = { answered: 0, refused: 0, failed: 0 };
 
 export interface Kms {
-  /** Of its kind, as clients of the admin API know it. */
+  /** The KMS type, as reported by the admin API. */
   readonly name: string;
-  /** The key of whoever names none. */
+  /** The key for requests that specify none. */
   readonly defaultKey: string;
   /** Since it was opened. */
   readonly counts: KmsCounts;
   /** Of the longest-running server at the last `status` call; undefined if none reported it. */
   readonly uptimeSeconds: number | undefined;
   /**
-   * A new data key, and what `openDataKey` opens to it. Throws kms-key-unknown.
+   * Generates a data key, in plaintext and sealed for `openDataKey`. Throws kms-key-unknown.
    *
    * @param keyName undefined for the default key
    */
   newDataKey(context: KmsContext, keyName?: string): DataKey | Promise<DataKey>;
   /**
-   * Throws key-wrong where the data key was sealed with another key, or for another object; kms-key-missing, content-corrupt.
+   * Throws key-wrong if the data key was sealed with another key or for another object; kms-key-missing,
+   * content-corrupt.
    *
-   * @param keyName as it is kept with the object; empty where none is
+   * @param keyName as stored with the object; empty if none is stored
    */
   openDataKey(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array | Promise<Uint8Array>;
   /** Throws kms-key-exists, kms-unsupported, name-invalid. */
   createKey(keyName: string): void | Promise<void>;
   listKeys(): readonly string[] | Promise<readonly string[]>;
-  /** Seals something with a key and opens it again, whatever is known already. Never throws StorageErrors. */
+  /** Tests a key by sealing and unsealing, bypassing any cache. Never throws StorageErrors. */
   check(keyName: string): KeyErrors | Promise<KeyErrors>;
-  /** Why a server of its does not serve, by its address; undefined where it does. Never rejects. */
+  /**
+   * Maps each server's address to the reason why it is unavailable, or to undefined if it is healthy. Never rejects.
+   */
   status(): ReadonlyMap<string, string | undefined> | Promise<ReadonlyMap<string, string | undefined>>;
   close(): void | Promise<void>;
 }
@@ -78,10 +81,10 @@ export const keyMissing = (keyName: string, state: string): StorageError =>
       `MINIO_KMS_MASTER_KEY) to ${keyName}:KEY, the value that the MinIO server used`,
   );
 
-/** As clients and buckets name a key: with or without `arn:aws:kms:` before it. */
+/** Strips the optional `arn:aws:kms:` prefix from a key name in a request or bucket configuration. */
 export const plainKeyName = (name: string): string => name.replace(/^arn:aws:kms:/, '');
 
-/** The context as it is authenticated: JSON without blanks, names in order, escaped as Go does. */
+/** The context as it is authenticated: JSON without whitespace, with sorted keys and Go's escaping. */
 export function contextText(context: KmsContext): string {
   const names = Object.keys(context).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   return `{${names.map((name) => `${quoted(name)}:${quoted(context[name] ?? '')}`).join(',')}}`;

@@ -1,6 +1,7 @@
 /**
- * The keys that a server is given itself: they open the data keys kept with objects. Since 2021 MINIO_KMS_SECRET_KEY, `NAME:BASE64` (32 bytes);
- * until then MINIO_KMS_MASTER_KEY, `NAME:HEX`, whose data keys are DARE streams under HMAC-SHA256(key, name and context).
+ * The built-in KMS: static keys that unseal the data keys stored with objects. Since 2021 MINIO_KMS_SECRET_KEY,
+ * `NAME:BASE64` (32 bytes); until then MINIO_KMS_MASTER_KEY, `NAME:HEX`, whose data keys are DARE streams under
+ * HMAC-SHA256(key, name and context).
  *
  * A data key's ciphertext: sealed key | 16 bytes iv | 12 bytes nonce, sealed by AES-256-GCM with HMAC-SHA256(key, iv). Releases before May
  * 2024 write a JSON document of these, and read nothing else, so we do the same; it may name ChaCha20-Poly1305, with HChaCha20(key, iv).
@@ -85,14 +86,14 @@ class MasterKey extends OwnKey {
   }
 }
 
-/** Drives that lived through 2021 have objects of both kinds of keys, mostly under one name. */
+/** Drives in use since before 2021 have objects under both kinds of key, usually with the same key name. */
 class OwnKeys implements Kms {
   readonly name = 'MinIO builtin';
   readonly counts = { ...NO_COUNTS };
   readonly defaultKey: string;
   readonly #openedMs = performance.now();
 
-  /** @param newest seals what is new */
+  /** @param newest seals new data keys */
   constructor(
     private readonly newest: OwnKey,
     private readonly older: readonly OwnKey[],
@@ -186,7 +187,7 @@ const IV_BYTES = 16;
 const NONCE_BYTES = 12;
 const KEY_BYTES = 32;
 
-/** What MINIO_KMS_SECRET_KEY and MINIO_KMS_MASTER_KEY say. */
+/** The values of MINIO_KMS_SECRET_KEY and MINIO_KMS_MASTER_KEY. */
 export interface KmsTexts {
   readonly secret?: string | undefined;
   readonly master?: string | undefined;
@@ -244,7 +245,7 @@ function parseCiphertext(ciphertext: Uint8Array): Ciphertext {
   };
 }
 
-/** Undefined for what is no such document; today's ciphertext may begin with any byte. */
+/** Undefined if it is not the legacy JSON format; a current ciphertext may begin with any byte. */
 function parseOld(ciphertext: Uint8Array): Ciphertext | undefined {
   if (ciphertext[0] !== 0x7b || ciphertext.at(-1) !== 0x7d) return undefined;
   let document: unknown;

@@ -1,4 +1,4 @@
-/** Where the keys are, as MinIO's variables say it. */
+/** KMS settings from MinIO's environment variables. */
 import { expandRanges, hasRange, UsageError } from '../../base/index.js';
 import type { KesSettings } from './kes/kes.js';
 import type { Credentials } from './kes/identity.js';
@@ -18,7 +18,7 @@ const OWN = ['MINIO_KMS_SECRET_KEY', 'MINIO_KMS_MASTER_KEY'] as const;
 /**
  * From MINIO_KMS_SECRET_KEY and MINIO_KMS_MASTER_KEY (until 2021), or MINIO_KMS_KES_*. Throws a UsageError.
  *
- * @param authorities PEM, beside the usual ones: who stands behind the certificates of other servers
+ * @param authorities additional CA certificates (PEM) for verifying other servers
  */
 export function kmsSettings(environment: Environment, authorities: readonly string[]): KmsSettings {
   const valueOf = (name: string): string | undefined => (environment[name] ?? '').trim() || undefined;
@@ -49,7 +49,7 @@ export function kmsSettings(environment: Environment, authorities: readonly stri
   };
 }
 
-/** Undefined where the server has no keys. Throws a UsageError. */
+/** Undefined if no KMS is configured. Throws a UsageError. */
 export async function openKms(settings: KmsSettings): Promise<Kms | undefined> {
   if (settings.kes === undefined) return parseKmsKeys(settings);
   const { KesKms } = await import('./kes/kes.js');

@@ -1,6 +1,6 @@
 /**
- * The client's bytes of an object that MinIO keeps compressed, encrypted, or both: compressed first, then encrypted, each part a
- * stream of its own. Ranges read no more of the stored bytes than they need.
+ * Reads the original content of an object that is stored compressed, encrypted or both (compressed first). Each part is
+ * a separate stream. Range reads fetch only the stored bytes that they need.
  */
 import { StorageError } from '../../base/index.js';
 import { findName, CHECKSUM_RECORD_KEY } from '../../format/index.js';
@@ -21,7 +21,7 @@ import { openPackages } from './packages.js';
 import { decodeFrames } from './s2/frames.js';
 import { findInIndex } from './s2/seek.js';
 
-/** Smaller parts have no index that counts. */
+/** The index of a smaller part is ignored. */
 const INDEXED_BYTES_MIN = 8 * 1024 * 1024;
 
 export interface ContentRange {
@@ -29,19 +29,19 @@ export interface ContentRange {
   readonly length: number;
 }
 
-/** Gives stored bytes; asked for one range, once. Each buffer is valid until the next is asked for. */
+/** Reads stored bytes; called once, for one range. Each buffer is valid until the next is requested. */
 export type ReadStored = (range: ContentRange) => AsyncIterable<Uint8Array>;
 
-/** A part and what is wanted of it: from `from` to before `to`, in the client's bytes. */
+/** A part and its requested range [from, to), in original bytes. */
 interface Piece extends ClientPart {
   readonly storedStart: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** Where to enter a part's stream, before and after encryption, and how many of the client's bytes come before what is wanted. */
+/** Where to start reading a part, before and after decryption, and how many original bytes precede the range. */
 interface Entry {
-  /** Of the stored bytes, and the bytes to pass over once they are decrypted. */
+  /** Range of the stored bytes, and the bytes to skip after decryption. */
   readonly start: number;
   readonly end: number;
   readonly firstPackage: number;
@@ -51,7 +51,7 @@ interface Entry {
 
 export class Content {
   readonly size: number;
-  /** By the client's sizes. */
+  /** With their original sizes. */
   readonly parts: readonly ClientPart[];
   readonly encryption: EncryptionKind | undefined;
   readonly #isCompressed: boolean;
@@ -80,7 +80,7 @@ export class Content {
     return new Content(stored, kind, kind && (await openObjectKey(kind, stored.metaSys, name, keys)));
   }
 
-  /** The checksum record kept with the object, open; undefined where there is none. Throws content-corrupt. */
+  /** The object's checksum record, decrypted; undefined if there is none. Throws content-corrupt. */
   checksumRecord(): Uint8Array | undefined {
     const kept = findName(this.#stored.metaSys, CHECKSUM_RECORD_KEY);
     return kept === undefined || this.#objectKey === undefined || kept.length === 0
@@ -88,7 +88,10 @@ export class Content {
       : openValue(this.#objectKey, 'object-checksum', kept);
   }
 
-  /** The client's bytes of a range, each buffer valid until the next is asked for. Throws range-invalid, content-corrupt, and what `read` throws. */
+  /**
+   * Yields a range of the original content; each buffer is valid until the next is requested. Throws range-invalid,
+   * content-corrupt and errors from `read`.
+   */
   async *read(
     read: ReadStored,
     range: ContentRange = { start: 0, length: this.size },
@@ -130,7 +133,7 @@ export class Content {
       const { start, end, firstPackage, skip } = packagesOf(storedSize, from, to);
       return { start, end, firstPackage, skipOpened: 0, skip };
     }
-    // Releases of 2023-12 to 2024-10 wrote wrong ones for parts of up to 8 MiB, where nothing is gained by one.
+    // Releases of 2023-12 to 2024-10 wrote wrong indexes for parts of up to 8 MiB, which gain nothing from one.
     const seek = from === 0 || index === undefined || size <= INDEXED_BYTES_MIN ? undefined : this.#find(index, from);
     const { compressed, uncompressed } = seek ?? { compressed: 0, uncompressed: 0 };
     const skip = from - uncompressed;
@@ -140,7 +143,7 @@ export class Content {
     return { start, end: storedSize, firstPackage, skipOpened, skip };
   }
 
-  /** An index that cannot be read is done without. */
+  /** An unreadable index is ignored. */
   #find(index: Uint8Array, from: number): { readonly compressed: number; readonly uncompressed: number } | undefined {
     try {
       return findInIndex(

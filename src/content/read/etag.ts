@@ -18,8 +18,9 @@ export async function clientEtag(
 }
 
 /**
- * Opens the ETags of an object and its parts. Of SSE-S3 they are MD5s, which are kept sealed; of other kinds, and where there is no key, the last
- * digits of what is kept. Uploads in parts keep theirs open. Never throws for a key that is missing or wrong, but kms-away.
+ * Returns a decoder for the stored ETags of an object and its parts. With SSE-S3, the ETag is an MD5 that is stored
+ * encrypted; with other kinds, or without the key, it is the last digits of the stored value. Multipart ETags are
+ * stored unencrypted. Does not throw for a missing or wrong key, only kms-away.
  */
 export async function etagOpener(
   metaSys: StoredObject['metaSys'],

@@ -1,17 +1,17 @@
-/** Opens the packages of a sealed stream as they come: many that lie one behind another in a thread. */
+/** Decrypts the packages of a stream as they arrive; long runs are decrypted in a worker thread. */
 import { copyBytes, freeMemory } from '../../base/index.js';
 import { openInThread } from '../cipher-pool.js';
 import { damaged, openInPlace, PACKAGE_BYTES, streamNonceOf, type PackageRange } from '../dare.js';
 
-/** Fewer packages are opened in less time than a thread is told of them. */
+/** Decrypting fewer packages is faster than passing them to a thread. */
 const THREADED_BYTES_MIN = 4 * PACKAGE_BYTES;
 
 /**
- * Gives what the packages of a range hold; nothing of a package is given before its tag was found right. Each buffer is valid until the next is
- * asked for. Throws content-corrupt.
+ * Yields the plaintext of a range of packages, each only after its tag is verified. Each buffer is valid until the next
+ * is requested. Throws content-corrupt.
  *
- * @param stream the range in pieces of any size; those in shared memory are written over
- * @param sealedSize of the whole stream, whose last package must say that it is
+ * @param stream the range in pieces of any size; those in shared memory are overwritten
+ * @param sealedSize of the whole stream, whose last package must be marked as final
  */
 export async function* openPackages(
   stream: AsyncIterable<Uint8Array>,
@@ -40,14 +40,14 @@ export async function* openPackages(
 
 /** Finds the whole packages in pieces of any size. */
 class PackageCutter {
-  /** A package that began in an earlier piece, as long as it will be, and how much of it is there. */
+  /** Full-size buffer for a package that began in an earlier piece, and the bytes received so far. */
   #begun: Uint8Array | undefined;
   #begunLength = 0;
 
-  /** @param left bytes that are still to come, packages to the end */
+  /** @param left remaining bytes, ending at a package boundary */
   constructor(private left: number) {}
 
-  /** Packages one behind the other, to be opened in their place; valid until the next are asked for. */
+  /** Yields runs of consecutive packages to decrypt in place, each valid until the next is requested. */
   *cut(piece: Uint8Array): Generator<Uint8Array, void> {
     let rest = piece;
     if (this.#begun !== undefined) {
@@ -61,7 +61,7 @@ class PackageCutter {
     if (whole > 0) {
       this.left -= whole;
       const packages = rest.subarray(0, whole);
-      // What is not shared may be somebody's who reads it again: a small object, kept with its metadata.
+      // Unshared memory may be read again by its owner: a small object stored inline with its metadata.
       yield packages.buffer instanceof SharedArrayBuffer ? packages : copyOf(packages);
     }
     if (whole === rest.length) return;
@@ -71,7 +71,7 @@ class PackageCutter {
     this.#goOn(this.#begun, rest.subarray(whole));
   }
 
-  /** Gives what of the piece belongs to later packages. */
+  /** Appends to the partial package and returns the rest of the piece. */
   #goOn(begun: Uint8Array, piece: Uint8Array): Uint8Array {
     const taken = piece.subarray(0, begun.length - this.#begunLength);
     begun.set(taken, this.#begunLength);

@@ -1,6 +1,6 @@
 /**
- * Memory for a stretch of a body and the packages that it is sealed in: but for small ones a place in one shared memory, on which threads can work,
- * and whose pages are touched once and not anew for each body.
+ * Memory for one block of a body and its encrypted packages. All but small blocks are slots in one shared buffer, which
+ * threads can access and whose pages are faulted in once instead of for each body.
  */
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
@@ -8,7 +8,7 @@ export const BLOCK_BYTES = 8 * PAYLOAD_BYTES;
 
 const MEMORY_BYTES = BLOCK_BYTES + sealedSize(BLOCK_BYTES);
 const SHARED_BYTES_MIN = PAYLOAD_BYTES;
-/** More than are held by bodies that come at the same time on a busy server; who finds none free gets memory of its own. */
+/** More than the concurrent bodies on a busy server hold. If no slot is free, a block allocates its own memory. */
 const SHARED_MAX = 24;
 
 let shared: SharedArrayBuffer | undefined;
@@ -23,30 +23,30 @@ function takeShared(): Uint8Array {
 }
 
 export class Block {
-  /** For the client's bytes. */
+  /** For the plaintext. */
   readonly plain: Uint8Array;
-  /** For their packages. */
+  /** For the encrypted packages. */
   readonly #sealed: Uint8Array;
   readonly #memory: Uint8Array;
   /** Resolves when no thread works on it. */
   #unused: Promise<unknown> = Promise.resolve();
 
-  /** @param size of the client's bytes */
+  /** @param size of the plaintext */
   constructor(size: number) {
     this.#memory = size < SHARED_BYTES_MIN ? new Uint8Array(size + sealedSize(size)) : takeShared();
     this.plain = this.#memory.subarray(0, size);
     this.#sealed = this.#memory.subarray(size);
   }
 
-  /** Where the packages of so many bytes go. */
+  /** The buffer for the packages of `length` plaintext bytes. */
   packagesOf(length: number): Uint8Array {
     return this.#sealed.subarray(0, sealedSize(length));
   }
 
-  /** Notes work on it, which may be under way in a thread. */
+  /** Registers work on the block, which may be running in a thread. */
   use(work: Promise<unknown> | void): void {
     this.#unused = Promise.all([this.#unused, work]);
-    // Whoever waits for the work hears of it.
+    // Callers that await the work still get the error.
     this.#unused.catch(() => undefined);
   }
 
@@ -54,7 +54,7 @@ export class Block {
     await this.#unused;
   }
 
-  /** Gives the memory to others as soon as it is unused; where a thread has failed, never. */
+  /** Returns the slot to the pool once it is unused, unless a thread has failed. */
   release(): void {
     if (this.#memory.buffer === shared)
       this.#unused.then(

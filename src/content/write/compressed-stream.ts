@@ -1,4 +1,4 @@
-/** A client's bytes on their way to the store: digested as they come, handed on in chunks of S2. */
+/** Hashes an upload as it arrives and compresses it into S2 chunks. */
 import { freeMemory, StorageError } from '../../base/index.js';
 import { createDigest, type DigestValues } from '../../hash/index.js';
 import { ByteFeed } from '../byte-feed.js';
@@ -7,20 +7,20 @@ import { encodeIndex, ENTRY_DISTANCE } from './s2/seek.js';
 import type { ClientBytes } from './sealed-stream.js';
 
 /**
- * What is digested and compressed in one go. Two of these are held: one is filled while the other is worked on. Snappy looks back 64 KiB at
- * most, so that larger ones would not save more.
+ * Bytes hashed and compressed at a time. Two buffers are held: one is filled while the other is processed. Snappy's
+ * window is 64 KiB, so larger chunks would not compress better.
  */
 const CHUNK_BYTES = 256 * 1024;
-/** Encryption shows how long a stream is, and so what is in it: it then is a multiple of this. */
+/** Encrypted streams are padded to a multiple of this, because their length leaks information about the content. */
 const PADDED_BYTES = 256;
-/** Larger ones have an index. */
+/** Larger streams get an index. */
 const INDEXED_BYTES_MIN = 8 * 1024 * 1024;
 
-/** To be read once; each buffer is valid until the next is asked for. */
+/** Can be read once; each buffer is valid until the next is requested. */
 export class CompressedStream implements AsyncIterable<Uint8Array> {
-  /** Of the client's bytes; complete when the stream has ended. */
+  /** Digests of the uncompressed bytes; complete when the stream has ended. */
   digests: DigestValues = new Map();
-  /** The client's bytes so far. */
+  /** Uncompressed bytes read so far. */
   size = 0;
   #compressedSize = 0;
   readonly #entries: number[] = [];
@@ -30,7 +30,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     private readonly options: { readonly isPadded: boolean },
   ) {}
 
-  /** With which a reader can enter the stream in its middle, once it has ended; undefined where that gains nothing. */
+  /** The seek index, available once the stream has ended; undefined if the stream is too small to benefit. */
   get index(): Uint8Array | undefined {
     return this.size > INDEXED_BYTES_MIN ? encodeIndex(this.#entries, this.size, this.#compressedSize) : undefined;
   }
@@ -41,7 +41,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     return {
       next: () => chunks.next(),
       return: async () => {
-        // A generator that was never asked for anything would not close what it reads from.
+        // A generator that was never started would not close its source.
         await feed.close();
         return chunks.return();
       },
@@ -49,7 +49,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
   }
 
   async *#chunks(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
-    // One byte more than is to come: that it is not filled tells the end.
+    // One byte more than the declared size, so that a short read signals the end.
     const chunkSize = Math.min((this.bytes.size ?? Infinity) + 1, CHUNK_BYTES);
     const isLarge = chunkSize === CHUNK_BYTES;
     const digest = createDigest(this.bytes.digests, { threaded: isLarge });
@@ -96,7 +96,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     return bytes;
   }
 
-  /** The store only sees how many bytes are left of them. */
+  /** Checked here because the store sees only the compressed size. */
   #checkSize(): void {
     const { size } = this.bytes;
     if (size !== undefined && size !== this.size)
@@ -106,7 +106,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
 
 interface Chunk {
   readonly memory: Uint8Array;
-  /** As far as it was filled. */
+  /** The filled part of `memory`. */
   readonly bytes: Uint8Array;
   /** Resolves when the memory can be used again. */
   readonly digested: Promise<void> | void;

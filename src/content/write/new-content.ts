@@ -1,6 +1,7 @@
 /**
- * What becomes of a client's bytes before they are stored: the counterpart of `../read/content.ts`. A new object is kept as it comes, or
- * compressed, encrypted, or first the one and then the other. Its ETag and its checksum are the client's bytes', and sealed with it.
+ * Encodes uploads for storage: the counterpart of `../read/content.ts`. A new object is stored unchanged, compressed,
+ * encrypted, or compressed and then encrypted. Its ETag and checksum cover the original bytes and are encrypted with
+ * it.
  */
 import { StorageError } from '../../base/index.js';
 import type { DigestValues } from '../../hash/index.js';
@@ -21,13 +22,13 @@ import { newObjectKey, type Encryption } from './object-key.js';
 import { sealValue } from './packages.js';
 import { SealedStream, type ClientBytes } from './sealed-stream.js';
 
-/** How a new object is kept; where both are left out, as it comes. */
+/** How a new object is stored; unchanged if both fields are omitted. */
 export interface ContentEncoding {
   readonly encryption?: Encryption | undefined;
   readonly isCompressed?: boolean;
 }
 
-/** What is kept with an object or a part beside its bytes. */
+/** Metadata stored with an object or a part. */
 interface Verdict {
   readonly etag: string;
   /** True for the ETag that the object has on another server: clients must see the same one here. */
@@ -35,10 +36,10 @@ interface Verdict {
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Told the digests and the number of the client's bytes. */
+/** Called with the digests and size of the original bytes. */
 type Judge<V extends Verdict> = (digests: DigestValues, size: number) => V;
 
-/** Bytes as they are stored, and what judges them. */
+/** The bytes to store, and the callback that produces their metadata. */
 export interface EncodedContent<V extends Verdict> {
   readonly body: ClientBytes & { readonly clientSize?: number | undefined };
   readonly judge: Judge<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
@@ -46,14 +47,14 @@ export interface EncodedContent<V extends Verdict> {
 
 /** On objects whose parts have keys of their own; its value is empty. */
 const ENCRYPTED_IN_PARTS = 'X-Minio-Internal-Encrypted-Multipart';
-/** How many the client's bytes are. */
+/** The original size. */
 const ACTUAL_SIZE = 'X-Minio-Internal-actual-size';
 const COMPRESSED = ['X-Minio-Internal-compression', Buffer.from(S2)] as const;
 
 type Metadata = ReadonlyMap<string, Uint8Array>;
 
 export class NewContent {
-  /** @param metaSys tells how the content is kept; empty where it is as it came */
+  /** @param metaSys describes the encoding; empty if the content is stored unchanged */
   private constructor(
     readonly metaSys: Metadata,
     private readonly objectKey: Uint8Array | undefined,
@@ -73,7 +74,7 @@ export class NewContent {
     return new NewContent(new Map([...metaSys, ...mark]), objectKey);
   }
 
-  /** Of a new upload in parts. Throws kms-key-missing, kms-key-unknown. */
+  /** For a new multipart upload. Throws kms-key-missing, kms-key-unknown. */
   static async ofUpload(keeping: ContentEncoding, name: ObjectName, kms: Kms | undefined): Promise<NewContent> {
     const { metaSys, objectKey } = await NewContent.ofObject(keeping, name, kms);
     return objectKey === undefined
@@ -81,13 +82,16 @@ export class NewContent {
       : new NewContent(new Map([...metaSys, [ENCRYPTED_IN_PARTS, new Uint8Array()]]), objectKey);
   }
 
-  /** Of an upload that goes on. Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt. */
+  /**
+   * For a multipart upload in progress. Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown,
+   * content-corrupt.
+   */
   static async ofBegun(metaSys: Metadata, name: ObjectName, keys: ContentKeys): Promise<NewContent> {
     const kind = encryptionKind(metaSys);
     return new NewContent(metaSys, kind && (await openObjectKey(kind, metaSys, name, keys)));
   }
 
-  /** @param partNumber where the bytes are a part of an upload */
+  /** @param partNumber set for a part of a multipart upload */
   keep<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber?: number): EncodedContent<V> {
     if (this.isCiphertext) return this.#keepCiphertext(bytes, judge, partNumber);
     const { objectKey } = this;
@@ -96,7 +100,7 @@ export class NewContent {
       : undefined;
     const packed = compressed === undefined ? bytes : { size: undefined, stream: compressed, digests: [] };
     const sealed = objectKey && new SealedStream(packed, this.#keyOf(objectKey, partNumber));
-    // Who reads the client's bytes digests them.
+    // The first stage, which reads the original bytes, computes the digests.
     const reader = compressed ?? sealed;
     if (reader === undefined) return { body: bytes, judge };
     return {
@@ -154,7 +158,7 @@ export class NewContent {
     return partNumber !== undefined && isEncryptedInParts(this.metaSys) ? partKey(objectKey, partNumber) : objectKey;
   }
 
-  /** Metadata as it is kept with the object: of encrypted ones the checksum is sealed. */
+  /** Returns the metadata to store: the checksum of an encrypted object is encrypted too. */
   sealed(metaSys: Metadata = new Map()): Metadata {
     const { objectKey } = this;
     const record = metaSys.get(CHECKSUM_RECORD_KEY);
@@ -174,7 +178,7 @@ function plaintextSize(ciphertextSize: number): number {
   }
 }
 
-/** An MD5 is sealed; another ETag, which a version brings along from elsewhere, stays open. */
+/** Encrypts an MD5 ETag; any other ETag, which comes from another server, stays unencrypted. */
 function sealEtag(objectKey: Uint8Array, etag: string): string {
   return /^[0-9a-f]{32}$/.test(etag)
     ? sealValue(objectKey, 'SSE-etag', Buffer.from(etag, 'hex')).toString('hex')

@@ -1,4 +1,4 @@
-/** A key for a new object, and the metadata that keeps it: what `../object-key.ts` reads. */
+/** Creates the key of a new object and the metadata that stores it, which `../object-key.ts` reads. */
 import { randomBytes } from 'node:crypto';
 import { contextText, plainKeyName, requireKms, type Kms, type KmsContext } from '../kms/kms.js';
 import {
@@ -24,9 +24,9 @@ export type Encryption =
   | { readonly kind: 'SSE-S3'; readonly context?: KmsContext | undefined }
   | {
       readonly kind: 'SSE-KMS';
-      /** Undefined for the server's own. */
+      /** Undefined for the default key. */
       readonly keyName?: string | undefined;
-      /** What its client binds the data key to. */
+      /** The client's encryption context, which the data key is bound to. */
       readonly context?: KmsContext | undefined;
     }
   | { readonly kind: 'SSE-C'; readonly key: Uint8Array };
@@ -37,7 +37,7 @@ export interface NewKey {
 }
 
 /**
- * Throws kms-key-missing where the server has no key, kms-key-unknown where it has another.
+ * Throws kms-key-missing if no KMS is configured, kms-key-unknown if the named key does not exist.
  * @param objectKey an existing key, to seal it again
  */
 export async function newObjectKey(

@@ -1,4 +1,4 @@
-/** Writes DARE 2.0, whose table stands in `../dare.ts`: AES-256-GCM, which all processors of today have in hardware. */
+/** Writes DARE 2.0 (layout in `../dare.ts`) with AES-256-GCM, which all current CPUs support in hardware. */
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import { copyBytes, freeMemory } from '../../base/index.js';
 import {
@@ -17,7 +17,7 @@ export function newStreamNonce(): Uint8Array {
   return streamNonceOf(randomBytes(HEADER_BYTES));
 }
 
-/** Fills `target` with the packages of a payload: `sealedSize` says how many bytes they have. Only the stream's last package may be a short one. */
+/** Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short. */
 export function sealInto(
   target: Uint8Array,
   payload: Uint8Array,
@@ -52,14 +52,14 @@ function sealOne(sealed: Buffer, payload: Uint8Array, { key, streamNonce, number
   sealed.set(cipher.getAuthTag(), at);
 }
 
-/** Seals a small value, such as a key; of nothing nothing is left. */
+/** Encrypts a small value, such as a key. Empty input yields empty output. */
 export function sealBytes(bytes: Uint8Array, key: Uint8Array): Buffer {
   const sealed = Buffer.alloc(sealedSize(bytes.length));
   sealInto(sealed, bytes, { key, streamNonce: newStreamNonce(), number: 0, isEnd: true });
   return sealed;
 }
 
-/** What `openValue` opens. */
+/** The inverse of `openValue`. */
 export function sealValue(objectKey: Uint8Array, name: string, bytes: Uint8Array): Buffer {
   return sealBytes(bytes, createHmac('sha256', objectKey).update(name).digest());
 }

@@ -1,4 +1,4 @@
-/** A client's bytes on their way to the store: digested as they come, handed on in packages. */
+/** Hashes an upload as it arrives and encrypts it into DARE packages. */
 import { createDigest, type DigestName, type DigestValues } from '../../hash/index.js';
 import { ByteFeed } from '../byte-feed.js';
 import { sealInThread } from '../cipher-pool.js';
@@ -6,22 +6,22 @@ import { PAYLOAD_BYTES } from '../dare.js';
 import { Block, BLOCK_BYTES } from './block.js';
 import { newStreamNonce, sealInto } from './packages.js';
 
-/** Shorter bodies are sealed in less time than a thread is told of them. */
+/** Encrypting a shorter body is faster than passing it to a thread. */
 const THREADED_BYTES_MIN = 4 * PAYLOAD_BYTES;
 
 export interface ClientBytes {
-  /** Undefined where the client did not say. */
+  /** Undefined if the client did not declare it. */
   readonly size: number | undefined;
-  /** Each buffer is valid until the next is asked for. */
+  /** Each buffer is valid until the next is requested. */
   readonly stream: AsyncIterable<Uint8Array>;
   readonly digests: readonly DigestName[];
 }
 
-/** To be read once; each buffer is valid until the next is asked for. */
+/** Can be read once; each buffer is valid until the next is requested. */
 export class SealedStream implements AsyncIterable<Uint8Array> {
-  /** Of the client's bytes; complete when the stream has ended. */
+  /** Digests of the plaintext; complete when the stream has ended. */
   digests: DigestValues = new Map();
-  /** The client's bytes so far. */
+  /** Plaintext bytes read so far. */
   size = 0;
 
   constructor(
@@ -35,7 +35,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
     return {
       next: () => packages.next(),
       return: async () => {
-        // A generator that was never asked for anything would not close what it reads from.
+        // A generator that was never started would not close its source.
         await feed.close();
         return packages.return();
       },
@@ -47,7 +47,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
     const isThreaded = blockSize >= THREADED_BYTES_MIN;
     const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
     const place = { key: this.key, streamNonce: newStreamNonce() };
-    /** While one is sealed, the other is filled. */
+    /** One block is filled while the other is encrypted. */
     const blocks: Block[] = [];
     const read = async (i: number): Promise<Sealing> => {
       const block = (blocks[i % 2] ??= new Block(blockSize));
@@ -80,11 +80,11 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   }
 }
 
-/** A block on its way. */
+/** A block that is being encrypted. */
 interface Sealing {
   readonly packages: Uint8Array;
-  /** No other follows. */
+  /** True for the last block. */
   readonly isEnd: boolean;
-  /** Settles when the packages are there. */
+  /** Settles when the packages are ready. */
   readonly sealed: Promise<void> | void;
 }

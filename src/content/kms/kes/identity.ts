@@ -1,5 +1,6 @@
 /**
- * What this server shows a KES server, which knows it by the key of its certificate: the certificate of files, or one made for an API key.
+ * The client certificate for a KES server, which identifies clients by public key. It is read from files or generated
+ * from an API key.
  *
  * An API key is `kes:v1:` and base64 of a zero and an Ed25519 seed of 32 bytes. The certificate is signed with that key itself.
  */
@@ -20,7 +21,7 @@ export interface ClientIdentity {
 }
 
 const HOUR_MS = 3_600_000;
-/** Made anew long before it ends. */
+/** The certificate is regenerated long before it expires. */
 const VALID_MS = 90 * 24 * HOUR_MS;
 
 /** Throws a UsageError. */
@@ -28,7 +29,7 @@ export async function clientIdentity(credentials: Credentials): Promise<ClientId
   return 'apiKey' in credentials ? identityOfApiKey(credentials.apiKey) : identityOfFiles(credentials);
 }
 
-/** As policies of KES name who has this certificate. */
+/** The identity by which KES policies refer to the certificate's holder. */
 export function fingerprint({ cert }: ClientIdentity): string {
   const key = new X509Certificate(cert).publicKey.export({ type: 'spki', format: 'der' });
   return createHash('sha256').update(key).digest('hex');
@@ -81,7 +82,7 @@ function identityOfApiKey(text: string): ClientIdentity {
   };
 }
 
-/** A value of ASN.1 with its tag and length; none here has 64 KiB. */
+/** Encodes an ASN.1 value with its tag and length; all values here are below 64 KiB. */
 function der(tag: number, content: Uint8Array): Buffer {
   const { length } = content;
   const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
@@ -103,5 +104,5 @@ const time = (ms: number): Buffer =>
   );
 
 const ED25519 = sequence(der(0x06, Buffer.of(0x2b, 0x65, 0x70)));
-/** CN=mts: nobody goes by it. */
+/** CN=mts; the name is not used for identification. */
 const NAME = sequence(der(0x31, sequence(der(0x06, Buffer.of(0x55, 0x04, 0x03)), der(0x0c, Buffer.from('mts')))));

@@ -1,4 +1,4 @@
-/** Keys that a KES server has: it seals and opens data keys, and never gives the keys away. */
+/** A KMS backed by a KES server, which seals and unseals data keys without revealing its master keys. */
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { isStorageError, StorageError, type StorageErrorCode } from '../../../base/index.js';
@@ -6,19 +6,19 @@ import { contextText, type DataKey, type KeyErrors, type Kms, type KmsContext, t
 import { KesServers, messageOf, type KesResponse, type KesServersOptions } from './servers.js';
 
 export interface KesSettings extends KesServersOptions {
-  /** Of the key that seals where none is named. */
+  /** Name of the default key. */
   readonly keyName: string;
 }
 
-/** Data keys that are known: some 5 MB. */
+/** Maximum number of cached data keys: about 5 MB. */
 const KNOWN_MAX = 10_000;
-/** As long as a KES itself remembers its keys: who takes one away there knows when it is gone here. */
+/** Matches the key cache of KES itself, so that an operator who deletes a key knows when that takes effect here. */
 const KNOWN_MS = 5 * 60_000;
 
 export class KesKms implements Kms {
   readonly name = 'MinIO KES';
   readonly defaultKey: string;
-  /** Data keys by what they are opened from; questions under way are not asked twice. */
+  /** Data keys by key name, ciphertext and context. Caching promises deduplicates requests in flight. */
   readonly #known = new LRUCache<string, Promise<Uint8Array>>({ max: KNOWN_MAX, ttl: KNOWN_MS });
 
   private constructor(
@@ -28,7 +28,7 @@ export class KesKms implements Kms {
     this.defaultKey = settings.keyName;
   }
 
-  /** Asks no server yet. Throws a UsageError where the settings cannot be used. */
+  /** Sends no request. Throws a UsageError if the settings are invalid. */
   static async open(settings: KesSettings): Promise<KesKms> {
     return new KesKms(settings, await KesServers.open(settings));
   }
@@ -98,14 +98,14 @@ export class KesKms implements Kms {
     return Buffer.from(valueOf<'plaintext', string>(answer).plaintext, 'base64');
   }
 
-  /** @param ifWrong what it means that the question makes no sense to the server */
+  /** @param ifWrong error code to use if the server rejects the request as invalid */
   async #ask(
     verb: string,
     keyName: string,
     question: object | undefined,
     ifWrong: StorageErrorCode,
   ): Promise<KesResponse> {
-    // A path like these would lead to another call.
+    // An empty or dots-only name would resolve to another endpoint.
     const answer = /^\.*$/.test(keyName)
       ? { status: 400, text: '{"message":"the key name is missing"}' }
       : await this.servers.ask('POST', `/v1/key/${verb}/${encodeURIComponent(keyName)}`, question);
@@ -123,7 +123,7 @@ export class KesKms implements Kms {
       );
     if (answer.status === 404)
       return new StorageError(
-        // An object whose key is gone is there all the same.
+        // The object still exists, even if its key was deleted.
         verb === 'decrypt' ? 'kms-key-missing' : 'kms-key-unknown',
         `The key "${keyName}" does not exist on the KES server.`,
       );

@@ -1,4 +1,4 @@
-/** The servers of a KES stand for each other: each question goes to the first that answers, over connections that stay open. */
+/** Failover between KES servers: each request goes to the first that responds, over keep-alive connections. */
 import type { EnvHttpProxyAgent } from 'undici';
 import { pause, StorageError, UsageError } from '../../../base/index.js';
 import { certificatesAt, openAgent } from '../../../net/index.js';
@@ -9,9 +9,9 @@ export interface KesServersOptions {
   /** `https://kes:7373` each. */
   readonly endpoints: readonly string[];
   readonly credentials: Credentials;
-  /** PEM, beside the usual ones: who stands behind the servers' certificates. */
+  /** Additional CA certificates (PEM) for verifying the servers. */
   readonly authorities: readonly string[];
-  /** A file or folder with these, in place of `authorities`. */
+  /** A file or directory of CA certificates; overrides `authorities`. */
   readonly authorityPath: string | undefined;
 }
 
@@ -22,23 +22,23 @@ export interface KesResponse {
 
 interface Server {
   readonly url: string;
-  /** Why it is passed over; undefined while it answers. */
+  /** Why the server is skipped; undefined while it responds. */
   fault: string | undefined;
   isWatched: boolean;
   uptimeSeconds?: number | undefined;
 }
 
-/** What is there at all answers within this. */
+/** Any reachable server responds within this time. */
 const CONNECT_MS = 3000;
 /** A KES may have to fetch the key itself, from as far as another continent. */
 const ANSWER_MS = 10_000;
-/** How soon a server that was away is asked again. */
+/** Retry interval for an unreachable server. */
 const AGAIN_MS = 1000;
-/** Certificates are read anew as often, for they are renewed while the server runs. */
+/** Interval for reloading certificates, which are renewed while the server runs. */
 const RENEW_MS = 15 * 60_000;
-/** A KES closes what is idle for 90 s. */
+/** KES closes connections that are idle for 90 s. */
 const IDLE_MS = 60_000;
-/** Of each server; further questions wait their turn. */
+/** Per server; further requests are queued. */
 const CONNECTIONS = 16;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
@@ -62,7 +62,7 @@ export class KesServers {
     this.#connections = Promise.resolve(connections);
   }
 
-  /** Asks nobody yet. Throws a UsageError where the credentials cannot be used. */
+  /** Sends no request. Throws a UsageError if the credentials are invalid. */
   static async open(options: KesServersOptions): Promise<KesServers> {
     return new KesServers(options, await connect(options));
   }
@@ -76,12 +76,12 @@ export class KesServers {
     return known.length === 0 ? undefined : Math.max(...known);
   }
 
-  /** As policies of KES name this server. */
+  /** This server's identity in KES policies. */
   async identity(): Promise<string> {
     return (await this.#connections).identity;
   }
 
-  /** Throws kms-away where no server answers, at once where that is known. */
+  /** Throws kms-away if no server responds, immediately if all are known to be offline. */
   async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
@@ -97,7 +97,7 @@ export class KesServers {
     throw new StorageError('kms-away', `The KES server is unavailable (${reasons.join('; ')}).`);
   }
 
-  /** Why a server does not serve, by its address; undefined where it does. */
+  /** Maps each server's URL to the reason why it is unavailable, or to undefined if it is healthy. */
   async status(): Promise<ReadonlyMap<string, string | undefined>> {
     return new Map(
       await Promise.all(
@@ -115,7 +115,7 @@ export class KesServers {
     await (await this.#connections).agent.destroy();
   }
 
-  /** One question that fails says nothing of others: the server is asked whether it is there, until it is. */
+  /** One failed request does not prove an outage: polls the server's status until it responds. */
   async #watch(server: Server): Promise<void> {
     if (server.isWatched) return;
     server.isWatched = true;
@@ -133,7 +133,7 @@ export class KesServers {
     return this.#send(server, 'GET', '/v1/status', undefined, CONNECT_MS);
   }
 
-  /** Gives the reason where there is no answer. */
+  /** Returns the failure reason if there is no response. */
   async #send(
     { url }: Pick<Server, 'url'>,
     method: 'GET' | 'POST',
@@ -154,7 +154,7 @@ export class KesServers {
       });
       return { status: statusCode, text: await answer.text() };
     } catch (error) {
-      // The other side may have closed a connection just as it was used again.
+      // The server may have closed the connection just as it was reused.
       if (!isRepeated && /^(?:UND_ERR_SOCKET|ECONNRESET|EPIPE)$/.test((error as NodeJS.ErrnoException).code ?? ''))
         return this.#send({ url }, method, path, body, limitMs, true);
       return reasonOf(error, limitMs);
@@ -165,7 +165,7 @@ export class KesServers {
     if (performance.now() < this.#renewAtMs) return this.#connections;
     this.#renewAtMs = performance.now() + RENEW_MS;
     const former = this.#connections;
-    // Files that cannot be read just now are read the next time.
+    // If the files are unreadable now, the next reload tries again.
     this.#connections = connect(this.options).then(
       (renewed) => {
         void former.then(({ agent }) => agent.close());
@@ -200,7 +200,7 @@ async function authoritiesAt(path: string): Promise<readonly string[]> {
 }
 
 function faultOf(answer: KesResponse): string | undefined {
-  // Who may not ask for it is answered all the same.
+  // An access-denied response still shows that the server is up.
   if (answer.status >= 500) return messageOf(answer);
   return answer.text.includes('"keystore_unreachable":true') ? 'its key store is unreachable' : undefined;
 }
@@ -214,7 +214,7 @@ function uptimeOf({ text }: KesResponse): number | undefined {
   }
 }
 
-/** In the server's own words. */
+/** The server's error message. */
 export function messageOf({ status, text }: KesResponse): string {
   try {
     const { message, error } = JSON.parse(text) as { readonly message?: string; readonly error?: string };

@@ -1,6 +1,6 @@
 /**
- * A block of S2, the extension of Snappy: its length as a uvarint, then elements that each say bytes or point back at bytes
- * that were said before. The two lowest bits of an element's first byte:
+ * A block of S2, the extension of Snappy: its length as a uvarint, then elements that are literals or copies of earlier
+ * output. The two lowest bits of an element's first byte:
  *
  * | bits | element                                                                                                      |
  * |------|--------------------------------------------------------------------------------------------------------------|
@@ -12,7 +12,7 @@
  */
 import { StorageError } from '../../../base/index.js';
 
-/** The bytes of a block. Throws content-corrupt for what no encoder writes, and for more than `sizeMax`. */
+/** Throws content-corrupt for an invalid block or one that decodes to more than `sizeMax`. */
 export function decodeBlock(block: Uint8Array, sizeMax: number): Uint8Array {
   const { value: size, length: start } = readUvarint(block, 0);
   if (size > sizeMax) throw damaged('a block exceeds the maximum size');
@@ -21,7 +21,7 @@ export function decodeBlock(block: Uint8Array, sizeMax: number): Uint8Array {
   return out;
 }
 
-/** Gives the bytes written. */
+/** Returns the number of bytes written. */
 function decodeElements(block: Uint8Array, start: number, out: Uint8Array): number {
   let at = start;
   let filled = 0;
@@ -70,7 +70,7 @@ function decodeElements(block: Uint8Array, start: number, out: Uint8Array): numb
   return filled;
 }
 
-/** Of repeats whose length is in so many bytes. */
+/** Minimum length of a repeat, indexed by its number of length bytes. */
 const REPEAT_LENGTHS_MIN = [4, 8, 260, 65_540];
 
 /** Little-endian, of up to 4 bytes. */
@@ -89,12 +89,12 @@ function copy(from: Uint8Array, start: number, to: Uint8Array, at: number, lengt
   else for (let i = 0; i < length; i++) to[at + i] = from[start + i] ?? 0;
 }
 
-/** What is copied overlaps what it is copied to: the bytes repeat. */
+/** Copies with overlapping source and destination, so the bytes repeat. */
 function repeat(out: Uint8Array, at: number, offset: number, length: number): void {
   for (let i = at; i < at + length; i++) out[i] = out[i - offset] ?? 0;
 }
 
-/** Throws content-corrupt where there is none of at most 53 bits. */
+/** Throws content-corrupt unless there is a varint of at most 53 bits. */
 export function readUvarint(bytes: Uint8Array, at: number): { readonly value: number; readonly length: number } {
   let value = 0;
   for (let i = 0; i < 8; i++) {

@@ -6,7 +6,7 @@
  * | ff    | `S2sTwO` or `sNaPpY`: a stream begins                                                          |
  * | 00    | u32 LE masked CRC-32C of the bytes, then a block of them                                       |
  * | 01    | the same CRC, then the bytes themselves                                                        |
- * | 80-fe | passed over: padding (fe), index (99)                                                      |
+ * | 80-fe | skipped: padding (fe), index (99)                                                          |
  *
  * The mask: the CRC rotated right by 15 bits, plus a282ead8.
  */
@@ -20,11 +20,11 @@ const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 const CRC_BYTES = 4;
 const STREAM_NAMES = ['S2sTwO', 'sNaPpY'];
 
-/** The bytes of a stream, a chunk at a time; nothing of a chunk is given before its CRC was found right. Throws content-corrupt. */
+/** Decodes a stream; each chunk is yielded only after its CRC is verified. Throws content-corrupt. */
 export async function* decodeFrames(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
   const header = new Uint8Array(4);
   const decoder = new BlockDecoder(CHUNK_BYTES_MAX);
-  // The index of a stream that is entered in its middle points behind the beginning that names it.
+  // The stream identifier is not required, because a read that seeks by the index starts after it.
   for (;;) {
     const got = await feed.fill(header);
     if (got === 0) return;
@@ -54,7 +54,7 @@ export async function* decodeFrames(feed: ByteFeed): AsyncGenerator<Uint8Array, 
   }
 }
 
-/** The CRC-32C as chunks carry it. */
+/** The masked CRC-32C stored in chunks. */
 export function maskedCrc(bytes: Uint8Array): number {
   const value = Buffer.from(crc('crc32c', bytes)).readUInt32BE(0);
   return (((value >>> 15) | (value << 17)) + 0xa282ead8) >>> 0;

@@ -1,10 +1,11 @@
 /**
- * The index of an S2 stream, with which a reader can enter it in its middle. MinIO keeps it with a part, without the beginning and the
- * end that frame it in a stream. Varints are signed (zigzag):
+ * The seek index of an S2 stream. MinIO stores it with the part, without the header and trailer that frame it in a
+ * stream. Varints are signed (zigzag):
  *
- * size uncompressed | size compressed | estimated bytes between two entries | number of entries | 1 where entries have uncompressed
- * offsets | those | compressed offsets. An offset is kept as its difference to the one before plus what is expected between them: for uncompressed
- * ones the estimate; for compressed ones half of it at first, corrected by half of each difference (but the first).
+ * uncompressed size | compressed size | estimated bytes between entries | number of entries | 1 if entries have
+ * uncompressed offsets | uncompressed offsets | compressed offsets. Each offset is stored as its difference from the
+ * previous offset plus the expected distance. For uncompressed offsets that distance is the estimate; for compressed
+ * offsets it starts at half the estimate and is adjusted by half of each difference except the first.
  */
 import { StorageError } from '../../../base/index.js';
 import { readUvarint } from './block.js';
@@ -12,7 +13,7 @@ import { readUvarint } from './block.js';
 export interface IndexEntry {
   /** Where a chunk begins in the stream. */
   readonly compressed: number;
-  /** The bytes before it. */
+  /** Uncompressed offset of the chunk. */
   readonly uncompressed: number;
 }
 

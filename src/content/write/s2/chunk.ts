@@ -1,15 +1,15 @@
-/** Writes chunks of S2, whose table stands in `../../read/s2/frames.ts`. Their blocks are those of Snappy, which S2 understands. */
+/** Writes S2 chunks (layout in `../../read/s2/frames.ts`). They contain Snappy blocks, which are valid S2. */
 import { maskedCrc } from '../../read/s2/frames.js';
 import { loadSnappy } from '../../snappy.js';
 
-/** With this a stream begins. */
+/** The stream identifier. */
 export const STREAM_BEGIN = Buffer.from('\xff\x06\0\0S2sTwO', 'latin1');
 
 const HEADER_BYTES = 4;
 /** A block that saves less than this share of its bytes is not worth the time to decode it. */
 const SAVED_SHARE_MIN = 1 / 32;
 
-/** Where `isLarge`, the block is made by another thread. Gives the chunk's beginning and the rest of it, which may be the bytes themselves. */
+/** Returns the chunk's header and its body, which may be `bytes` itself. If `isLarge`, compresses in a thread. */
 export async function encodeChunk(bytes: Uint8Array, isLarge: boolean): Promise<readonly [Uint8Array, Uint8Array]> {
   const block = await compressed(bytes, isLarge);
   const isWorthIt = block !== undefined && block.length <= bytes.length * (1 - SAVED_SHARE_MIN);
@@ -24,12 +24,12 @@ export async function encodeChunk(bytes: Uint8Array, isLarge: boolean): Promise<
 /** Undefined without the native compressor: the chunk is then stored as it is, which is valid S2. */
 async function compressed(bytes: Uint8Array, isLarge: boolean): Promise<Uint8Array | undefined> {
   const snappy = await loadSnappy();
-  // Memory of its own can be given back at once.
+  // A buffer that owns its memory can be freed immediately.
   const options = { copyOutputData: true };
   return isLarge ? snappy?.compress(bytes, options) : snappy?.compressSync(bytes, options);
 }
 
-/** A chunk that readers pass over; with it a stream of so many bytes becomes one of a multiple of `unit`. */
+/** Returns a skippable chunk that pads a stream of `size` bytes to a multiple of `unit`. */
 export function padding(size: number, unit: number): Uint8Array {
   const missing = (unit - (size % unit)) % unit;
   if (missing === 0) return new Uint8Array();

@@ -1,16 +1,16 @@
-/** Writes the index of an S2 stream, whose form `../../read/s2/seek.ts` tells. */
+/** Writes the index of an S2 stream (layout in `../../read/s2/seek.ts`). */
 
 /** Uncompressed bytes between two entries. */
 export const ENTRY_DISTANCE = 1024 * 1024;
 
 /**
- * @param offsets where in the stream the chunks begin that hold the bytes 0, ENTRY_DISTANCE, and so on
- * @param size of all bytes
+ * @param offsets stream offsets of the chunks that hold the uncompressed bytes 0, ENTRY_DISTANCE, and so on
+ * @param size uncompressed size
  * @param compressedSize of the stream
  */
 export function encodeIndex(offsets: readonly number[], size: number, compressedSize: number): Uint8Array {
   const bytes = [size, compressedSize, ENTRY_DISTANCE, offsets.length].flatMap(varint);
-  // What the entries lie apart is what is expected.
+  // No uncompressed offsets: the entries are exactly the estimated distance apart.
   bytes.push(0);
   let expected = ENTRY_DISTANCE / 2;
   offsets.forEach((offset, i) => {
