@@ -1,6 +1,6 @@
 /**
- * Bucket names as MinIO takes them (S3: "Bucket naming rules"; older servers were laxer, so existing buckets are read by
- * the lax rule and new ones made by the strict one).
+ * Bucket names as MinIO accepts them (S3: "Bucket naming rules"). Older servers were laxer, so the lax rule applies to
+ * existing buckets and the strict one to new buckets.
  */
 import { StorageError } from '../../base/index.js';
 
@@ -10,7 +10,7 @@ const IP_ADDRESS = /^\d{1,3}(\.\d{1,3}){3}$/;
 /** Names that paths of the server itself use. */
 const RESERVED = new Set(['minio', '.minio.sys']);
 
-/** True for a folder in a drive's root that can be a bucket. */
+/** True for a directory in a drive's root that can be a bucket. */
 export function isBucketName(name: string): boolean {
   return (
     LAX.test(name) && !name.includes('..') && !name.includes('.-') && !name.includes('-.') && !IP_ADDRESS.test(name)

@@ -22,10 +22,10 @@ import {
 import { orUndefined, withOldFiles } from './old-bucket-files.js';
 import type { SystemObjects } from '../system-objects.js';
 
-/** Buckets whose settings stay in memory; the others are read again when they are asked for. */
+/** Maximum number of buckets with cached settings; the others are reloaded on demand. */
 const KNOWN_MAX = 10_000;
 const KNOWN_BYTES_MAX = 64 * 1024 * 1024;
-/** Other servers say when they change settings; one that could not reach us at that moment is found out after this time. */
+/** Other servers announce setting changes. Cached settings expire after this time in case an announcement is lost. */
 const SHARED_AGE_MAX_MS = 5000;
 
 const NO_LOCK: BucketSettings['documents'] = new Map([['ObjectLockConfigXML', new Uint8Array()]]);
@@ -35,11 +35,11 @@ export interface BucketSettingsOptions {
   readonly clock: Clock;
   /** Runs work while no other request, of this or another server, changes the bucket. */
   readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
-  /** Where other servers serve the same drives: resolves when those that answer have forgotten what they knew of the bucket. */
+  /** If other servers share the drives: resolves when the reachable ones have invalidated their cache of the bucket. */
   readonly announce?: ((bucket: string) => Promise<void>) | undefined;
 }
 
-/** A bucket's metadata, undefined where it has no settings object, and what they say. */
+/** A bucket's metadata (undefined if it has no settings object) and the parsed settings. */
 interface Loaded {
   readonly metadata: BucketMetadata | undefined;
   readonly settings: BucketSettings;
@@ -48,7 +48,7 @@ interface Loaded {
 interface Known {
   readonly loaded: Promise<Loaded>;
   readonly readMs: number;
-  /** Of the documents; 0 while they are being read. */
+  /** Size of the documents; 0 while they are being read. */
   bytes: number;
 }
 
@@ -74,7 +74,7 @@ export class BucketSettingsFile {
     return this.#write(bucket, { name: bucket, createdNs: msToNs(options.createdMs), isLockEnabled: false, documents });
   }
 
-  /** Writes settings as they were elsewhere. Throws bucket-locked where the bucket has object lock and they do not. */
+  /** Restores settings from elsewhere. Throws bucket-locked if the bucket has object lock and they do not. */
   restore(bucket: string, { createdMs, documents }: Pick<BucketSettings, 'createdMs' | 'documents'>): Promise<void> {
     const createdNs = msToNs(createdMs);
     const kept = [...documents].map(([name, bytes]) => [name, { bytes, updatedNs: createdNs }] as const);
@@ -89,7 +89,7 @@ export class BucketSettingsFile {
     return (await this.#loaded(bucket)).settings;
   }
 
-  /** True where the bucket has a settings object, as every bucket has that was made since 2020. Throws read-quorum. */
+  /** True if the bucket has a settings object, like every bucket created since 2020. Throws read-quorum. */
   async isThere(bucket: string): Promise<boolean> {
     this.forget(bucket);
     return (await this.#loaded(bucket)).metadata !== undefined;
@@ -100,13 +100,13 @@ export class BucketSettingsFile {
     await this.options.exclusively(bucket, () => this.#replaceDocuments(bucket, documents));
   }
 
-  /** The bucket is gone; the other servers hear of it. */
+  /** Invalidates a deleted bucket's settings, here and on the other servers. */
   async remove(bucket: string): Promise<void> {
     this.forget(bucket);
     await this.options.announce?.(bucket);
   }
 
-  /** Has what is known of a bucket read again. */
+  /** Invalidates a bucket's cached settings. */
   forget(bucket: string): void {
     this.#knownBytes -= this.#known.get(bucket)?.bytes ?? 0;
     this.#known.delete(bucket);
@@ -154,7 +154,7 @@ export class BucketSettingsFile {
       const own = bytes === undefined ? undefined : decodeBucketMetadata(bytes);
       return loaded(await withOldFiles(bucket, own, objects.readDated));
     } catch (error) {
-      // It is the bucket that cannot be told about; nobody asked for the object that its settings are in.
+      // Report the error for the bucket: the client did not request the settings object.
       if (isStorageError(error, 'read-quorum'))
         throw new StorageError('read-quorum', `The settings of the bucket ${bucket} cannot be read: ${error.message}`, {
           bucket,

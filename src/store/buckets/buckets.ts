@@ -1,6 +1,6 @@
 /**
- * Buckets: a folder on every drive of every set, and one settings object. A bucket exists where at least half of a set's
- * drives have its folder; making and removing need more than half.
+ * Buckets: a directory on every drive of every set, and one settings object. A bucket exists if at least half of a
+ * set's drives have its directory; creating and removing it need more than half.
  */
 import type { BucketSettings, Versioning } from '../../bucket/index.js';
 import { StorageError, isStorageError } from '../../base/index.js';
@@ -64,13 +64,13 @@ export class Buckets {
       isNew ||= holders < Math.ceil(set.size / 2);
       isKnown ||= holders > 0;
     }
-    // Drives that are new, late or away do not say that they have it: its settings tell, and must not be lost.
+    // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
     if (!isNew || (isKnown && (await this.#options.settings.isThere(bucket))))
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     await this.#options.settings.create(bucket, { createdMs: this.#options.context.clock.now(), ...options });
   }
 
-  /** Makes a bucket unless it is there, with settings as they were elsewhere. */
+  /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
     try {
       await this.make(bucket, {});
@@ -80,7 +80,7 @@ export class Buckets {
     await this.#options.settings.restore(bucket, settings);
   }
 
-  /** Buckets by name; a folder that only a few drives have is a leftover. Throws read-quorum. */
+  /** Buckets by name; a directory that only a few drives have is a leftover. Throws read-quorum. */
   async list(): Promise<BucketInfo[]> {
     const names = new Set<string>();
     const doubtful = new Set<string>();
@@ -112,7 +112,7 @@ export class Buckets {
     );
   }
 
-  /** Throws bucket-not-found where half of each set's drives answer that they lack it, read-quorum where too few answer. */
+  /** Throws bucket-not-found if half of each set's drives report it missing, read-quorum if too few respond. */
   async check(bucket: string): Promise<void> {
     if (!isBucketName(bucket))
       throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
@@ -120,7 +120,7 @@ export class Buckets {
     for (const set of this.#sets) {
       let seen = 0;
       let enough: () => void = () => undefined;
-      // Where half of the drives have it, one that hangs is not waited for.
+      // Once half of the drives have it, do not wait for a hung drive.
       const isSeen = new Promise<undefined>((resolve) => (enough = () => resolve(undefined)));
       const all = onMostDrives(set, async (drive): Promise<VolumeInfo> => {
         const info = await drive.statVolume(bucket);
@@ -158,7 +158,7 @@ export class Buckets {
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     for (const set of this.#sets) {
-      // What removed objects leave to do after the answer.
+      // Wait for the cleanup that object deletions do after their response.
       await context.lanes.settled(set.drives, bucket);
       const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
       const gone = outcomes.filter(
@@ -179,7 +179,7 @@ export class Buckets {
         await noteMissed(set, outcomes, bucket, 'volume-not-found');
         continue;
       }
-      // A write that came in between: put the folders back, the bucket lives on.
+      // A write arrived in the meantime: recreate the directories and keep the bucket.
       await onMostDrives(set, (drive) => drive.makeVolume(bucket));
       if (refused.length > 0)
         throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
@@ -199,7 +199,7 @@ export class Buckets {
   }
 }
 
-/** True where no object version is left in the bucket. */
+/** True if no object version is left in the bucket. */
 async function isEmpty({ deployment, leavingPools }: StoreContext, bucket: string): Promise<boolean> {
   const first = { prefix: '', delimiter: '', after: '', limit: 1 };
   const page = await listObjectVersions(deployment, bucket, { ...first, readFirst: movingPools(await leavingPools()) });
@@ -207,15 +207,18 @@ async function isEmpty({ deployment, leavingPools }: StoreContext, bucket: strin
 }
 
 /**
- * What is acknowledged is on more than half of a set's drives: fewer than half that lack a bucket prove nothing, and
- * fewer than half that have it may be what a removal left, unless nobody lacks it: the others are new, late or away.
+ * An acknowledged change is on more than half of a set's drives, so fewer than half lacking a bucket proves nothing.
+ * Fewer than half having it may be left over from a removal, unless no drive lacks it: the others are then new, slow or
+ * offline.
  */
 function judgeBucket(set: ErasureSet, present: number, absent: number): 'present' | 'absent' | 'unknown' {
   if (present >= set.size / 2 || (present > 0 && absent === 0)) return 'present';
   return absent >= set.size / 2 ? 'absent' : 'unknown';
 }
 
-/** As `onEachDrive`, but a drive that is much later than most others is not waited for: it fails with drive-timeout, though it may still carry the call out. */
+/**
+ * Like `onEachDrive`, but a drive much slower than most fails with drive-timeout, though it may still execute the call.
+ */
 async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
   const votes = set.drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive))),
@@ -232,7 +235,7 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
   });
 }
 
-/** Notes, on the drives that took a change of a bucket, which others of the set missed it. */
+/** Records in the heal journal of the drives that applied a bucket change which other drives of the set missed it. */
 async function noteMissed(
   set: ErasureSet,
   outcomes: readonly DriveOutcome<unknown>[],

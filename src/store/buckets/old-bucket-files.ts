@@ -1,13 +1,13 @@
 /**
- * Bucket settings as releases before 2020-05 kept them: a system object for each document, in `.minio.sys/buckets/<bucket>/`. They are
- * read into today's settings wherever a bucket has no `.metadata.bin` (or one without a creation time, which a release of 2020
- * began), and written into one with the bucket's next change.
+ * Bucket settings as releases before 2020-05 stored them: one system object per document, in
+ * `.minio.sys/buckets/<bucket>/`. They are read if a bucket has no `.metadata.bin` (or one without a creation time,
+ * started by a 2020 release), and are merged into that file on the bucket's next change.
  */
 import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../bucket/index.js';
 import { isStorageError } from '../../base/index.js';
 import { ZERO_TIME_NS, type BucketDocument, type BucketDocumentName, type BucketMetadata } from '../../format/index.js';
 
-/** A system object with its time of writing; undefined where there is none. */
+/** Reads a system object with its modification time; undefined if it does not exist. */
 export type ReadSystemObject = (
   path: string,
 ) => Promise<{ readonly bytes: Uint8Array; readonly modTimeNs: bigint } | undefined>;
@@ -25,7 +25,9 @@ const FILES: readonly (readonly [file: string, document: BucketDocumentName])[] 
 ];
 const LOCK_FILE = 'object-lock-enabled.json';
 
-/** The settings with what the old files say of documents that they do not have; undefined where there are neither. Throws read-quorum. */
+/**
+ * Fills in missing documents from the old files. Returns undefined if there are no settings at all. Throws read-quorum.
+ */
 export async function withOldFiles(
   bucket: string,
   metadata: BucketMetadata | undefined,
@@ -55,7 +57,7 @@ export async function withOldFiles(
   return { name: bucket, isLockEnabled: false, ...metadata, createdNs, documents };
 }
 
-/** As ReadSystemObject, of a read that throws where there is no such object. */
+/** Returns undefined, like ReadSystemObject, if the read fails because the object does not exist. */
 export async function orUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;

@@ -1,4 +1,4 @@
-/** Requests look at their bucket one and all; its folders are not looked for again each time. */
+/** Caches the bucket existence check that every request makes. */
 import type { Clock } from '../../base/index.js';
 
 const CHECK_AGAIN_MS = 1000;

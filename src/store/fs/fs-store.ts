@@ -1,6 +1,6 @@
 /**
- * Buckets and objects of a drive without erasure coding (2016 to 2022), read in place: the bytes are plain files, the metadata
- * fs.json files (format/fs-json.ts). There are no versions, no checks against bit rot, and nothing is ever written.
+ * Reads the buckets and objects of a drive without erasure coding (2016 to 2022) in place: data is in plain files,
+ * metadata in fs.json files (format/fs-json.ts). There is no versioning or bitrot protection, and nothing is written.
  */
 import { settingsOf, type BucketSettings } from '../../bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
@@ -50,9 +50,9 @@ type FsReads = Pick<
 >;
 
 const CHUNK_BYTES = 1024 * 1024;
-/** What MinIO answered for a file that somebody put there by hand. */
+/** The ETag that MinIO returned for a file placed on the drive by hand. */
 const NO_ETAG = '00000000000000000000000000000000-1';
-/** MD5 of nothing: a key that ends in a slash is an empty folder, and has no metadata. */
+/** MD5 of no bytes: a key that ends in a slash is an empty directory and has no metadata. */
 const EMPTY_ETAG = 'd41d8cd98f00b204e9800998ecf8427e';
 const NO_DATA_DIR = '00000000-0000-0000-0000-000000000000';
 const PLAIN_LAYOUT = { dataShards: 1, parityShards: 0, blockSizeBytes: CHUNK_BYTES, distribution: [1] };
@@ -60,7 +60,7 @@ const PLAIN_LAYOUT = { dataShards: 1, parityShards: 0, blockSizeBytes: CHUNK_BYT
 export class FsStore implements FsReads {
   readonly #uploads: FsUploads;
 
-  /** The drive's folder. */
+  /** @param root the drive's directory */
   constructor(private readonly root: string) {
     this.#uploads = new FsUploads(root);
   }
@@ -206,7 +206,7 @@ export class FsStore implements FsReads {
     return { ...common, key, modTimeNs: file.mtimeNs, size, parts, metaUser, metaSys: json?.metaSys ?? new Map() };
   }
 
-  /** undefined for a file put there by hand, and where a crash left an empty or cut off fs.json. */
+  /** undefined for a file placed by hand, or if a crash left an empty or truncated fs.json. */
   async #metadataOf(bucket: string, key: string): Promise<FsJson | undefined> {
     const bytes = await readFile(join(this.root, SYSTEM_VOLUME, 'buckets', bucket, key, 'fs.json')).catch(
       () => undefined,

@@ -1,4 +1,7 @@
-/** The keys of a bucket on a drive without erasure coding, in order of their bytes: every plain file below the bucket's folder is one, and every empty folder, as `folder/`. */
+/**
+ * Lists the keys of a bucket on a drive without erasure coding, in byte order. Every regular file below the bucket's
+ * directory is a key, and so is every empty directory, as `folder/`.
+ */
 import { readdir } from 'node:fs/promises';
 import { compareKeys } from '../../base/index.js';
 
@@ -6,11 +9,11 @@ interface FsKeyQuery {
   readonly prefix: string;
   /** Exclusive. */
   readonly after: string;
-  /** True: folders below the prefix come as prefixes ending in `/`, and are not gone into. */
+  /** If true, directories below the prefix are returned as prefixes ending in `/` and are not traversed. */
   readonly rollUp: boolean;
 }
 
-/** Keys, and prefixes ending in `/` where they are rolled up. What vanishes under way is left out. */
+/** Yields keys, and rolled-up prefixes ending in `/`. Entries that disappear during the walk are skipped. */
 export async function* fsKeys(folder: string, query: FsKeyQuery, keyPrefix = ''): AsyncGenerator<string, void> {
   const { prefix, after, rollUp } = query;
   const names = await namesIn(folder);
@@ -35,7 +38,7 @@ async function holdsKey(folder: string, keyPrefix: string): Promise<boolean> {
   return false;
 }
 
-/** Files, and folders with a `/`, in the order of the keys that they begin. */
+/** File names, and directory names with a trailing `/`, in key order. */
 async function namesIn(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   return entries

@@ -1,4 +1,4 @@
-/** The healing of a drive that has no others to be healed from, and is never written: none. */
+/** No-op healing for a read-only drive that has no other drives to heal from. */
 import { StorageError } from '../../base/index.js';
 import type { Healing } from '../heal/types.js';
 

@@ -1,4 +1,4 @@
-/** A drive without erasure coding as a server's store: what is there can be read, every change is refused. */
+/** A read-only store on a drive without erasure coding. */
 import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StorageError, pause } from '../../base/index.js';
@@ -10,7 +10,7 @@ import type { Store } from '../store.js';
 import { FsStore } from './fs-store.js';
 import { NO_HEALING } from './no-healing.js';
 
-/** The format of a drive without erasure coding; undefined where the folder is none. */
+/** The format of a drive without erasure coding; undefined if the directory is not one. */
 export async function fsFormatOf(root: string): Promise<FormatJson | undefined> {
   try {
     const format = decodeFormatJson(await readFile(join(root, SYSTEM_VOLUME, 'format.json')));
@@ -25,10 +25,10 @@ export interface FsDrive {
   readonly format: FormatJson;
 }
 
-/** As long as any other drive has to answer. */
+/** The same timeout as for any other drive. */
 const ANSWER_MS = 30_000;
 
-/** The only drive of a server, where it is without erasure coding; undefined else. Among others such a drive is refused with them. */
+/** The server's only drive, if it has no erasure coding. Combined with other drives, such a drive is rejected later. */
 export async function findFsDrive({ pools }: ClusterLayout): Promise<FsDrive | undefined> {
   const [only, ...others] = pools.flatMap((pool) => pool.drives);
   if (only === undefined || others.length > 0) return undefined;
@@ -36,7 +36,7 @@ export async function findFsDrive({ pools }: ClusterLayout): Promise<FsDrive | u
   return format && { path: only.path, format };
 }
 
-/** `why` completes the refusal of changes. */
+/** `why` is the reason in the error that rejects changes. */
 export function openFsStore(root: string, why: string): Store {
   const fs = new FsStore(root);
   return {

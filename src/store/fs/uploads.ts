@@ -1,7 +1,8 @@
 /**
- * Uploads that were never completed, on a drive without erasure coding. Releases until early 2018 kept them in `multipart/<bucket>/<key>/<id>`,
- * listed by an uploads.json and with their parts in fs.json; later ones in `multipart/<SHA-256 of bucket/key>/<id>`, with a file for each
- * part that is called `<number>.<etag>.<client's size>`. The latter do not say their key: they are found where it is asked for.
+ * Incomplete multipart uploads on a drive without erasure coding. Releases until early 2018 stored them in
+ * `multipart/<bucket>/<key>/<id>`, listed in an uploads.json and with their parts in fs.json. Later releases use
+ * `multipart/<SHA-256 of bucket/key>/<id>`, with one file per part named `<number>.<etag>.<client's size>`. These do
+ * not record their key, so they are found only by the exact key.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,10 +29,10 @@ const UPLOADS_FILE = 'uploads.json';
 const NO_CHECKSUMS: ReadonlyMap<string, string> = new Map();
 
 export class FsUploads {
-  /** The drive's folder. */
+  /** @param root the drive's directory */
   constructor(private readonly root: string) {}
 
-  /** Those to keys that begin with the prefix; of newer releases, those to the key that is the prefix. */
+  /** The uploads whose key begins with the prefix; for newer releases, only those whose key equals it. */
   async all(bucket: string, prefix: string): Promise<UploadInfo[]> {
     const found: (FsUpload | undefined)[] = [];
     const oldFolder = this.#path(oldUploadsFolder(bucket, ''));
@@ -70,7 +71,7 @@ export class FsUploads {
       const file = await stat(join(folder, name), { bigint: true }).catch(() => undefined);
       if (file?.isFile() !== true) continue;
       const part = partOf(name, json, { size: Number(file.size), modTimeNs: file.mtimeNs });
-      // A part that was sent again stands beside its earlier self.
+      // A part that was uploaded again has a second file; the newer one wins.
       if (part !== undefined && (parts.get(part.number)?.modTimeNs ?? 0n) <= part.modTimeNs)
         parts.set(part.number, part);
     }
@@ -100,7 +101,7 @@ function partOf(
     : { ...file, number: Number(number), etag, actualSize: Number(actualSize), checksums: NO_CHECKSUMS };
 }
 
-/** undefined where there is none, or a crash left no metadata. */
+/** undefined if the upload does not exist or a crash left no metadata. */
 async function upload(
   key: string,
   uploadId: string,
@@ -133,7 +134,7 @@ function orUnreadable<T>(decode: () => T): T | undefined {
   }
 }
 
-/** Keys below the folder that an uploads.json lies at. */
+/** The keys below the directory that have an uploads.json. */
 async function* keysWithUploads(folder: string, key: string): AsyncGenerator<string, void> {
   const entries = await readdir(join(folder, key), { withFileTypes: true }).catch(() => []);
   if (entries.some((entry) => entry.isFile() && entry.name === UPLOADS_FILE)) yield key;

@@ -11,7 +11,7 @@ export async function abortUpload(context: StoreContext, bucket: string, key: st
   );
 }
 
-/** Removes an upload, and first of all what went on for it. The caller holds its lock. Throws read-quorum, write-quorum. */
+/** Removes an upload, its successor first. The caller holds its lock. Throws read-quorum, write-quorum. */
 export async function removeWhole(context: StoreContext, upload: Upload): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
   if (successor !== undefined) await withLock(context, uploadLock(successor), () => removeUpload(context, successor));

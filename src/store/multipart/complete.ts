@@ -108,7 +108,7 @@ async function restoreRedundancy(
   else await withLimit(notices.healNow(set, ref.bucket, ref.path), HEAL_WAIT_MS);
 }
 
-/** What an upload of a release before 2021 is completed from: all that the client names, verified and in today's form. */
+/** The successor from which a pre-2021 upload is completed: all requested parts, verified and in the current format. */
 async function successorWith(
   context: StoreContext,
   old: Upload,
@@ -116,7 +116,7 @@ async function successorWith(
   options: CompleteOptions,
 ): Promise<Upload> {
   const chosen = choose(old, parts, await asClientsKnow(old, await partsOf(context, old), options));
-  // Whoever refuses the upload does so before anything is written.
+  // Any rejection of the upload must come before anything is written.
   await options.judge(
     chosen.map(({ info }) => info),
     old.info,
@@ -141,8 +141,8 @@ async function removeLeftBehind(context: StoreContext, old: Upload): Promise<voi
 }
 
 /**
- * A completion that was cut off after its object had appeared left the upload behind, without its parts. Removes it. Throws upload-not-found
- * then, as for any upload that was completed.
+ * Removes an upload, left without parts by a completion that was interrupted after the object was committed. Then
+ * throws upload-not-found, as for any completed upload.
  */
 async function refuseCompleted(context: StoreContext, upload: Upload): Promise<void> {
   if (!(await isCompleted(context, upload))) return;
@@ -150,7 +150,7 @@ async function refuseCompleted(context: StoreContext, upload: Upload): Promise<v
   throw notFound(upload.ref, upload.info.uploadId);
 }
 
-/** The parts with the ETags that their clients got; `meta` stays as it is kept. */
+/** The parts with the ETags that clients received; `meta` stays as stored. */
 async function asClientsKnow(
   upload: Upload,
   parts: ReadonlyMap<number, AgreedPart>,
@@ -163,7 +163,7 @@ async function asClientsKnow(
   );
 }
 
-/** The parts that the client names, checked against those that are there. */
+/** The parts that the client lists, validated against the stored parts. */
 export function choose(
   { ref, info }: Pick<Upload, 'ref' | 'info'>,
   wanted: readonly CompletePart[],
@@ -236,7 +236,7 @@ async function commit(
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const whole = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
-  // A drive that missed a part would be an incomplete copy: better none, unless each drive that has some is needed.
+  // A drive that missed a part would hold an incomplete copy. Skip it unless the quorum needs such drives.
   const leaveOut = whole.filter(Boolean).length >= quorum;
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
@@ -311,7 +311,7 @@ function finalVersion(
   };
 }
 
-/** Removes what the object does not need: the parts' own metadata, parts that were not chosen, the upload. What fails here is only litter. */
+/** Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. */
 async function tidy(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<void> {
   const { set, ref, version } = upload;
   const folder = `${ref.path}/${version.dataDir}`;

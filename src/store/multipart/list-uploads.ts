@@ -1,4 +1,4 @@
-/** ListMultipartUploads, and the expiry of uploads that nobody finishes. */
+/** ListMultipartUploads, and the expiry of abandoned uploads. */
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { StorageError, compareKeys } from '../../base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../bucket/index.js';
@@ -31,15 +31,15 @@ interface FoundUpload {
   readonly set: ErasureSet;
   readonly folder: string;
   readonly name: string;
-  /** undefined where no quorum of drives has it: the rest of a write or removal that failed. */
+  /** undefined if no quorum of drives has it: a leftover of a failed write or removal. */
   readonly version: ObjectVersion | undefined;
   /** True if too few drives responded to tell. */
   readonly isUnreadable: boolean;
 }
 
 /**
- * Uploads in order of key, then of their beginning. Uploads that other servers began do not say their key: they are found
- * where the prefix is the whole key, as those servers do. Throws read-quorum.
+ * Lists uploads by key, then by start time. Uploads that MinIO began do not record their key, so they are found only if
+ * the prefix is the whole key, as in MinIO. Throws read-quorum.
  */
 export async function listUploads(
   context: StoreContext,
@@ -54,7 +54,7 @@ export async function listUploads(
     if (leaving.get(set.poolIndex) === 'emptied') continue;
     const key = version && keyOf(folder, version, bucket, prefix);
     if (version === undefined || key?.startsWith(prefix) !== true) continue;
-    // An id of before 2022 stays what its client knows.
+    // An ID from before 2022 is returned as its client knows it.
     const isOld = uploadStartNs(name) === undefined;
     const goesOnFor = successorName(uploadUuid(name)) === name ? uploadUuid(name) : undefined;
     const uploadId = isOld ? name : (goesOnFor ?? encodeUploadId(context.deployment.id, name));
@@ -65,7 +65,7 @@ export async function listUploads(
   return pageOfUploads([...all.values()], options);
 }
 
-/** The page of a listing that the options ask for, of all uploads whose key begins with the prefix. */
+/** Returns the requested page of `found`, which holds all uploads whose key begins with the prefix. */
 export function pageOfUploads(
   found: readonly UploadInfo[],
   options: ListOptions & { readonly afterUploadId?: string },
@@ -97,7 +97,10 @@ export function pageOfUploads(
   return { uploads, prefixes, isTruncated: false };
 }
 
-/** Removes uploads that were begun longer ago than this, or than the rules of their bucket allow; gives how many. Throws read-quorum. */
+/**
+ * Removes uploads older than `olderThanMs` or due by their bucket's lifecycle rules. Returns the count. Throws
+ * read-quorum.
+ */
 export async function expireUploads(
   context: StoreContext,
   olderThanMs: number,
@@ -113,7 +116,7 @@ export async function expireUploads(
   let count = 0;
   for await (const { set, folder, name, version, isUnreadable } of allUploads(context)) {
     if (isUnreadable) continue;
-    // What a server of long ago left is for its owner to give up.
+    // Legacy uploads never expire; their owner must abort them.
     if (version?.dataDir === LEGACY_DATA_DIR) continue;
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
     if (startedNs === undefined) continue;
@@ -175,14 +178,14 @@ async function lookUp(context: StoreContext, set: ErasureSet, folder: string, na
   return { set, folder, name, version: found.ok ? found.value : undefined, isUnreadable: !found.ok };
 }
 
-/** Names of the folders in a folder of `.minio.sys`. */
+/** Names of the subdirectories of a directory in `.minio.sys`. */
 export function foldersIn(context: StoreContext, set: ErasureSet, folder: string): Promise<string[]> {
   return onAnyDrive(context, set, async (drive) =>
     (await drive.listDir(SYSTEM_VOLUME, folder)).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : [])),
   );
 }
 
-/** What any drive of the set has, in order, of those that answer; enough must. */
+/** The sorted union of the drives' responses. Enough drives must respond. */
 async function onAnyDrive(
   context: StoreContext,
   set: ErasureSet,
@@ -206,7 +209,7 @@ async function onAnyDrive(
   });
 }
 
-/** The key in this bucket that the upload is for; undefined where it is for another bucket or cannot be known. */
+/** The upload's key in this bucket; undefined if it is for another bucket or the key cannot be determined. */
 function keyOf(folder: string, version: ObjectVersion, bucket: string, prefix: string): string | undefined {
   const target = targetOf(version);
   if (target !== undefined) return target.startsWith(`${bucket}/`) ? target.slice(bucket.length + 1) : undefined;

@@ -27,12 +27,14 @@ export interface PartRange {
   readonly last: number;
 }
 
-/** A drive's records of an upload's parts by number; of a damaged one undefined, as the drive does not vote for the part. */
+/**
+ * A drive's part metadata by part number; undefined for a corrupted file, so that the drive does not vote for the part.
+ */
 type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'silent'>;
 
 /**
- * Parts by number that a read quorum of drives agrees on. Throws read-quorum where too few drives answer, also where those that are
- * silent may complete the write quorum of a part.
+ * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond, or if the
+ * unresponsive drives could complete a part's write quorum.
  */
 export async function readParts(
   context: StoreContext,
@@ -55,7 +57,7 @@ export async function readParts(
   return new Map([...[...partsOfRecord(upload)].filter(([number]) => isIn(range, number)), ...agreed]);
 }
 
-/** @param held by slot; undefined where the drive does not answer */
+/** @param held by slot; undefined if the drive did not respond */
 function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | undefined)[]): Map<number, AgreedPart> {
   const { dataShards, parityShards } = version.erasure;
   const quorum = readQuorum(dataShards);
@@ -145,7 +147,7 @@ function partsOfRecord({ version, set }: Upload): Map<number, AgreedPart> {
   const parts = new Map<number, AgreedPart>();
   for (const { number, size, actualSize, etag } of version.parts) {
     if (etag === undefined || etag === '') continue;
-    // Releases before 2018 did not note the client's bytes: they encrypted nothing.
+    // Releases before 2018 did not record the client's size, because they encrypted nothing.
     const meta: PartMeta = {
       number,
       etag,

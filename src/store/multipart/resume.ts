@@ -1,7 +1,7 @@
 /**
- * Uploads that a release before 2021 began, carried on in today's form: whole part files with one hash, or 10 MiB blocks, are read, verified
- * and written anew into an upload of today beside the old one. The old one stays as it is until the object is complete, so nothing is lost
- * by a crash in between. Its client goes on with the id it knows.
+ * Resumes uploads begun by a release before 2021. Their parts (whole files with one hash, or 10 MiB blocks) are read,
+ * verified and rewritten into a successor upload in the current format. The old upload is unchanged until the object is
+ * complete, so a crash loses nothing. The client keeps using the same upload ID.
  */
 import type { Versioning } from '../../bucket/index.js';
 import { PART_NUMBER_MAX, StorageError, isStorageError } from '../../base/index.js';
@@ -16,15 +16,15 @@ import { readParts, type AgreedPart, type PartRange } from './part-metas.js';
 import { beginUpload, successorName, uploadInfoOf, uploadLock, type Upload } from './upload.js';
 import { writePart } from './write-part.js';
 
-/** Gives the versioning of the upload's bucket: releases before 2021 had none, so their uploads do not say what they become. */
+/** Returns the bucket's versioning state. Releases before 2021 had no versioning, so their uploads do not record it. */
 export type ReadVersioning = () => Promise<Versioning>;
 
-/** True for an upload whose parts are in a form that is not written any more. */
+/** True for an upload whose parts are in a format that is no longer written. */
 export function isOldUpload({ version }: Pick<Upload, 'version'>): boolean {
   return version.dataDir === LEGACY_DATA_DIR;
 }
 
-/** The upload that takes what comes from now on: itself unless it is an old one. Throws read-quorum, write-quorum. */
+/** The upload that receives new parts: this one, or its successor if it is old. Throws read-quorum, write-quorum. */
 export async function resumedUpload(
   context: StoreContext,
   upload: Upload,
@@ -44,7 +44,7 @@ export async function resumedUpload(
   });
 }
 
-/** Parts by number: those of an old upload, and those that were sent or written anew since. Throws read-quorum. */
+/** Parts by number: those of an old upload, and those uploaded or rewritten since. Throws read-quorum. */
 export async function partsOf(
   context: StoreContext,
   upload: Upload,
@@ -55,10 +55,10 @@ export async function partsOf(
   return successor === undefined ? own : new Map([...own, ...(await readParts(context, successor, range))]);
 }
 
-/** Numbers are nearly always without gaps, so that one step of these gives a page. */
+/** Part numbers rarely have gaps, so one step usually fills a page. */
 const STEP_MIN = 1000;
 
-/** Parts after a number, in order: more than `limit` where there are more. The records of those before and far behind are not read. */
+/** The parts after a number, in order; more than `limit` if more exist. Earlier and much later parts are not read. */
 export async function partsAfter(
   context: StoreContext,
   upload: Upload,
@@ -73,7 +73,7 @@ export async function partsAfter(
   return found;
 }
 
-/** The upload of today that goes on for an old one, where there is one. Throws read-quorum. */
+/** The current-format upload that continues an old one, if any. Throws read-quorum. */
 export async function findSuccessor(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
   const { ref, set, info } = upload;
   const found = await findFolder(context, upload, successorFolder(upload));
@@ -88,8 +88,8 @@ export async function findSuccessor(context: StoreContext, upload: Upload): Prom
 }
 
 /**
- * True where the object already has what the upload became: a crash, or drives that were away, left the upload behind. To complete it
- * again would write into the data of the object. Throws read-quorum.
+ * True if the object already has this upload's data: a crash or offline drives left the upload behind. Completing it
+ * again would write into the object's data. Throws read-quorum.
  */
 export async function isCompleted(context: StoreContext, { ref, set, version }: Upload): Promise<boolean> {
   const { bucket, key, path } = ref;
@@ -101,8 +101,8 @@ export async function isCompleted(context: StoreContext, { ref, set, version }: 
 }
 
 /**
- * Writes these parts of an old upload into its successor, unless they are there. Each is verified by its bitrot hashes and its ETag.
- * Throws part-invalid where one is lost, read-quorum, write-quorum.
+ * Copies these parts of an old upload into its successor, unless it has them. Each is verified by its bitrot hashes and
+ * its ETag. Throws part-invalid if one is lost, read-quorum, write-quorum.
  */
 export async function healParts(
   context: StoreContext,
@@ -112,7 +112,7 @@ export async function healParts(
 ): Promise<void> {
   const present = await readParts(context, successor);
   const wanted = numbers.filter((number) => !present.has(number));
-  // How its part files are to be checked only each drive itself can tell.
+  // Only each drive's own metadata says how to verify its part files.
   const found = await findFolder(context, old, old.folder, true);
   if (found?.version.kind !== 'object') return;
   const whole: ObjectVersion = { ...found.version, size: found.version.parts.reduce((sum, { size }) => sum + size, 0) };
@@ -148,11 +148,11 @@ async function bringPart(
           throw new StorageError('checksum-mismatch', 'the data read does not match the ETag');
         return { etag };
       },
-      // What was sent meanwhile is newer.
+      // A part uploaded in the meantime is newer.
       isWanted: async () => !(await readParts(context, successor)).has(part.number),
     });
   } catch (error) {
-    // A drive that is away may have it.
+    // An offline drive may have it.
     const isLost =
       old.set.drives.every((drive) => drive?.state === 'online') &&
       isStorageError(error, 'read-quorum', 'checksum-mismatch');
@@ -183,7 +183,7 @@ function findFolder(
   );
 }
 
-/** Named after the old upload, which began at a time that its record does not keep: it says 0. */
+/** Named after the old upload, with a start time of 0 because its record has none. */
 function successorFolder({ ref, info }: Upload): string {
   return `${uploadsFolder(ref.bucket, ref.path)}/${successorName(info.uploadId)}`;
 }

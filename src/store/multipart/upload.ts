@@ -1,6 +1,6 @@
 /**
- * An upload in progress: a folder of the object's set, `.minio.sys/multipart/<SHA-256 of bucket/key>/<name>`, whose xl.meta is
- * the object to be (without parts) and whose data dir takes the parts. Real servers use the same layout.
+ * An upload in progress: a directory in the object's set, `.minio.sys/multipart/<SHA-256 of bucket/key>/<name>`, whose
+ * xl.meta is the future object (without parts) and whose data dir holds the parts. MinIO uses the same layout.
  */
 import { StorageError } from '../../base/index.js';
 import type { Versioning } from '../../bucket/index.js';
@@ -31,7 +31,7 @@ import type { ObjectInfo, ObjectStore, UploadInfo } from '../types.js';
 
 export type CreateOptions = Parameters<ObjectStore['createUpload']>[2] & { readonly versioning: Versioning };
 
-/** Internal metadata of an upload that says what it is for: the folder's name hides it. Not part of the object. */
+/** Internal metadata with an upload's bucket and key, which its hashed directory name hides. Not part of the object. */
 export const UPLOAD_TARGET_KEY = 'x-minio-internal-mts-upload';
 
 export interface Upload {
@@ -62,7 +62,7 @@ export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersi
   };
 }
 
-/** Writes the record of an upload; gives it. Throws write-quorum, storage-full. */
+/** Writes and returns the record of an upload. Throws write-quorum, storage-full. */
 export async function beginUpload(
   context: StoreContext,
   { ref, set, folder, dataDir }: Pick<Upload, 'ref' | 'set' | 'folder'> & Pick<ObjectVersion, 'dataDir'>,
@@ -114,7 +114,7 @@ export function targetOf(version: ObjectVersion | undefined): string | undefined
   return target && Buffer.from(target).toString();
 }
 
-/** Name of the upload that goes on for one of a release before 2021, whose record does not keep when it began: it says 0. */
+/** Name of the successor of a pre-2021 upload. The start time is 0 because the old record has none. */
 export function successorName(oldUploadId: string): string {
   return uploadName(oldUploadId, 0n);
 }
@@ -134,7 +134,7 @@ export async function findUpload(
   return upload;
 }
 
-/** If a move was interrupted, two pools have the upload; the earlier pool counts. Throws read-quorum. */
+/** If a move was interrupted, two pools have the upload; the earlier pool wins. Throws read-quorum. */
 async function findInPools(
   context: StoreContext,
   ref: ObjectRef,
@@ -189,8 +189,8 @@ export async function removeUploadAndCopies(context: StoreContext, upload: Uploa
 }
 
 /**
- * The current version, where it is what this upload became: a client whose completion was not answered asks again. Uploads
- * that a real server began are not known again.
+ * The current version, if this upload created it: a client that got no response to its completion retries. Uploads that
+ * MinIO began are not recognized.
  *
  * Throws upload-not-found, read-quorum.
  */
@@ -216,13 +216,15 @@ export function notFound({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, upl
   );
 }
 
-/** Where an upload may be: releases of 2016 and 2017, whose upload ids are UUIDs, did not hide the key. */
+/**
+ * The possible directories of an upload. Releases of 2016 and 2017, whose upload IDs are UUIDs, did not hash the key.
+ */
 function foldersOf({ bucket, path }: ObjectRef, name: string): string[] {
   const folder = `${uploadsFolder(bucket, path)}/${name}`;
   return isUuid(name) ? [folder, `${oldUploadsFolder(bucket, path)}/${name}`] : [folder];
 }
 
-/** Removes an upload's folder with all its parts. The caller holds its lock. Throws write-quorum. */
+/** Removes an upload's directory with all its parts. The caller holds its lock. Throws write-quorum. */
 export async function removeUpload(
   context: StoreContext,
   { set, folder, ref }: Pick<Upload, 'set' | 'folder' | 'ref'>,
@@ -248,10 +250,10 @@ export async function removeUpload(
   );
 }
 
-/** Releases of 2016 and 2017 listed the uploads to a key in a file beside them: it goes with the last one. */
+/** Releases of 2016 and 2017 listed a key's uploads in a file beside them, which is removed with the last upload. */
 async function removeOldList(drive: Drive, folder: string): Promise<void> {
   const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, folder));
-  // What cannot be removed is litter, and in nobody's way.
+  // If the removal fails, the orphaned file is harmless.
   if (names.ok && names.value.join() === 'uploads.json')
     await outcomeOf(drive.remove(SYSTEM_VOLUME, `${folder}/uploads.json`));
 }

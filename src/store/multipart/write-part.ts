@@ -1,4 +1,4 @@
-/** A part's shards are written like an object's, then moved into the upload's folder. */
+/** A part's shards are written like an object's, then moved into the upload's directory. */
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import type { PartMeta } from '../../format/index.js';
 import type { BodyReader } from '../write/body-reader.js';
@@ -15,11 +15,14 @@ import { movedUpload, uploadLock, type Upload } from './upload.js';
 interface WritePartOptions {
   readonly judge: JudgeBody;
   readonly signal?: AbortSignal;
-  /** Asked under the part's lock: false drops what was written. */
+  /** Called under the part's lock; false discards what was written. */
   readonly isWanted?: () => Promise<boolean>;
 }
 
-/** Writes a part and makes it one of the upload. Throws size-mismatch, upload-not-found, write-quorum, storage-full, and what the body and `judge` throw. */
+/**
+ * Writes a part and adds it to the upload. Throws size-mismatch, upload-not-found, write-quorum, storage-full, and
+ * errors of the body and `judge`.
+ */
 export async function writePart(
   context: StoreContext,
   upload: Upload,
@@ -69,7 +72,7 @@ export async function writePart(
       const files = { ...stagedPlace({ transaction, dataDir }), set, version, slots };
       await copyPart(context, files, meta, moved, options.signal);
     };
-    // Parts go in side by side; completing and aborting wait for them, and two of the same number for each other.
+    // Parts commit concurrently. Complete and abort wait for them, and parts with the same number are serialized.
     await withLock(
       context,
       uploadLock(upload),
