@@ -1,8 +1,10 @@
-/** The speed of work on one core. Processor time is what counts, so that others may use the machine. */
+/** Measures throughput on one core by CPU time, so that other load on the machine does not matter. */
 const RUN_MS = 100;
 const RUN_COUNT = 5;
 
-/** The best of a few runs: bytes per microsecond of processor time (MB/s), of work that does `byteCount` of them each time. */
+/**
+ * The best of a few runs in bytes per microsecond of CPU time (MB/s). Each call of `work` processes `byteCount` bytes.
+ */
 export function bestRate(byteCount: number, work: () => void): number {
   let best = 0;
   for (let i = 0; i < RUN_COUNT; i++) {

@@ -1,6 +1,6 @@
 /**
- * What somebody waits for in the web console, in Chromium: the first load on a phone with a quarter of this processor, and views of a bucket
- * with a million objects. Beside the time that passed stands the time that page and server had the processor: the same on a quiet machine.
+ * Web console latency in Chromium: the first load on a phone with a quarter of this CPU's speed, and views of a bucket
+ * with a million objects. Reports elapsed time and the CPU time of page and server, which are equal on an idle machine.
  *
  *     npx tsx bench/rescue-namespace.ts /dev/shm/bench 1000000 5 1 linked
  *     npx tsx bench/console.ts /dev/shm/bench/d1
@@ -20,20 +20,20 @@ if (drive === '') throw new Error('usage: console.ts DRIVE');
 
 const [browser, server] = await Promise.all([openBrowser(), ServerProcess.start([drive], { MINIO_CI_CD: '1' })]);
 
-/** How long the server has had a processor; the kernel counts in hundredths of a second. */
+/** The server's CPU time; the kernel counts in hundredths of a second. */
 function serverMs(): number {
   const fields = readFileSync(`/proc/${server.pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
   return 10 * (Number(fields[11]) + Number(fields[12]));
 }
 
-/** When the page showed something that a selector finds, by the clock of the page. */
+/** When the selector first matched, by the page's clock. */
 const shownMs = (page: Page, selector: string): Promise<number> =>
   page.evaluate(`new Promise((resolve) => {
     const look = () => document.querySelector('${selector}') ? resolve(performance.now()) : requestAnimationFrame(look);
     look();
   })`);
 
-/** From a click on the name of a bucket or folder to the first rows of what is in it. */
+/** The time from a click on a bucket or folder name to the first rows of its contents. */
 async function open(
   page: Page,
   from: string,

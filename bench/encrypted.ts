@@ -1,4 +1,4 @@
-/** Objects that the server encrypts beside those that it keeps as they come, in alternating slices: two servers on the same disk. */
+/** Compares encrypted and unencrypted objects in alternating slices, with two servers on the same disk. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

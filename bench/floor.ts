@@ -1,5 +1,5 @@
 /**
- * What the disk and the kernel give without any server: the floor that the server's figures are read against.
+ * Raw disk and kernel performance without a server: the baseline for the server's figures.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { closeSync, fdatasync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
@@ -54,7 +54,7 @@ export async function rawWrites(
   };
 }
 
-/** Serves one file of `sizeBytes` over loopback HTTP from memory read anew each time, with nothing checked. */
+/** Serves one file of `sizeBytes` over loopback HTTP, rereading it for each request and verifying nothing. */
 export async function staticReads(
   folder: string,
   sizeBytes: number,

@@ -1,7 +1,7 @@
 /**
- * How fast an emptied drive is filled again: a server process on four drives (2+2) gets small and large objects, is stopped, and
- * finds one drive empty when it starts; beside it a raw copy of the same files to the same disk, synced, and with
- * MTS_MINIO=/path/to/minio a real MinIO that does the same. Measured from the first object on the drive to the last.
+ * Drive rebuild speed. A server on four drives (2+2) stores small and large objects, stops, and restarts with one drive
+ * wiped. It is compared with a synced raw copy of the same files to the same disk and, with MTS_MINIO=/path/to/minio,
+ * with MinIO. Measured from the first object on the drive to the last.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
@@ -21,7 +21,7 @@ const LOADS = [
 type Load = (typeof LOADS)[number];
 const LIMIT_MS = 10 * 60_000;
 
-/** What is written to the drive in a second. */
+/** The write rate to the drive. */
 export interface HealRate {
   readonly bytesPerSecond: number;
   readonly objectsPerSecond: number;
@@ -49,7 +49,7 @@ async function runLoad({ name, sizeBytes, count }: Load): Promise<HealRow> {
   };
 }
 
-/** Fills four drives, copies one, empties it, and has the server fill it again. */
+/** Fills four drives, copies one, wipes it, and lets the server rebuild it. */
 async function loseDrive(
   sizeBytes: number,
   count: number,
@@ -102,7 +102,7 @@ async function fill(folder: string, sizeBytes: number, count: number, minio: str
   }
 }
 
-/** From the first object that the drive gets back to the end of its heal. */
+/** The time from the first healed object to the end of the drive's heal. */
 async function healMs(drive: string): Promise<number> {
   const limitMs = performance.now() + LIMIT_MS;
   let startedMs: number | undefined;

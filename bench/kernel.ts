@@ -1,6 +1,6 @@
 /**
- * The bodies of the erasure code on one core, shape by shape: GB/s of object bytes, in stripes of 1 MiB in the arena, beside copying the
- * same memory. `--json` prints one line for each figure.
+ * Throughput of the erasure code implementations on one core, for each shard layout: GB/s of object bytes, in 1 MiB
+ * stripes in the arena, compared with copying the same memory. `--json` prints one line for each figure.
  */
 import { pathToFileURL } from 'node:url';
 import { openBody } from '../src/erasure/codec.js';
@@ -26,9 +26,9 @@ export interface KernelRow {
   readonly body: BodyName | 'copy';
   readonly shape: string;
   readonly operation: Operation | 'copy';
-  /** Object bytes, 10^9 a second. */
+  /** Object bytes, in 10^9 per second. */
   readonly gbPerSecond: number;
-  /** As many times as fast as the wasm package. */
+  /** Speed relative to the wasm package. */
   readonly timesPackage?: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * MD5 of one body by node:crypto, and of one to eight side by side by the kernel, on one core: MB/s of all together, in stripes of 1 MiB
- * of shared memory, their copying into the kernel counted in.
+ * MD5 throughput on one core: one body with node:crypto, and one to eight in parallel with the kernel. Reports the
+ * total MB/s, in 1 MiB stripes of shared memory, including the copy into the kernel.
  */
 import { createHash, randomFillSync } from 'node:crypto';
 import { MD5_LANES_MAX, Md5Kernel } from '../src/hash/md5-kernel.js';
@@ -9,7 +9,7 @@ import { Md5Stream } from '../src/hash/md5-stream.js';
 import { bestRate } from './best-rate.js';
 
 const CHUNK_SIZE = 1024 * 1024;
-/** More than the processor's caches have left over. */
+/** Enough to exceed the CPU caches. */
 const CHUNK_COUNT = 24;
 
 /** Measures and prints; a few seconds. */

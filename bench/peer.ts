@@ -1,4 +1,4 @@
-/** Two nodes in two processes on loopback: small calls a second, and shard data each way, on one connection. */
+/** Two nodes in two processes on one loopback connection: small calls per second, and shard throughput each way. */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

@@ -1,6 +1,6 @@
 /**
- * How soon a cluster notices and mends what befalls its nodes and drives: three nodes with two drives each, in network namespaces, which
- * needs root. With MTS_MINIO=/path/to/minio a real MinIO goes through the same, once.
+ * How fast a cluster detects and recovers from node and drive failures: three nodes with two drives each, in network
+ * namespaces, which requires root. With MTS_MINIO=/path/to/minio, MinIO runs the same scenarios once.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, existsSync, linkSync, openSync, renameSync, rmSync } from 'node:fs';
@@ -10,12 +10,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TestCluster, timed, type TestNode } from '../test/e2e/cluster/harness.js';
 import { LARGE, get, makeBucket, put } from '../test/e2e/cluster/s3.js';
 
-/** Nobody waits longer for an answer, or for what a drive missed. */
+/** Timeout for a response, or for healing missed writes. */
 const LIMIT_MS = 60_000;
 const READS = 60;
 const MISSED = 20;
 
-/** Milliseconds of each time, ascending; Infinity where nothing came of it within a minute. */
+/** The samples in milliseconds, ascending; Infinity if there was no success within a minute. */
 type Times = readonly number[];
 
 export interface ReactionRow {
@@ -70,7 +70,7 @@ class Ordeal {
     this.#note(what, status === 200 ? tookMs : Infinity);
   }
 
-  /** Not for longer than a minute: each may take half of it. */
+  /** Stops after a minute, because each read may take 30 seconds. */
   async #read(what: string, by: TestNode, key: string): Promise<void> {
     const endMs = Date.now() + LIMIT_MS;
     for (let i = 0; i < READS && Date.now() < endMs; i++) await this.#time(what, get(by, key));
@@ -104,7 +104,7 @@ class Ordeal {
     return this.#takeOver('PUT of a key whose writer is shutting down', cluster, 'stop');
   }
 
-  /** A key that is locked by the second node nearly all the time, until that is gone; then the first one writes it. */
+  /** The second node keeps a key locked almost constantly until it exits; then the first node writes the key. */
   async #takeOver(what: string, { nodes: [first, second] }: TestCluster, how: 'kill' | 'stop'): Promise<void> {
     let isOver = false;
     const writers = Array.from({ length: 8 }, async () => {
@@ -144,7 +144,7 @@ async function whole({ hosts, nodes }: TestCluster): Promise<void> {
   await sleep(1000);
 }
 
-/** MinIO refuses some for a while when a node has gone. */
+/** Retries, because MinIO rejects some PUTs for a while after a node goes down. */
 async function putAtLast(by: TestNode, key: string): Promise<void> {
   const endMs = Date.now() + LIMIT_MS;
   while ((await timed(put(by, key, LARGE))).status !== 200) {
@@ -153,7 +153,7 @@ async function putAtLast(by: TestNode, key: string): Promise<void> {
   }
 }
 
-/** Opening a named pipe hangs until somebody writes to it. Gives what ends it. */
+/** Replaces a file with a named pipe, so that opening it blocks until there is a writer. Returns the undo function. */
 function hang(file: string, pipe: string): () => void {
   const kept = `${pipe}.kept`;
   renameSync(file, kept);

@@ -1,10 +1,11 @@
 /**
- * Makes drives of one set (2 + 2 unless told otherwise) full of small objects without a server, for measuring `mts rescue`:
+ * Fills the drives of one set (2 + 2 by default) with small objects without a server, to benchmark `mts rescue`:
  *
  *     npx tsx bench/rescue-namespace.ts /mnt/bench/rescue 1000000 1024 [DRIVES] [linked]
  *     /usr/bin/time -v mts rescue scan /mnt/bench/rescue/d{1...4}
  *
- * `linked`: all objects have the same bytes, and share the files that are then alike: a million fit into the memory of a small machine.
+ * `linked`: all objects have the same bytes and identical files are hard links, so a million fit into the memory of a
+ * small machine.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -20,7 +21,7 @@ import {
 import { encodeInline } from '../src/store/write/inline-shards.js';
 
 const BUCKET = 'bench';
-/** Objects in one folder. */
+/** Objects per prefix. */
 const PER_FOLDER = 1000;
 const START_NS = 1_795_000_000_000_000_000n;
 
@@ -68,7 +69,7 @@ function filesOf(index: number, body: Buffer, distribution: readonly number[]): 
   );
 }
 
-/** Where a file lies that others are links to. */
+/** Paths of the files that the hard links point to. */
 const originals = new Map<string, string>();
 const startedMs = performance.now();
 for (let i = 0; i < count; i++) {

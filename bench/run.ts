@@ -1,6 +1,7 @@
 /**
- * `npm run bench [SECTION ...]`: the kernels, the throughput table, healing and the command line, each beside what bounds it, in one run.
- * Figures swing with the machine: read the ratios. MTS_BENCH_SECONDS sets how long each load runs (5).
+ * `npm run bench [SECTION ...]`: the kernels, the throughput table, healing and the CLI, each with its baseline from
+ * the same run. Figures vary with the machine, so compare the ratios. MTS_BENCH_SECONDS sets how long each load runs
+ * (5).
  */
 import { run as benchDecommission } from './decommission.js';
 import { run as benchEncrypted } from './encrypted.js';

@@ -1,7 +1,7 @@
 /**
- * PUT, GET, STAT, LIST and DELETE through a server process on four local drives, beside the floor measured in the same run
- * and, with MTS_BENCH_VS=http://ACCESS:SECRET@HOST:PORT, beside another S3 server in alternating slices. The processor's time of a
- * request is measured too, of the other server where MTS_BENCH_VS_PID tells its process, and how idle the machine was meanwhile.
+ * PUT, GET, STAT, LIST and DELETE through a server process on four local drives, compared with the baseline from the
+ * same run and, with MTS_BENCH_VS=http://ACCESS:SECRET@HOST:PORT, with another S3 server in alternating slices. Also
+ * measures idle CPU and the CPU time per request, including the other server's if MTS_BENCH_VS_PID names its process.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -34,7 +34,7 @@ const LOADS: readonly Load[] = [
   { op: 'delete', sizeBytes: 4096, concurrency: 16, objects: 4000 },
 ];
 
-/** A server process on four drives below a folder. */
+/** A server process on four drives below a directory. */
 export class BenchServer {
   readonly #child: ChildProcess;
 
@@ -45,7 +45,7 @@ export class BenchServer {
     this.#child = child;
   }
 
-  /** @param minio path of a MinIO binary, to have it instead of this project's server */
+  /** @param minio path of a MinIO binary to run instead of mts */
   static async start(
     folder: string,
     minio?: string,
@@ -119,19 +119,19 @@ function otherEndpoint(): PerfEndpoint | undefined {
   });
 }
 
-/** What the processor did in the slices of one endpoint. */
+/** CPU time during the slices of one endpoint. */
 interface Spent {
-  /** Time that the server took. */
+  /** CPU time of the server. */
   serverMs: number;
   /** Of that, in its main process, and in that process's event loop. */
   mainMs: number;
   loopMs: number;
-  /** Of all cores together, whoever used them. */
+  /** Total of all cores, for all processes. */
   allMs: number;
   idleMs: number;
 }
 
-/** The processor's time that servers take while they are under load, by the stages that a load run tells. */
+/** Measures the CPU time of servers under load, using the stages that a load run reports. */
 class ProcessorTime {
   readonly #spent = new Map<string, Spent>();
   #running: { readonly name: string; readonly start: Spent } | undefined;

@@ -1,10 +1,10 @@
 'use strict';
-// npm runs this after an install. In a project `minio` comes to stand beside `mts`, for `npx minio`. As a `bin` of the package it would
-// also be installed for the whole machine, in the place of a real MinIO.
+// npm runs this after an install. In a project, it links `minio` next to `mts`, for `npx minio`. As a `bin` of the
+// package, `minio` would also be installed globally and replace a real MinIO.
 const { existsSync, realpathSync, symlinkSync } = require('node:fs');
 const { join, relative } = require('node:path');
 
-// Where the package is a link to a folder, the project is known by its environment alone.
+// If the package is a symlink to a directory, only the environment identifies the project.
 const project = process.env.npm_config_local_prefix ?? process.env.INIT_CWD ?? '.';
 for (const commands of [join(__dirname, '../../.bin'), join(project, 'node_modules/.bin')]) {
   const isOurs = existsSync(join(commands, 'mts')) && realpathSync(join(commands, 'mts')) === join(__dirname, 'run.js');

@@ -1,4 +1,4 @@
-/** What is left of each version of one key: which drives have a good shard, and whether there are enough of them. */
+/** Assesses each version of one key: which drives have a good shard, and whether there are enough. */
 import { isPurged, tierAloneOf, tierOf, type ObjectVersion, type XlVersionEntry } from '../../format/index.js';
 import type { MetaResponse } from '../heal/object-state.js';
 import { checkShard, hasData, type CheckedShard } from '../heal/shard-check.js';
@@ -95,7 +95,7 @@ async function judge(subject: SalvageSubject, held: AgreedVersion, scan: HealSca
   };
   if (version.kind !== 'object' || tierAloneOf(version) !== undefined) return byRecords;
   const judged = await judgeShards(subject, byRecords, version, scan);
-  // Without the copy that was restored from a tier, the record still says where the data is.
+  // Even if the copy restored from a tier is lost, the record still locates the data.
   return judged.good < judged.needed && tierOf(version) !== undefined ? byRecords : judged;
 }
 

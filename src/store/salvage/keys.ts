@@ -1,4 +1,4 @@
-/** Every key that any of some drives has, in order, with what each drive says of it: one pass over all drives, merged. */
+/** Lists every key on any of the drives, in order, with each drive's metadata, in one merged pass. */
 import { StorageError, isStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { encodeObjectPath, parseXlMeta } from '../../format/index.js';
@@ -8,7 +8,7 @@ import { outcomeOf } from '../outcomes.js';
 
 export interface HeldKey {
   readonly key: string;
-  /** The object's folder in the volume. */
+  /** The object's directory in the volume. */
   readonly path: string;
   /** In the order of the drives. */
   readonly answers: readonly MetaResponse[];
@@ -17,7 +17,7 @@ export interface HeldKey {
 export interface HeldKeysOptions {
   readonly prefix: string;
   readonly signal?: AbortSignal | undefined;
-  /** Told once of a drive whose folders cannot be listed any further; it is still asked for the keys that others have. */
+  /** Called once for a drive whose listing fails. The drive is still queried for the keys that other drives have. */
   readonly onFailure?: (driveIndex: number, error: unknown) => void;
 }
 
@@ -80,7 +80,7 @@ function parsed(bytes: Uint8Array): MetaResponse {
   }
 }
 
-/** What one drive says of an object that it is asked for by name. */
+/** Reads an object's metadata from one drive by path. */
 export async function queryDirectly(drive: Drive | undefined, volume: string, path: string): Promise<MetaResponse> {
   if (drive === undefined) return { kind: 'offline', reason: 'the drive is missing' };
   const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }));

@@ -1,4 +1,4 @@
-/** The bytes of a version that can be saved, read as the server reads them. */
+/** Reads the data of a recoverable version the same way as the server. */
 import { distinctShards, type DriveShard, type StoredVersion } from '../read/drive-shard.js';
 import { possibleAssignments } from '../read/identify-shards.js';
 import { decodeInline } from '../read/inline-reader.js';

@@ -1,4 +1,4 @@
-/** The keys of a set with what is left of each, several looked at at once, in order. */
+/** Assesses the keys of a set concurrently and yields them in order. */
 import { encodeObjectPath } from '../../format/index.js';
 import type { HealScan } from '../heal/types.js';
 import { inOrder } from '../in-order.js';
@@ -8,15 +8,15 @@ import type { SalvageSet, SalvagedVersion } from './types.js';
 
 export interface SalvagedKey {
   readonly key: string;
-  /** The object's folder in the volume. */
+  /** The object's directory in the volume. */
   readonly path: string;
   /** Newest first. */
   readonly versions: readonly SalvagedVersion[];
-  /** By source: what of the object's metadata cannot be read, undefined where it can or where there is none. */
+  /** By source: why the object's metadata cannot be read; undefined if it is readable or absent. */
   readonly faults: readonly (string | undefined)[];
 }
 
-/** Objects under way: enough to keep sixteen drives busy, and little memory. */
+/** Objects in flight: enough to keep sixteen drives busy with little memory. */
 const UNDER_WAY = 64;
 
 /** Throws aborted. */
@@ -27,7 +27,7 @@ export async function* salvagedKeys(
 ): AsyncGenerator<SalvagedKey, void> {
   const drives = set.sources.map(({ drive }) => drive);
   const keys = inOrder(heldKeys(drives, volume, options), UNDER_WAY, (held) => judged(set, volume, held, options.scan));
-  // Of an object with free versions alone nothing is left.
+  // Skip objects that have only free versions.
   for await (const key of keys)
     if (key.versions.length > 0 || key.faults.some((fault) => fault !== undefined)) yield key;
 }

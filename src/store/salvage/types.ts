@@ -1,6 +1,6 @@
 /**
- * What can be saved from drives without a quorum: any number of drives of one set, in any order, with anything wrong with
- * them. Which shard a drive holds is taken from its record and its data, never from its position on the command line.
+ * Types for recovery without a quorum, from any number of drives of one set, in any order and with any damage. A
+ * drive's shard index is taken from its record and its data, never from its position on the command line.
  */
 import type { Drive } from '../../drive/index.js';
 import type { Version, XlVersionEntry } from '../../format/index.js';
@@ -10,34 +10,35 @@ import type { DriveShard } from '../read/drive-shard.js';
 /** One drive of the set, or a second copy of one. */
 export interface SalvageSource {
   readonly drive: Drive;
-  /** Where most of its objects say that it stands in the set, from 0; undefined where nothing tells. */
+  /** The drive's 0-based slot according to most of its objects; undefined if there is no evidence. */
   readonly homeSlot: number | undefined;
-  /** False for a drive that was emptied or was being healed: what it lacks proves nothing. */
+  /** False for a drive that was wiped or was being healed: data missing on it proves nothing. */
   readonly isComplete: boolean;
 }
 
 export interface SalvageSet {
   readonly sources: readonly SalvageSource[];
-  /** Slots of the set, whether their drives are here or not. */
+  /** Number of slots in the set, whether or not their drives are present. */
   readonly size: number;
 }
 
 /**
- * `whole`: every drive of the set has it. `degraded`: it can be read. `lost`: too few shards are left. `leftover`: of an unfinished
- * write, or of one that was overwritten or removed while the drive was away; nobody misses it.
+ * `whole`: every drive of the set has it. `degraded`: it can be read. `lost`: too few shards are left. `leftover`: a
+ * dangling version from an unfinished write, or one overwritten or deleted while the drive was offline; not a data
+ * loss.
  */
 export type SalvageVerdict = 'whole' | 'degraded' | 'lost' | 'leftover';
 
-/** `misplaced`: a whole shard that belongs on another drive. */
+/** `misplaced`: an intact shard that belongs on another drive. */
 export type SalvageState = HealDriveState | 'misplaced';
 
 export interface SalvagedVersion {
   readonly entry: XlVersionEntry;
   readonly version: Version;
-  /** The one that a read without a version id should give: the newest that can be read, or the delete marker before it. */
+  /** The version that a read without a version ID should return: the newest readable one, or a newer delete marker. */
   readonly isLatest: boolean;
   readonly verdict: SalvageVerdict;
-  /** Different shards that are good (holders, for what has no data). */
+  /** Number of distinct good shards; for a version without data, the drives that hold it. */
   readonly good: number;
   readonly needed: number;
   /** In the order of the set's sources. */

@@ -1,6 +1,7 @@
 /**
- * The scanner's look at what the drives of a set have of each object: keys on which they disagree at once, of the others a part in each cycle,
- * so that in CHECK_CYCLES cycles every object was looked at, and every bitrot hash in DEEP_STEPS hours.
+ * The scanner's check of each object on the drives of a set. Keys on which the drives disagree are checked immediately,
+ * and a share of the others in each cycle. This covers every object in CHECK_CYCLES cycles and every bitrot hash in
+ * DEEP_STEPS hours.
  */
 import { crc32 } from 'node:zlib';
 import type { ErasureSet } from '../../cluster/index.js';
@@ -10,14 +11,14 @@ import type { HealItem, HealScan } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 import { isBehind } from '../read/missed-by.js';
 
-/** Cycles after which every object was looked at on all drives. */
+/** Cycles needed to check every object on all drives. */
 const CHECK_CYCLES = 16;
 /** Hours after which every bitrot hash was checked. */
 export const DEEP_STEPS = 30 * 24;
-/** Objects that a drive lacks in one walk before it counts as one that lost much. */
+/** Number of objects missing on a drive in one scan that triggers its rebuild. */
 const LOSSES_MAX = 100;
 
-/** What is looked at in a cycle. */
+/** What a cycle checks. */
 export interface CyclePlan {
   readonly cycle: number;
   readonly firstDeep: number;
@@ -33,7 +34,7 @@ export interface DriveCheckOptions {
     scan: HealScan,
     signal: AbortSignal,
   ) => Promise<HealItem[]>;
-  /** A drive lacks much that the others have, though nobody noted that it missed it: has it healed as a whole. */
+  /** Rebuilds a drive that lacks many objects although the heal journal has no entries for them. */
   readonly onLosses: (set: ErasureSet, slot: number) => Promise<void>;
 }
 
@@ -46,7 +47,7 @@ export class DriveCheck {
     private readonly plan: CyclePlan,
   ) {}
 
-  /** How a key is to be looked at in this cycle, undefined where it is not its turn. */
+  /** The scan mode for a key in this cycle; undefined if the key is not due. */
   turnOf({ key, isSame, versions }: SetKey): HealScan | undefined {
     // A drive that is being healed gets what it lacks from its own heal.
     if (this.set.drives.some((drive) => drive !== undefined && this.set.isHealing(drive))) return undefined;

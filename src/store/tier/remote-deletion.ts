@@ -19,7 +19,7 @@ import { TierJournal, type RemoteObject } from './journal.js';
 /** Remote objects in one journal entry. */
 const ENTRY_OBJECTS_MAX = 100;
 
-/** `undecided`: too few drives answered, or they disagree until the key is healed. */
+/** `undecided`: too few drives responded, or they disagree until the key is healed. */
 type Usage = 'used' | 'unused' | 'undecided';
 
 interface FreeVersion {

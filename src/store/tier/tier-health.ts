@@ -9,7 +9,7 @@ const PAUSE_MAX_MS = 30_000;
 /** Tracked separately: a full tier still reads and deletes. */
 export type TierOperation = 'transition' | 'restore' | 'deletion';
 
-/** The tier failed recently and was not asked. */
+/** The tier failed recently, so no request was sent. */
 export class TierPaused extends StorageError {
   constructor(tier: string) {
     super('tier-away', `The tier ${tier} is currently unavailable`);
