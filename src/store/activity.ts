@@ -1,7 +1,7 @@
-/** What requests do, as the background sees it: it keeps out of their way, and need not look where nothing changed. */
+/** Tracks request activity, so that background work can yield to requests and skip scans if nothing changed. */
 import type { Clock } from '../base/index.js';
 
-/** A request this long ago still counts. */
+/** The store counts as busy for this long after a request. */
 const BUSY_MS = 1000;
 
 export class Activity {
@@ -19,13 +19,13 @@ export class Activity {
     return this.#changes;
   }
 
-  /** Notes a change. */
+  /** Records a change. */
   change(): void {
     this.#lastMs = this.clock.monotonicMs();
     this.#changes++;
   }
 
-  /** The same call, noted each time it is made. */
+  /** Wraps a call so that each invocation is recorded as activity. */
   reading<Args extends readonly unknown[], Result>(call: (...args: Args) => Result): (...args: Args) => Result {
     return (...args) => {
       this.#lastMs = this.clock.monotonicMs();
@@ -33,7 +33,7 @@ export class Activity {
     };
   }
 
-  /** As `changing`, for work that no request asked for: nobody has to make way for it. */
+  /** Like `changing`, but for background work, which does not mark the store as busy. */
   working<Args extends readonly unknown[], Result>(call: (...args: Args) => Result): (...args: Args) => Result {
     return (...args) => {
       this.#changes++;

@@ -1,4 +1,4 @@
-/** What every operation of the store works with, and how it finds an object: pool, set, path, lock. */
+/** The context shared by all store operations, and object lookup: pool, set, path and lock. */
 import { StorageError, type Clock, type Log, type Random } from '../base/index.js';
 import {
   choosePool,
@@ -24,7 +24,7 @@ import type { ObjectInfo, Tiers } from './types.js';
 
 /** How operations report objects that need a heal. */
 export interface HealNotices {
-  /** Some drive lacks what it should have of an object, or has it damaged (then `deep`). */
+  /** An object is missing data on some drive, or is corrupted there (`scan` is then `deep`). */
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
   /** Heals an object without delay. Resolves when the attempt has ended. Absent where another process heals. */
   healNow?(set: ErasureSet, volume: string, path: string): Promise<void>;
@@ -60,17 +60,17 @@ export interface StoreContext {
   readonly lockTime: LockTime;
   /** The pools that take no new objects. */
   readonly leavingPools: () => Promise<LeavingPools>;
-  /** How long a day lasts in the rules of buckets, where it is none. */
+  /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
-  /** undefined where what is on a tier cannot be read. */
+  /** undefined if tiered objects cannot be read. */
   readonly tiers?: Tiers | undefined;
 }
 
-/** An object's name, checked and as it is on the drives. */
+/** A validated object name and its path on the drives. */
 export interface ObjectRef {
   readonly bucket: string;
   readonly key: string;
-  /** Folder in the bucket. */
+  /** The directory within the bucket. */
   readonly path: string;
   readonly versionId?: string | undefined;
 }
@@ -94,10 +94,10 @@ export function objectRef(bucket: string, key: string, versionId?: string): Obje
 
 const VERSION_ID = /^(null|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
 
-/** Waiting for other requests on the same key: as long as the slowest of them may take. */
+/** The wait for other requests on the same key: as long as the slowest of them may take. */
 const LOCK_TIMEOUT_MS = 60_000;
 
-/** Runs `work` while nobody else changes what the name stands for. Throws timed-out, aborted, and write-quorum where too few nodes answer to lock it. */
+/** Runs `work` under the named lock. Throws timed-out, aborted, and write-quorum if too few nodes respond. */
 export async function withLock<T>(
   context: Pick<StoreContext, 'locker'>,
   name: string,
@@ -120,13 +120,13 @@ export function lockName(ref: ObjectRef): string {
 
 export interface LocateOptions {
   readonly inline: boolean;
-  /** Have every drive asked. */
+  /** Query every drive. */
   readonly askAll?: boolean;
-  /** The version is going to be changed where it is: every drive is asked, and enough of them are waited for. */
+  /** The version will be updated in place: query every drive, and wait for enough of them. */
   readonly isForChange?: boolean;
 }
 
-/** The version in whichever pool has it; in several, the newest. undefined where all prove that they do not. Throws read-quorum. */
+/** Finds the version in any pool; the newest copy wins. undefined if all pools prove it absent. Throws read-quorum. */
 export async function locate(
   context: StoreContext,
   ref: ObjectRef,
@@ -136,7 +136,7 @@ export async function locate(
   const { bucket, key, path, versionId } = ref;
   const look = (set: ErasureSet): Promise<FoundVersion | undefined> => {
     const onDamage = (slots: readonly number[]): void => {
-      // A drive that is just being brought up to date is not damaged.
+      // A drive that is still applying a change is not damaged.
       const isBusy = (slot: number): boolean =>
         set.drives[slot] !== undefined && context.lanes.underWay(set.drives[slot], `${bucket}/${path}`) !== undefined;
       if (!slots.every(isBusy)) context.notices.damaged(set, bucket, path, 'normal');
@@ -206,8 +206,8 @@ export async function requireLocated(
 }
 
 /**
- * The set that takes a write of this key, with its drives of now: where the key is, else in the pool that chance and free space choose.
- * Throws storage-full, read-quorum.
+ * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
+ * random by free space. Throws storage-full, read-quorum.
  */
 export async function setForWrite(
   context: StoreContext,
@@ -217,7 +217,7 @@ export async function setForWrite(
   return withCurrentDrives(await chooseSet(context, ref, size));
 }
 
-/** The set that takes a delete marker: it may go with the versions that it hides. */
+/** The set for a delete marker, which may be stored with the versions that it hides. */
 export async function setForMarker(context: StoreContext, ref: ObjectRef): Promise<ErasureSet> {
   const { bucket, key, path } = ref;
   const found =
@@ -286,12 +286,14 @@ export async function setWithSpace(
   throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
 }
 
-/** The set of each pool that may hold a key, with its drives of now. */
+/** The key's set in each pool, with its current drives. */
 export function setsOf(context: StoreContext, ref: ObjectRef): ErasureSet[] {
   return context.deployment.pools.map((pool) => withCurrentDrives(setFor(pool, ref.path)));
 }
 
-/** Lets a precondition look at the latest version, undefined where there is none or it is deleted. The caller holds the object's lock. */
+/**
+ * Calls a precondition with the latest version (undefined if absent or deleted). The caller holds the object's lock.
+ */
 export async function checkPrecondition(
   context: StoreContext,
   ref: ObjectRef,

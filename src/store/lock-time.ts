@@ -1,6 +1,6 @@
 /**
- * The time that object locks go by. The wall clock is believed when the process starts, and as far as it goes on with the time that
- * passes: set forth, it ends no lock early; set back, it makes no new one shorter.
+ * The clock for object lock. The wall clock is trusted at process start, and afterwards as far as it agrees with the
+ * monotonic clock: setting it forward ends no retention early, and setting it back shortens no new retention.
  */
 import type { Clock } from '../base/index.js';
 
@@ -11,12 +11,12 @@ export class LockTime {
     this.#startMs = clock.now() - clock.monotonicMs();
   }
 
-  /** To tell whether a lock has ended. */
+  /** The time for checking whether a retention has expired. */
   earliestMs(): number {
     return Math.min(this.clock.now(), this.#passedMs());
   }
 
-  /** Where a new one begins. */
+  /** The time at which a new retention starts. */
   latestMs(): number {
     return Math.max(this.clock.now(), this.#passedMs());
   }

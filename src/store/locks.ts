@@ -1,4 +1,4 @@
-/** Object lock, held to by whatever changes versions: which lock new ones get, and which ones must stay. */
+/** Object lock enforcement for all version changes: the lock of new versions, and which versions are protected. */
 import { StorageError } from '../base/index.js';
 import {
   changedLock,
@@ -16,7 +16,10 @@ import type { ObjectInfo, PutOptions } from './types.js';
 
 type NewObject = Pick<PutOptions, 'metaUser' | 'lock' | 'origin'>;
 
-/** A new object's metadata, with the lock that is asked for and the retention that its bucket gives. Throws lock-unavailable, retention-past. */
+/**
+ * A new object's metadata, with the requested lock and the bucket's default retention. Throws lock-unavailable,
+ * retention-past.
+ */
 export function newMetadata(
   bucket: string,
   settings: BucketSettings,
@@ -41,12 +44,12 @@ export function requireLocks(bucket: string, { objectLockEnabled }: BucketSettin
   );
 }
 
-/** Changed metadata with the lock that the version has. */
+/** The changed metadata, with the version's current lock preserved. */
 export function keepingLock<T extends Pick<ObjectInfo, 'metaUser'>>(current: ObjectInfo, changed: T): T {
   return { ...changed, metaUser: withLock(changed.metaUser, lockOf(current.metaUser)) };
 }
 
-/** Throws object-locked where this version must stay. The caller holds the object's lock. */
+/** Throws object-locked if the version is protected. The caller holds the object's lock. */
 export function refuseLocked(
   { lockTime }: Pick<StoreContext, 'lockTime'>,
   { bucket, key }: ObjectRef,
@@ -64,7 +67,7 @@ export function refuseLocked(
   });
 }
 
-/** As refuseLocked, for what is about to be written under a version's id. */
+/** Like refuseLocked, for the version that a write with this ID would replace. */
 export async function refuseReplacing(context: StoreContext, ref: ObjectRef, versionId: string): Promise<void> {
   refuseLocked(context, ref, await locate(context, { ...ref, versionId }, { inline: false }));
 }

@@ -17,7 +17,7 @@ function replacedNs({ version, metas }: FoundVersion): bigint {
   return versions?.[index - 1]?.header.modTimeNs ?? version.modTimeNs;
 }
 
-/** The found version as an object; throws delete-marker where it is one, or was removed and only waits for that to be replicated. */
+/** The found version as an object. Throws delete-marker if it is one, or is pending delete replication. */
 export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
   const info = versionInfo(ref, found);
   if (info.kind === 'object' && !isPurged(info.metaSys)) return info;

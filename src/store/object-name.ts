@@ -1,8 +1,8 @@
-/** Which keys can be stored. */
+/** Object key validation. */
 import { KEY_BYTES_MAX, NAME_BYTES_MAX, StorageError } from '../base/index.js';
 import { encodeObjectPath } from '../format/index.js';
 
-/** Throws object-name-invalid or object-name-too-long for a key that no drive could keep. */
+/** Throws object-name-invalid or object-name-too-long for a key that no drive could store. */
 export function checkObjectName(bucket: string, key: string): void {
   const invalid = (why: string): never => {
     throw new StorageError(

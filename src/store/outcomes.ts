@@ -1,4 +1,4 @@
-/** What becomes of calls to a set's drives, and how long to wait for it: a drive that hangs must not hold up the others. */
+/** Outcomes of calls to a set's drives, and their timeouts: a hung drive must not delay the others. */
 import { StorageError, isStorageError } from '../base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
 import type { Drive } from '../drive/index.js';
@@ -21,14 +21,14 @@ export interface TimeoutPolicy {
   readonly isWaitedFor: (index: number) => boolean;
 }
 
-/** Where nothing is amiss without a late drive. */
+/** For operations that do not need a late drive. */
 export const SHORT_GRACE = { graceMinMs: 100, graceMaxMs: 1000 } as const;
-/** Where a late drive would lack something. */
+/** For operations in which a late drive would miss data. */
 export const LONG_GRACE = { graceMinMs: 2000, graceMaxMs: 5000 } as const;
 
 /**
- * Waits until every outcome is there, or until `quorum` of them are good (or none can be any more) and those still missing
- * had three times as long as that took, within the limits. A missing outcome is undefined.
+ * Waits for all outcomes, or until `quorum` have succeeded (or no longer can) and the rest have had three times as long
+ * as that took, within the grace limits. A missing outcome is undefined.
  */
 export async function gather<T>(
   votes: readonly Promise<Outcome<T>>[],
@@ -69,8 +69,8 @@ export async function gather<T>(
 }
 
 /**
- * Decides by what drives answer, `quorum` of them at least: without those that are much later than the rest, and only where that
- * is too little (`decide` throws read-quorum) with all. A missing answer is undefined.
+ * Decides from the responses of at least `quorum` drives, ignoring drives that are much slower than the rest. Waits for
+ * all only if `decide` then throws read-quorum. A missing response is undefined.
  */
 export async function decideInTime<T, Decision>(
   questions: readonly Promise<Outcome<T>>[],
@@ -93,7 +93,7 @@ export interface DriveOutcome<T> {
   readonly error?: unknown;
 }
 
-/** Runs a call on every drive of a set; a drive that is not there fails with drive-not-found. */
+/** Runs a call on every drive of a set; a missing or offline drive fails with drive-not-found. */
 export async function onEachDrive<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
   return Promise.all(
     set.drives.map(async (drive): Promise<DriveOutcome<T>> => {

@@ -1,10 +1,10 @@
 /**
- * Where the answers of a set's drives become one outcome. Pure functions; nobody else counts answers. The rules, for a set
- * of N drives and an object of k data and m parity shards:
+ * Combines the responses of a set's drives into one outcome. Pure functions; no other module counts responses. The
+ * rules, for a set of N drives and an object of k data and m parity shards:
  *
- * | change or question                  | drives that must succeed or agree   |
+ * | operation                           | drives that must succeed or agree   |
  * |-------------------------------------|-------------------------------------|
- * | write an object, its metadata       | k, one more where k = m             |
+ * | write an object, its metadata       | k, or k + 1 if k = m                |
  * | write a delete marker, remove       | floor(N/2) + 1                      |
  * | read an object                      | k                                   |
  * | read a delete marker, an empty one  | N - floor(N/2)                      |
@@ -28,10 +28,10 @@ import {
 } from '../format/index.js';
 import { identityOf, sameBytes } from './same-version.js';
 
-/** What became of one drive's call. */
+/** The outcome of one drive's call. */
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown };
 
-/** What one drive says about a key: its versions, newest first; that it has none; or nothing that counts. */
+/** One drive's response for a key: its versions (newest first), that it has none, or no usable response. */
 export type DriveVersions = readonly XlVersionEntry[] | 'absent' | 'unknown';
 
 export interface Named {
@@ -40,12 +40,12 @@ export interface Named {
   readonly versionId?: string | undefined;
 }
 
-/** Drives whose "no such object" together prove it: what was acknowledged is on more than half. */
+/** How many drives must report "no such object" to prove it: an acknowledged write is on more than half. */
 export function absenceQuorumOf(setSize: number): number {
   return Math.ceil(setSize / 2);
 }
 
-/** Throws what a write is answered with when fewer than `quorum` drives took it; the causes are attached. */
+/** Throws the write's error, with the causes attached, if fewer than `quorum` drives succeeded. */
 export function requireWriteQuorum(
   outcomes: readonly Outcome<unknown>[],
   quorum: number,
@@ -95,7 +95,7 @@ export function requireWriteQuorum(
   );
 }
 
-/** What a drive's failed look-up of a key says. An unformatted or foreign drive says nothing. */
+/** Classifies a drive's failed key lookup. An unformatted or foreign drive is `unknown`. */
 export function versionsOfError(error: unknown): 'absent' | 'unknown' {
   return isStorageError(error, 'file-not-found', 'volume-not-found') ? 'absent' : 'unknown';
 }
@@ -110,14 +110,15 @@ export interface AgreedVersion {
 
 export type Decision =
   | { readonly kind: 'found'; readonly agreed: AgreedVersion }
-  /** Proven by enough drives. `isFinal`: whatever the drives say that have not said anything yet. */
+  /** Proven by enough drives. `isFinal`: no outstanding response can change the decision. */
   | { readonly kind: 'absent'; readonly isFinal: boolean }
-  /** Too few drives answered, or no version is on enough of them. */
+  /** Too few drives responded, or no version is on enough of them. */
   | { readonly kind: 'unknown'; readonly why: string };
 
 /**
- * Decides which version a set holds under an id (undefined: the latest). A version that drives could still turn out to
- * have acknowledged makes the answer `unknown`; one that too few can hold is a leftover and is passed over. Free versions do not count.
+ * Decides which version a set holds under an ID (undefined: the latest). A version that may yet prove to have been
+ * acknowledged makes the result `unknown`; one that cannot have had a quorum is dangling and is ignored, as are free
+ * versions.
  */
 export function decideVersion(says: readonly DriveVersions[], versionId: string | undefined): Decision {
   const size = says.length;
@@ -156,8 +157,8 @@ export function decideVersion(says: readonly DriveVersions[], versionId: string 
 }
 
 /**
- * A free version, which all drives are to have where any has it: deleting data from a tier twice does no harm, forgetting it leaves it there
- * for ever. undefined where some drive still has the version that the data belongs to.
+ * A free version belongs on all drives if any has it: deleting tier data twice is harmless, but forgetting it leaks it
+ * permanently. undefined if some drive still has the version that owns the data.
  */
 export function decideFreeVersion(says: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
   const entries = says.flatMap((say, slot) =>
@@ -169,7 +170,7 @@ export function decideFreeVersion(says: readonly DriveVersions[], versionId: str
   return isUsed ? undefined : representative(holders);
 }
 
-/** True where some drive holds a version that is newer than what was decided. */
+/** True if some drive holds a version newer than the decided one. */
 export function hasNewerVersion(
   says: readonly DriveVersions[],
   versionId: string | undefined,
@@ -195,8 +196,8 @@ function isWanted(entry: XlVersionEntry, versionId: string | undefined): boolean
 }
 
 /**
- * Versions by identity, newest first. Those before the newest are grouped only for who goes
- * on to them: nearly always the newest decides, and there may be thousands.
+ * Groups versions by identity, newest first. Older versions are grouped lazily: the newest nearly always decides, and
+ * there may be thousands.
  */
 function* groupVersions(says: readonly DriveVersions[], versionId: string | undefined): Generator<Group> {
   let newestNs: bigint | undefined;
@@ -232,7 +233,7 @@ function compareNewestFirst(a: XlVersionEntry, b: XlVersionEntry): number {
   return a.header.versionId === b.header.versionId ? 0 : a.header.versionId < b.header.versionId ? 1 : -1;
 }
 
-/** Drives that must hold a version for it to be read, and that held it if it was acknowledged; undefined where its record cannot be read. */
+/** The read and write quorums of a version; undefined if its record cannot be decoded. */
 function quorumsOf(
   entry: XlVersionEntry,
   setSize: number,
@@ -255,8 +256,8 @@ function quorumsOf(
 }
 
 /**
- * Signatures differ where a change of metadata missed a drive, and where old releases wrote the version: what reading
- * depends on must be the same on a quorum then, and the most frequent metadata is taken.
+ * Signatures differ if a drive missed a metadata update or an old release wrote the version. A quorum must then agree
+ * on the fields that reads depend on, and the most frequent metadata wins.
  */
 function agreeOnRecord(holders: readonly Holder[], quorum: number): AgreedVersion | undefined {
   const first = holders[0];
@@ -267,7 +268,7 @@ function agreeOnRecord(holders: readonly Holder[], quorum: number): AgreedVersio
   return group && mostFrequentRecord(group);
 }
 
-/** Holders whose records can be read, by what reading depends on. */
+/** Holders with decodable records, grouped by the fields that reads depend on. */
 function sameContent(holders: readonly Holder[]): Holder[][] {
   const byContent = new Map<string, Holder[]>();
   for (const holder of holders) {
@@ -286,7 +287,9 @@ function mostFrequentRecord(group: readonly Holder[]): AgreedVersion | undefined
   return agreed && { ...agreed, slots: group.map(({ slot }) => slot) };
 }
 
-/** Of drives that hold one version, those whose records are the same on most of them: metadata can be stale, and no checksum covers an xl.json. */
+/**
+ * The largest group of a version's holders with identical records: metadata can be stale, and xl.json has no checksum.
+ */
 export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders: readonly T[]): readonly T[] {
   const [first] = holders;
   if (
@@ -306,8 +309,8 @@ export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders:
 }
 
 /**
- * Every version that any drive holds, newest first, with all who could serve it together, however few they are: what there is
- * to save where no quorum is left. Of one id there may be several, written one over another.
+ * Every version on any drive, newest first, with the drives that could serve it together, however few: for salvage
+ * without a quorum. An overwritten ID may appear several times.
  */
 export function heldVersions(says: readonly DriveVersions[]): AgreedVersion[] {
   return [...groupVersions(says, undefined)].flatMap(({ holders }) => {
@@ -321,7 +324,7 @@ export function heldVersions(says: readonly DriveVersions[]): AgreedVersion[] {
   });
 }
 
-/** The first record that can be read, for all who hold the same. */
+/** The first decodable record, representing all the holders. */
 function representative(holders: readonly Holder[]): AgreedVersion | undefined {
   for (const { entry } of holders) {
     const version = decodeOrUndefined(entry);
@@ -352,7 +355,7 @@ function decodeOrUndefined(entry: XlVersionEntry): Version | undefined {
   }
 }
 
-/** The error of a key that is proven not to be there. */
+/** The error for a key that is proven absent. */
 export function notFoundError({ bucket, key, versionId }: Named): StorageError {
   if (versionId === undefined)
     return new StorageError('object-not-found', `The object ${key} does not exist in ${bucket}`, { bucket, key });

@@ -1,10 +1,10 @@
-/** A store that answers reads and refuses whatever would change something, saying why and what to do instead. */
+/** A store that serves reads and rejects all changes, with an error that gives the reason and the remedy. */
 import { StorageError } from '../base/index.js';
 import { readOnlyJobs, type Jobs } from '../jobs/index.js';
 import type { PoolMoves } from './pools/types.js';
 import type { Store } from './store.js';
 
-/** What changes something, or would. */
+/** The members that can modify the store. */
 type Changes = Pick<
   Store,
   | 'makeBucket'
@@ -50,7 +50,7 @@ export function readOnlyStore(store: Store, why: string): Store {
   };
 }
 
-/** Every change, refused with `store-read-only`; what a server does by itself does nothing. */
+/** Rejects every change with `store-read-only`; background tasks become no-ops. */
 export function refusedChanges(why: string, jobs?: Jobs): Changes {
   const refuse = refusal(why);
   return {

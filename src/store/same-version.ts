@@ -1,15 +1,15 @@
-/** When records on different drives are of the same version. */
+/** Compares version records across drives. */
 import { compareHeaders, entryIdentity, type XlVersionEntry } from '../format/index.js';
 
 /**
- * Two drives hold the same version where these agree; signatures of old releases, and where a change of metadata missed a drive, may differ all
- * the same. MinIO compares these fields.
+ * Two drives hold the same version if these fields agree, as in MinIO. Signatures may still differ if an old release
+ * wrote them or a drive missed a metadata update.
  */
 export function identityOf({ header }: XlVersionEntry): string {
   return `${header.versionId} ${header.type} ${header.modTimeNs} ${header.dataShards} ${header.parityShards}`;
 }
 
-/** True where two drives hold the same state of a version. What signatures of legacy versions cover differs from drive to drive. */
+/** True if two drives hold the same state of a version. Signatures of legacy versions cover per-drive fields. */
 export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
   return (
     sameBytes(a.headerBytes, b.headerBytes) ||
@@ -20,7 +20,7 @@ export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
   );
 }
 
-/** True where two drives list the same versions: header by header, in order. */
+/** True if two drives list the same version headers in the same order. */
 export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersionEntry[]): boolean {
   return a.length === b.length && a.every((entry, i) => b[i] !== undefined && sameHeader(entry, b[i]));
 }

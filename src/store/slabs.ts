@@ -1,4 +1,4 @@
-/** Stripe memory from the arena, and memory of its own for who finds the arena full of slow clients. */
+/** Stripe memory from the arena, with a separate allocation as fallback when slow clients fill the arena. */
 import { acquireSlab as waitForSlab, tryAcquireSlab, type Slab } from '../erasure/index.js';
 
 /** A slow client may hold its slab for minutes; the others do not wait that long. */

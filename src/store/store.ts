@@ -49,25 +49,25 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Where other servers serve the same drives: tells them that a bucket changed; resolves when those that answer know. */
+  /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */
   readonly announceDrives?: () => Promise<void>;
   /** Makes the other processes reload the state of the pools. False if one of them did not confirm it. */
   readonly announcePools?: (() => Promise<boolean>) | undefined;
-  /** Timers of the background's work; the process's own where it is left out. */
+  /** Timers for background work. Defaults to the process's timers. */
   readonly schedule?: Schedule;
-  /** Who heals what operations notice; the store itself where it is left out. */
+  /** Receives the damage that operations detect. Defaults to the store's own healing. */
   readonly notices?: HealNotices;
-  /** Hears what went by the rules of its bucket. */
+  /** Called for each lifecycle expiration. */
   readonly onExpired?: (expired: Expired) => Promise<void>;
-  /** Pause between walks over all objects; as it is worth while where it is left out. */
+  /** Pause between scan cycles. Adaptive by default. */
   readonly scannerCycleMs?: (() => number | undefined) | undefined;
-  /** How long a day lasts in the rules of buckets, where it is none: for trials of rules. */
+  /** Overrides the length of a day in lifecycle rules, for testing them. */
   readonly lifecycleDayMs?: number | undefined;
   /** Called after each change that concerns replication; the request waits for it. Never rejects. */
   readonly onRecorded?: RecorderOptions['onRecorded'];
-  /** Reads what is on a tier; nothing does where it is left out. */
+  /** Reads tiered objects, which are unreadable without it. */
   readonly tiers?: Tiers | undefined;
   readonly onTierEvent?: ((event: TierEvent) => Promise<void>) | undefined;
   /** In a request worker: passes tier work on to the node's process. */
@@ -77,19 +77,19 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
 export interface Expired {
   readonly bucket: string;
   readonly key: string;
-  /** The version that was to go; undefined: the object. */
+  /** The version ID to delete; undefined for the object itself. */
   readonly asked: string | undefined;
   readonly result: DeleteResult;
 }
 
-/** The store, and what its server does beside requests. */
+/** The object store, plus the server's operations outside of requests. */
 export interface Store extends ObjectStore {
   /**
-   * Completes or drops what a crash left half done on this server's drives: before the first request and, with
-   * `abandonedMs`, also what was begun since the start and has not been touched for so long. Repeating it is harmless.
+   * Completes or drops interrupted writes on this server's drives, before the first request. With `abandonedMs`, also
+   * covers writes begun since startup that have been idle for that long. Idempotent.
    */
   recover(options?: { readonly abandonedMs?: number }): Promise<RecoveryReport>;
-  /** Has each pool keep how all of them were given, so that the next start knows whether one is missing. */
+  /** Saves the pool list in each pool, so that the next start can detect a missing pool. */
   rememberPools(): Promise<void>;
   readonly healing: Healing;
   readonly jobs: Jobs;
@@ -100,17 +100,17 @@ export interface Store extends ObjectStore {
   readonly records: VersionRecords;
   /** Lets a feature act on every key that the scanner visits on this node. */
   addScanHook(hook: ScanHook): void;
-  /** Has what is known of a bucket read again: another server changed it. */
+  /** Invalidates a bucket's cached state after another server changed it. */
   forgetBucket(bucket: string): void;
-  /** What another process did or noticed on the same drives and leaves to this one: work in the background goes by it. */
+  /** Takes the changes and damage that another process on the same drives reports, to drive background work. */
   readonly reported: HealNotices & { changed(): void };
-  /** Removes uploads that were begun longer ago than this; gives how many. */
+  /** Removes uploads initiated longer ago than this, and returns their number. */
   expireUploads(olderThanMs: number): Promise<number>;
-  /** Makes a bucket unless it is there, with settings as they were elsewhere. */
+  /** Creates a bucket with imported settings, unless it exists. */
   importBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
-  /** Resolves when no drive is busy with a change any more, those that were answered long ago included. */
+  /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
   idle(): Promise<void>;
 }
 
@@ -263,7 +263,7 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
   };
 }
 
-/** True where keys may have nothing but delete markers, or the free versions of objects that a rule moved to a tier. */
+/** True if keys may have only delete markers, or only the free versions of transitioned objects. */
 function mayHideKeys({ versioning, documents }: BucketSettings): boolean {
   return versioning !== 'unversioned' || Buffer.from(documents.get('LifecycleConfigXML') ?? []).includes('Transition>');
 }

@@ -1,4 +1,4 @@
-/** What servers keep for themselves: small objects below `.minio.sys`, like those of clients. */
+/** The servers' internal data: small objects under `.minio.sys`, stored like client objects. */
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { StoreContext } from './context.js';
 import { openObject } from './read/get.js';

@@ -7,7 +7,7 @@ import type { BriefObject, DeleteMarker, ObjectVersion, PlaceOnTier } from '../f
 
 export interface BucketInfo {
   readonly name: string;
-  /** Milliseconds since 1970; year 1 (a negative number) where no metadata says when. */
+  /** Milliseconds since 1970; year 1 (a negative number) if no metadata records the time. */
   readonly createdMs: number;
 }
 
@@ -17,7 +17,7 @@ export type VersionInfo = (ObjectVersion | DeleteMarker) & {
   readonly isLatest: boolean;
   /** Versions of this key, delete markers included; known in listings only. */
   readonly versionCount?: number;
-  /** When the next version came; known of an older version that was asked for by its id. */
+  /** The time of the next version. Set for a noncurrent version that was requested by ID. */
   readonly replacedNs?: bigint;
 };
 export type ObjectInfo = Extract<VersionInfo, { kind: 'object' }>;
@@ -28,11 +28,11 @@ export interface ByteRange {
   readonly length: number;
 }
 
-/** The bytes to store, which may be the client's, and what to compute over them on the way. */
+/** The bytes to store, which may be the client's, and the digests to compute while streaming them. */
 export interface Body {
-  /** Exact length, or undefined where the client did not say. Fewer or more bytes fail with size-mismatch. */
+  /** Exact length, or undefined if the client did not declare it. Fewer or more bytes fail with size-mismatch. */
   readonly size: number | undefined;
-  /** Bytes that the client sends, where others are stored: quotas count them. */
+  /** The size that the client sends, if the stored bytes differ. Quotas count it. */
   readonly clientSize?: number | undefined;
   readonly stream: AsyncIterable<Uint8Array>;
   /** Digests of the bytes to compute (the MD5 for the etag is one of them). */
@@ -43,38 +43,41 @@ export interface Body {
 export interface BodyVerdict {
   /** The etag to store (hex MD5). */
   readonly etag: string;
-  /** The client's bytes, where others are stored. */
+  /** The size that the client sent, if the stored bytes differ. */
   readonly clientSize?: number;
   /** Further internal metadata, e.g. the checksum record. */
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
   readonly metaUser?: ReadonlyMap<string, string>;
   /** Checksum of a part, kept in part.N.meta: name (`CRC32C`) -> base64. */
   readonly partChecksums?: ReadonlyMap<string, string>;
-  /** Kept with compressed bytes: where a reader can enter them. */
+  /** Seek index of compressed data. */
   readonly index?: Uint8Array;
 }
 export type JudgeBody = (digests: ReadonlyMap<DigestName, Uint8Array>, size: number) => BodyVerdict;
 
-/** What a version was where it came from, and stays. */
+/** The attributes that a version keeps from its source. */
 export interface Origin {
   /** `null` for the null version. */
   readonly versionId?: string;
-  /** It may be older than versions that are there. */
+  /** May be older than existing versions. */
   readonly modTimeNs?: bigint;
-  /** True where a replication source sends it: the bucket's default retention does not apply. */
+  /** True if a replication source sends the version: the bucket's default retention does not apply. */
   readonly isReplica?: boolean;
 }
 
-/** How a bucket keeps versions the store knows by itself, here and with deletions. */
+/** The store looks up the bucket's versioning itself, for puts and for deletes. */
 export interface PutOptions {
   readonly origin?: Origin;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
   readonly storageClass?: string;
-  /** What is asked for; where that names no retention, the bucket's own holds. Locks are never in `metaUser`. */
+  /** The requested lock. Without a retention, the bucket's default applies. Locks are never in `metaUser`. */
   readonly lock?: VersionLock;
   readonly judge: JudgeBody;
-  /** Looked at under the write lock with the current latest version (undefined: none, or a delete marker). Throws precondition-failed to refuse. */
+  /**
+   * Called under the write lock with the latest version (undefined: none, or a delete marker). Throws
+   * precondition-failed to refuse.
+   */
   readonly precondition?: (current: ObjectInfo | undefined) => void | Promise<void>;
   readonly signal?: AbortSignal;
 }
@@ -82,7 +85,7 @@ export interface PutOptions {
 export interface OpenOptions {
   readonly versionId?: string;
   readonly signal?: AbortSignal;
-  /** True where all of it will be read, from its start: its first bytes are then fetched at once. */
+  /** True if the whole object will be read from the start: its first bytes are then prefetched. */
   readonly readsAll?: boolean;
 }
 
@@ -140,8 +143,8 @@ export interface RestoreResult {
 export interface OpenedObject {
   readonly info: ObjectInfo;
   /**
-   * The bytes of a range, verified against their bitrot hashes. Each buffer is valid until the next one is asked for.
-   * Stopping early (return) releases everything. Throws object-on-tier and tier-away where they are elsewhere.
+   * The bytes of a range, verified against their bitrot hashes. Each buffer is valid until the next is requested.
+   * Stopping early (return) releases everything. Throws object-on-tier and tier-away for tiered data.
    */
   read(range?: ByteRange): AsyncIterable<Uint8Array>;
   /** Releases what `read` would have used; harmless after a read. */
@@ -150,7 +153,7 @@ export interface OpenedObject {
 
 export interface DeleteOptions {
   readonly versionId?: string;
-  /** Also a version under governance, where who asks may bypass that. */
+  /** True if the caller may bypass governance retention. */
   readonly mayBypass?: boolean;
   /** The deletion is not replicated: it came from another server, or from a lifecycle rule. */
   readonly isLocal?: boolean;
@@ -169,7 +172,7 @@ export interface ReplicaUpdateOptions {
 }
 
 export interface DeleteResult {
-  /** True where a delete marker was written, or a delete marker was the version removed. */
+  /** True if a delete marker was written or removed. */
   readonly isDeleteMarker: boolean;
   /** Of the marker written, or the version removed. */
   readonly versionId?: string;
@@ -184,10 +187,13 @@ export interface ListOptions {
   readonly after: string;
   readonly limit: number;
 }
-/** Who takes the objects of a listing as they are met, where the store can: `objects` has the others. What is made of one at once need not be kept. */
+/**
+ * Callbacks that receive objects as they are listed, if the store supports it, so that they need not be retained. The
+ * remaining objects are returned in `objects`.
+ */
 export interface ObjectSinks {
   readonly onObject?: (object: ObjectInfo) => void;
-  /** Given instead of `onObject` where this is all that a listing shows of an object. */
+  /** Replaces `onObject` if the listing shows only these fields. */
   readonly onBrief?: (key: string, object: BriefObject) => void;
 }
 export interface ObjectListing {
@@ -211,7 +217,7 @@ export interface UploadInfo {
   readonly initiatedMs: number;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** True for one of a release before 2021: its parts are written anew when it is completed. */
+  /** True for an upload from a release before 2021: its parts are rewritten on completion. */
   readonly isOld?: boolean;
 }
 export interface PartInfo {
@@ -254,9 +260,9 @@ export interface ObjectStore {
   capacity(bucket: string): Promise<BucketCapacity>;
   /** Throws bucket-not-found. */
   bucketSettings(bucket: string): Promise<BucketSettings>;
-  /** Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked where object lock forbids it. */
+  /** Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked if object lock forbids it. */
   updateBucket(bucket: string, documents: BucketSettings['documents']): Promise<void>;
-  /** Throws bucket-not-empty, and bucket-locked where all of a bucket with object lock is to go. */
+  /** Throws bucket-not-empty, and bucket-locked for a forced delete of a bucket with object lock. */
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 
   put(bucket: string, key: string, body: Body, options: PutOptions): Promise<ObjectInfo>;
@@ -271,8 +277,8 @@ export interface ObjectStore {
     change: (current: ObjectInfo) => Pick<ObjectVersion, 'metaUser' | 'metaSys'> & { readonly modTimeNs?: bigint },
   ): Promise<ObjectInfo>;
   /**
-   * Replaces the retention or the legal hold of a version, whichever is given; undefined takes a retention away. Throws as `stat` does,
-   * lock-unavailable, retention-past, and object-locked for what the lock that it has forbids.
+   * Replaces a version's retention or legal hold, whichever is given; undefined removes a retention. Throws as `stat`
+   * does, lock-unavailable, retention-past, and object-locked if the current lock forbids the change.
    */
   setLock(
     bucket: string,
@@ -285,7 +291,7 @@ export interface ObjectStore {
    * Throws as `stat` does, lock-unavailable and object-locked.
    */
   updateReplica(bucket: string, key: string, options: ReplicaUpdateOptions, update: ReplicaUpdate): Promise<ObjectInfo>;
-  /** A marker hides locked versions; to remove one throws object-locked. */
+  /** A delete marker can hide locked versions; deleting a locked version throws object-locked. */
   delete(bucket: string, key: string, options: DeleteOptions): Promise<DeleteResult>;
 
   /** Requests a temporary copy of a version that is on a tier. It is made in the background. Throws as `stat` does. */
@@ -309,7 +315,9 @@ export interface ObjectStore {
     body: Body,
     options: { readonly judge: JudgeBody; readonly signal?: AbortSignal },
   ): Promise<PartInfo>;
-  /** Parts in order. A page needs no more than those after a number, and one above its limit, which tells that there are more. */
+  /**
+   * Parts in order. A page needs only the parts following `after`, up to one more than `limit` to detect truncation.
+   */
   listParts(
     bucket: string,
     key: string,
@@ -325,13 +333,13 @@ export interface ObjectStore {
     options: {
       readonly precondition?: PutOptions['precondition'];
       readonly origin?: Pick<Origin, 'modTimeNs'>;
-      /** Gives what tells a part's ETag, as its client knows it, from the kept one; without, they are the same. */
+      /** Returns a mapping from a part's stored ETag to the one its client knows. By default they are equal. */
       readonly etags?: (upload: UploadInfo) => Promise<(kept: string) => string>;
       /** Given the chosen parts, in order: the final etag and metadata (checksum record). */
       readonly judge: (parts: readonly PartInfo[], upload: UploadInfo) => BodyVerdict | Promise<BodyVerdict>;
     },
   ): Promise<ObjectInfo>;
-  /** The current version, where it is what this upload became; throws upload-not-found. */
+  /** The current version, if this upload created it. Throws upload-not-found. */
   completedUpload(bucket: string, key: string, uploadId: string): Promise<ObjectInfo>;
   abortUpload(bucket: string, key: string, uploadId: string): Promise<void>;
 }

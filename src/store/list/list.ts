@@ -10,10 +10,10 @@ import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, 
 import { orderedListing, type Listing } from './ordered-listing.js';
 import { SetListing, type SetEntry } from './set-listing.js';
 
-/** Entries passed over below one rolled-up prefix before the walk is reopened behind it: reopening costs a descent on each drive. */
+/** Entries skipped under one common prefix before the walk is reopened past it, which costs a descent on each drive. */
 const SKIP_MAX = 256;
 
-/** Of a page of many keys, no set has much more than its share. */
+/** In a large page, no set has much more than an even share of the keys. */
 const UNEVEN_SHARE = 1.2;
 
 /** Bounds for the entries that are read at a time from the pools that objects are moving out of. */
@@ -35,7 +35,7 @@ class DeploymentListing implements Listing {
     options: { prefix: string; from: string; recursive: boolean; isBrief: boolean },
     entriesMax: number,
   ) {
-    // The same drives for a bucket each time, which remember its names; others for the next bucket.
+    // A bucket always uses the same drives, which cache its names; different buckets use different drives.
     const rotation = Buffer.from(bucket).reduce((sum, byte) => sum + byte, 0);
     const sets = allSets(deployment);
     // Keys are spread over the sets by their hash.
@@ -47,7 +47,7 @@ class DeploymentListing implements Listing {
     }));
   }
 
-  /** At once where no drive has to be asked. */
+  /** Returns synchronously if no drive has to be queried. */
   next(): SetEntry | undefined | Promise<SetEntry | undefined> {
     const waits: Promise<void>[] = [];
     for (const one of this.#listings) {
@@ -87,13 +87,13 @@ function unite(a: SetEntry, b: SetEntry): SetEntry {
   return { ...a, versions: unitedVersions([a.versions, b.versions]) };
 }
 
-/** What a page meets, in order: a key with its versions, or a rolled-up prefix. */
+/** An item of a page: a key with its versions, or a common prefix. */
 type ListStep =
   { readonly kind: 'key'; readonly entry: SetEntry } | { readonly kind: 'prefix'; readonly prefix: string };
 
 /**
- * Hands over keys and rolled-up prefixes greater than `from`, in order, until `take` wants no more; true where it did not want the
- * last one. `isVisible` says whether a key counts: a prefix is given only once such a key lies below it.
+ * Passes keys and common prefixes greater than `from` to `take`, in order. Returns true if `take` rejects one, which
+ * ends the walk. `isVisible` filters keys: a prefix is passed only once a visible key is found under it.
  */
 async function walkPage(
   deployment: Deployment,
@@ -108,7 +108,7 @@ async function walkPage(
   take: (step: ListStep) => boolean,
 ): Promise<boolean> {
   const { prefix, delimiter, limit, isBrief } = options;
-  // Drives roll up at `/` themselves, without opening what lies below, unless it may be all delete markers.
+  // Drives roll up at `/` themselves without descending, unless a prefix may hold only delete markers.
   const recursive = delimiter !== '/' || options.mustLookBelow;
   const { readFirst = [] } = options;
   const open = (pools: Deployment['pools'], from: string): Listing =>
@@ -284,7 +284,7 @@ export async function listKeys(
   return { keys, isTruncated: await walkPage(deployment, bucket, options, () => true, take) };
 }
 
-/** The versions of a key that come after the marker, each decoded when it is asked for: a page may end long before them. */
+/** The versions of a key after the marker, decoded lazily because a page may end long before the last. */
 function* versionsOf(
   listed: SetEntry,
   options: { readonly after: string; readonly afterVersionId?: string },

@@ -1,6 +1,6 @@
 /**
- * Every key that any drive of a set has, in order, each with whether all drives show the same versions of it. Listings for
- * clients (set-listing.ts) ask half of the drives and hide what no quorum has; healing must see the rest.
+ * Every key on any drive of a set, in order, with whether all drives have the same versions. Client listings
+ * (set-listing.ts) query half of the drives and hide what has no quorum; healing must see the rest.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
@@ -12,7 +12,7 @@ export interface SetKey {
   readonly key: string;
   /** Of the first drive that has it, newest first; empty where its xl.meta cannot be read. */
   readonly versions: readonly XlVersionEntry[];
-  /** True where all drives that are there show these versions. */
+  /** True if all listed drives have these versions. */
   readonly isSame: boolean;
 }
 
@@ -20,14 +20,14 @@ export interface SetKeysOptions {
   readonly prefix: string;
   /** The first key is this or greater. */
   readonly from: string;
-  /** Drives to ask; undefined: all that are online. */
+  /** The drives to list; by default all that are online. */
   readonly drives?: readonly Drive[] | undefined;
   /** Throws read-quorum once fewer drives than this are left. */
   readonly drivesMin?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A drive that fails on the way is left out from there on. Without any drive there are no keys. Throws aborted. */
+/** A drive that fails is dropped from the rest of the walk. Yields nothing without drives. Throws aborted. */
 export async function* keysOfSet(
   set: ErasureSet,
   volume: string,
@@ -51,7 +51,7 @@ export async function* keysOfSet(
         cursors = cursors.filter((_, i) => {
           const fill = fills[i];
           if (fill?.status !== 'rejected') return true;
-          // It is there and lacks the whole volume: nothing of it is the same.
+          // The drive is online but lacks the whole volume, so every key differs.
           if (isStorageError(fill.reason, 'volume-not-found')) lacking++;
           return false;
         });

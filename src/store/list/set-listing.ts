@@ -1,7 +1,7 @@
 /**
  * The keys of one erasure set, in order, each with the versions that a quorum of its drives agrees on. Half of the drives
- * are walked; as every acknowledged change is on more than half, keys that all of them show alike are decided, and only
- * the others are looked up on all drives (docs/internals/reads.md).
+ * are walked. Every acknowledged change is on more than half, so a key on which they all agree is decided, and only the
+ * other keys are looked up on all drives (docs/internals/reads.md).
  */
 import { setMaxListeners } from 'node:events';
 import { StorageError, compareKeys, isStorageError, keyAfter, withLimit } from '../../base/index.js';
@@ -14,17 +14,17 @@ import { isLate, markLate } from '../read/late-drives.js';
 import { agreedVersions } from '../read/merge-versions.js';
 import { isBehind } from '../read/missed-by.js';
 
-/** How long a walk without progress is waited for while other drives could do it. */
+/** How long to wait for a stalled walk while spare drives are available. */
 const LATE_MS = 2000;
 
 export interface SetEntry {
   readonly key: string;
   readonly isPrefix: boolean;
-  /** Newest first; empty for a prefix. Records may be in brief where that was asked for. */
+  /** Newest first; empty for a prefix. Records may be in brief form if that was requested. */
   readonly versions: readonly XlVersionEntry[];
 }
 
-/** One drive's walk with the batch at hand, so that most steps need no promise. */
+/** One drive's walk with its current batch, so that most steps need no promise. */
 export class WalkCursor {
   #batch: readonly WalkEntry[] = [];
   #index = 0;
@@ -39,12 +39,12 @@ export class WalkCursor {
     bucket: string,
     options: Omit<WalkOptions, 'detail'>,
   ) {
-    // Every drive of a set listens, which node would take for a leak and say so.
+    // Every drive of a set adds a listener, which would trigger Node's leak warning.
     if (options.signal !== undefined) setMaxListeners(0, options.signal);
     this.#iterator = drive.walk(bucket, { ...options, detail })[Symbol.asyncIterator]();
   }
 
-  /** The entry at hand; undefined at the end, or before `fill`. */
+  /** The current entry; undefined at the end, or before `fill`. */
   get entry(): WalkEntry | undefined {
     return this.#batch[this.#index];
   }
@@ -75,7 +75,7 @@ export class WalkCursor {
   }
 }
 
-/** The key that comes next of all that the cursors are at; undefined at the end of them all. */
+/** The smallest current key of the cursors; undefined when all have ended. */
 export function smallestKey(cursors: readonly WalkCursor[]): string | undefined {
   let smallest: string | undefined;
   for (const { entry } of cursors) {
@@ -88,7 +88,7 @@ export interface SetListingOptions {
   readonly prefix: string;
   readonly from: string;
   readonly recursive: boolean;
-  /** True: what `readBrief` tells of an ordinary object is enough. */
+  /** True if the fields that `readBrief` returns are enough for an ordinary object. */
   readonly isBrief?: boolean;
   /** How many entries are likely to be taken. */
   readonly expected?: number;
@@ -97,7 +97,7 @@ export interface SetListingOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Gives a set's keys one by one; closed by whoever opened it. */
+/** Returns a set's keys one by one. The caller must close it. */
 export class SetListing {
   readonly #set: ErasureSet;
   readonly #bucket: string;
@@ -121,8 +121,8 @@ export class SetListing {
   }
 
   /**
-   * The next key, undefined at the end; at once where the batches at hand tell it, so that a page of a thousand needs few promises.
-   * Throws read-quorum where too few drives answer.
+   * The next key, or undefined at the end. Returns synchronously if the current batches decide it, so that a page of a
+   * thousand keys needs few promises. Throws read-quorum if too few drives respond.
    */
   next(): SetEntry | undefined | Promise<SetEntry | undefined> {
     if (this.#cursors.some((cursor) => cursor.needsFill)) return this.#ask(undefined);
@@ -153,7 +153,7 @@ export class SetListing {
     await Promise.allSettled(this.#cursors.map((cursor) => cursor.close()));
   }
 
-  /** Opens walks until as many run as decide a key. */
+  /** Opens walks until there are enough to decide a key. */
   #open(): void {
     const wanted = Math.ceil(this.#set.size / 2);
     while (this.#cursors.length < wanted) {
@@ -179,7 +179,7 @@ export class SetListing {
     }
   }
 
-  /** Fills every cursor; a drive whose walk fails or hangs is replaced by another, which starts where the listing stands. */
+  /** Fills every cursor. A drive whose walk fails or hangs is replaced by another, from the current position. */
   async #fill(): Promise<void> {
     for (;;) {
       const outcomes = new Map<WalkCursor, Outcome<void>>();
@@ -199,7 +199,7 @@ export class SetListing {
         if (outcome?.ok === true) continue;
         if (outcome === undefined) markLate(cursor.drive, fill);
         else this.#failures.push(outcome.error);
-        // It ends when the drive answers.
+        // The close completes when the drive responds.
         void outcomeOf(cursor.close());
       }
       this.#options.signal?.throwIfAborted();
@@ -226,7 +226,7 @@ export class SetListing {
     return smallest;
   }
 
-  /** Takes the entry off every cursor that has it; gives the result where all agree, undefined where they do not. */
+  /** Advances every cursor that is at this entry. Returns the result if all agree, else undefined. */
   #take(smallest: WalkEntry): SetEntry | undefined {
     let agree = true;
     let records: Uint8Array | undefined;
@@ -251,7 +251,7 @@ export class SetListing {
     return { key: smallest.key, isPrefix: false, versions };
   }
 
-  /** Asks every drive for a key that the walks did not agree on; undefined where no quorum has it. */
+  /** Queries every drive for a key that the walks did not agree on; undefined if no quorum has it. */
   async #lookUp(entry: WalkEntry): Promise<SetEntry | undefined> {
     const { key } = entry;
     if (entry.isPrefix) return (await this.#prefixHasLiveKey(key)) ? { key, isPrefix: true, versions: [] } : undefined;

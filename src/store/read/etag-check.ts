@@ -1,20 +1,20 @@
-/** Whether bytes are those that a client once sent: their MD5 against the ETag, which no drive's hash of a shard can replace. */
+/** Verifies content against its ETag (MD5), an end-to-end check that the drives' shard hashes cannot replace. */
 import { createHash } from 'node:crypto';
 import { findName, type ObjectVersion } from '../../format/index.js';
 
-/** As it is kept: sealed where the object is encrypted. */
+/** The stored ETag, which is sealed if the object is encrypted. */
 export function etagOf({ metaUser }: Pick<ObjectVersion, 'metaUser'>): string {
   return findName(metaUser, 'etag') ?? findName(metaUser, 'md5Sum') ?? '';
 }
 
-/** The object's client's bytes by size, as a whole and by part. */
+/** The size of the client's content, in total and per part. */
 export interface CheckedContent {
   readonly version: Pick<ObjectVersion, 'metaSys'>;
   readonly size: number;
   readonly parts: readonly { readonly size: number }[];
 }
 
-/** Follows an object's bytes. */
+/** Hashes an object's bytes as they are read. */
 export class EtagCheck {
   readonly #etag: string;
   readonly #partSizes: readonly number[];
@@ -23,10 +23,10 @@ export class EtagCheck {
   #partNumber = 0;
   #partLeft: number;
 
-  /** @param etag empty where nothing is to be compared */
+  /** @param etag empty to skip the comparison */
   constructor(etag: string, { version, size, parts: clientParts }: CheckedContent) {
     const parts = /^[0-9a-f]{32}-(\d+)$/.exec(etag)?.[1];
-    // Some servers gave objects of one PUT random ETags that end so; of uploads they noted the client's size.
+    // Some servers gave single PUTs random ETags ending in -1; multipart uploads have the actual size recorded.
     const isRandom = parts === '1' && findName(version.metaSys, 'x-minio-internal-actual-size') === undefined;
     const isKnown =
       parts === undefined ? /^[0-9a-f]{32}$/.test(etag) : !isRandom && Number(parts) === clientParts.length;
@@ -52,7 +52,7 @@ export class EtagCheck {
     }
   }
 
-  /** True where they are the client's bytes, or nothing tells. Call it once, after the last byte. */
+  /** True if the content matches or cannot be checked. Call it once, after the last byte. */
   isFine(): boolean {
     if (this.#etag === '') return true;
     if (!this.#etag.includes('-')) return this.#part.digest('hex') === this.#etag;

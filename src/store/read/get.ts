@@ -15,7 +15,7 @@ import { StripeReader } from './stripe-reader.js';
 import { tierReader } from './tier-reader.js';
 import { lostCopyError, whereOnTier } from './tiers.js';
 
-/** How often a version that is overwritten while it is being opened is looked for again. */
+/** The most attempts to open a version that is being overwritten concurrently. */
 const OPEN_TRIES_MAX = 5;
 
 /** Throws object-not-found, version-not-found, delete-marker, read-quorum. */
@@ -29,7 +29,7 @@ export async function statObject(
   return objectInfo(ref, await requireLocated(context, ref, { inline: false }));
 }
 
-/** As statObject; what is opened stays readable when the object is overwritten or removed meanwhile. */
+/** Like statObject. The opened object stays readable if it is overwritten or deleted meanwhile. */
 export async function openObject(
   context: StoreContext,
   bucket: string,
@@ -38,7 +38,7 @@ export async function openObject(
 ): Promise<OpenedObject> {
   const ref = objectRef(bucket, key, options.versionId);
   let found = await requireLocated(context, ref, { inline: true });
-  // How its part file is to be checked only each drive itself can tell.
+  // Only each drive's own record has the hash of its legacy part file.
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, askAll: true });
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
@@ -48,13 +48,13 @@ export async function openObject(
       openInline(context, found.set, stored, info, options.signal) ??
       (await openStriped(context, found.set, stored, info, options));
     if (opened !== undefined) return opened;
-    // Shards are missing or damaged on the drives that were asked, or the version has just been replaced: have all drives say.
+    // Shards are missing or corrupted on the queried drives, or the version was just replaced: query all drives.
     const next = await locate(context, ref, { inline: true, askAll: true });
     if (next === undefined) throw notFoundError(ref);
     const isSame =
       next.version.modTimeNs === found.version.modTimeNs && next.version.versionId === found.version.versionId;
     if ((isSame && tries > 1) || tries === OPEN_TRIES_MAX) {
-      // A copy that was restored is lost; the tier has it still.
+      // The restored copy is lost, but the tier still has the data.
       if (tierOf(info) !== undefined) return openOnTier(context, info, options.signal);
       throw unreadable(ref, info);
     }
@@ -62,7 +62,7 @@ export async function openObject(
   }
 }
 
-/** The drives say what it is; its bytes are elsewhere. */
+/** Opens an object whose metadata is on the drives and whose data is on a tier. */
 function openOnTier({ tiers }: StoreContext, info: ObjectInfo, signal: AbortSignal | undefined): OpenedObject {
   const read = tiers && tierReader(tiers, info, signal);
   return {
@@ -92,7 +92,7 @@ function unreadable({ bucket, key }: ObjectRef, { versionId, erasure }: ObjectVe
   );
 }
 
-/** The object from the answers at hand; undefined where they do not suffice. */
+/** Decodes the object from the inline data already received; undefined if that is not enough. */
 function openInline(
   context: StoreContext,
   set: ErasureSet,

@@ -1,4 +1,4 @@
-/** The shards of one block: any k good ones, from whichever drives have them, and those that are missing made of them. */
+/** The shards of one block: reads any k intact ones, and reconstructs missing ones from them. */
 import { erasureCodec } from '../../erasure/index.js';
 import type { ErasureLayout } from '../../format/index.js';
 import type { Latency } from './latency.js';
@@ -12,7 +12,7 @@ export type Shards = (Uint8Array | undefined)[];
 
 type Shape = Pick<ErasureLayout, 'dataShards' | 'parityShards'>;
 
-/** Reads as many good shards as are needed, from the first sources that give them. Throws read-quorum. */
+/** Reads k intact shards from the first sources that deliver them. Throws read-quorum. */
 export async function readShards(
   block: PartBlock,
   { dataShards, parityShards }: Shape,
@@ -28,9 +28,9 @@ export async function readShards(
 }
 
 /**
- * Adds the data shards that are missing, made of any k that are there.
- * @param memoryFor where one is made: it may be the memory of one that is there, which is lost then
- * @param isWanted false: the shard can be done without
+ * Reconstructs the missing data shards from any k present ones.
+ * @param memoryFor the target buffer of a shard; it may be that of a present shard, which is then overwritten
+ * @param isWanted false if the shard is not needed
  */
 export function completeData(
   shards: Shards,

@@ -1,7 +1,7 @@
-/** Drives that let a reader wait and have not answered it since: others are asked first, and nobody waits for them who can do without. */
+/** Drives with an overdue read. Readers prefer other drives, and wait for these only if they must. */
 import type { Drive } from '../../drive/index.js';
 
-/** How many late answers each still owes. */
+/** The number of overdue responses per drive. */
 const owed = new WeakMap<Drive, number>();
 
 export function isLate(drive: Drive | undefined): boolean {

@@ -1,4 +1,4 @@
-/** How long answers take lately, so that a reader knows when one is late. */
+/** Tracks recent response latency, so that a reader can tell when a response is late. */
 const SAMPLES = 128;
 const REFRESH_EVERY = 32;
 const LATE_MIN_MS = 100;
@@ -10,7 +10,7 @@ export class Latency {
   #count = 0;
   #lateMs = LATE_MIN_MS;
 
-  /** An answer that has not come after this long is late: max(100 ms, 3 x the 95th percentile), at most 5 s. */
+  /** A response is late after this long: max(100 ms, 3 x the 95th percentile), at most 5 s. */
   get lateMs(): number {
     return this.#lateMs;
   }

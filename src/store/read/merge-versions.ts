@@ -1,7 +1,7 @@
 /**
- * All versions of one key that a quorum of a set's drives holds, from each drive's own list. A put or removal that was
- * acknowledged is on more than half of the drives, so what half of them hold is real, what too few can hold is not, and
- * between the two nothing can be known until more drives answer.
+ * Merges the drives' version lists of a key into the versions that have a quorum. An acknowledged put or removal is on
+ * more than half of the drives, so a version on half of them exists, and one that cannot have had a quorum does not.
+ * Anything in between is undecided until more drives respond.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet } from '../../cluster/index.js';
@@ -19,9 +19,9 @@ import { identityOf } from '../same-version.js';
 import { withoutUnhealed } from './missed-by.js';
 
 /**
- * Merges what all drives of a set say about a key; gives the versions held by at least half of the drives, newest first, without free ones.
- * Throws read-quorum where the drives that cannot say could turn a version from unacknowledged to acknowledged, and where no quorum
- * agrees on what there is under an id.
+ * Returns the versions held by at least half of a set's drives, newest first, without free versions. Throws read-quorum
+ * if the unavailable drives could turn a version from unacknowledged to acknowledged, or if no quorum agrees on the
+ * version under an ID.
  */
 export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersionEntry[] {
   const holdersMin = absenceQuorumOf(says.length);
@@ -79,7 +79,7 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
   return merged;
 }
 
-/** Asks every drive of the set for a key's versions and merges the answers. Throws read-quorum. */
+/** Queries every drive of the set for a key's versions and merges the responses. Throws read-quorum. */
 export async function agreedVersions(set: ErasureSet, bucket: string, key: string): Promise<readonly XlVersionEntry[]> {
   const failures: unknown[] = [];
   const questions = set.drives.map(async (drive): Promise<Outcome<DriveVersions>> => {
@@ -99,7 +99,7 @@ export async function agreedVersions(set: ErasureSet, bucket: string, key: strin
       (say) =>
         typeof say !== 'string' && say.some((entry) => !entry.header.isFreeVersion && !known.has(identityOf(entry))),
     );
-    // A version that too few drives hold is left out only where the others cannot have lost it.
+    // A version on too few drives is omitted only if the other drives cannot have lost it.
     if (isPassedOver)
       mergeVersions(await withoutUnhealed(says, set.drives, { volume: bucket, path: encodeObjectPath(key) }));
     return merged;

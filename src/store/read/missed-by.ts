@@ -1,13 +1,13 @@
-/** Drives that are known to lack changes: that they do proves nothing. */
+/** Drives that are known to lack changes, so that a missing version on them proves nothing. */
 import { StorageError } from '../../base/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { absenceQuorumOf, type DriveVersions } from '../quorum.js';
 
-/** Drives that were last seen to lack changes which they missed. */
+/** Drives that had unhealed missed writes when last checked. */
 const behind = new WeakSet<Drive>();
 
-/** True where a listing should rather go by other drives. */
+/** True if a listing should prefer other drives. */
 export function isBehind(drive: Drive): boolean {
   return behind.has(drive);
 }
@@ -18,8 +18,8 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
 }
 
 /**
- * What drives say, but for those that were healed as a whole and could not be given this object: they may have had a version that they lack.
- * One that missed a change never had it.
+ * The drives' responses, with `unknown` for rebuilt drives on which this object could not be healed: they may have lost
+ * a version. A drive that merely missed a change never had it.
  */
 export async function withoutUnhealed(
   says: readonly DriveVersions[],

@@ -1,19 +1,19 @@
-/** Whether the shards of one stripe fit each other: each has its own hash, but only parity shows that they are of one write. */
+/** Checks a stripe against its parity. Each shard has its own hash, but only parity shows that all are of one write. */
 import { erasureCodec } from '../../erasure/index.js';
 import { sameBytes } from '../same-version.js';
 import type { StoredVersion } from './drive-shard.js';
 import { heldStripes } from './held-stripes.js';
 
 /**
- * `fits`: all that are there agree. `odd`: without these (0-based) the others agree. `unclear`: they disagree and too few are left to
- * say which is wrong. `unproven`: no more are there than are needed, so that nothing can be compared.
+ * `fits`: all present shards agree. `odd`: the others agree without these (0-based). `unclear`: they disagree, and too
+ * few are left to identify the wrong one. `unproven`: there is no spare shard to compare with.
  */
 export type StripeVerdict =
   { readonly kind: 'fits' | 'unclear' | 'unproven' } | { readonly kind: 'odd'; readonly shards: readonly number[] };
 
 /**
- * All stripes of a version: 0-based shards that do not fit the others in one of them, whether some contradict each other with
- * nothing to tell which is wrong, and whether all that are there agree in each.
+ * Checks all stripes of a version. Returns the shards (0-based) that are inconsistent in any stripe, whether a mismatch
+ * could not be attributed to a shard, and whether every stripe is proven consistent.
  */
 export async function judgeStripes(
   read: StoredVersion,
@@ -34,7 +34,7 @@ export function judgeStripe(shards: readonly (Uint8Array | undefined)[], dataSha
   const present = shards.flatMap((shard, i) => (shard === undefined ? [] : [i]));
   if (present.length <= dataShards) return { kind: 'unproven' };
   if (agree(shards, present, dataShards)) return { kind: 'fits' };
-  // One less must still leave something to compare.
+  // Excluding one shard must still leave a spare to compare with.
   if (present.length > dataShards + 1) {
     for (const one of present) {
       if (
@@ -50,7 +50,7 @@ export function judgeStripe(shards: readonly (Uint8Array | undefined)[], dataSha
   return { kind: 'unclear' };
 }
 
-/** True where the first of these give the rest of them. */
+/** True if the first k of these shards reconstruct the rest. */
 function agree(shards: readonly (Uint8Array | undefined)[], among: readonly number[], dataShards: number): boolean {
   const known = new Array<Uint8Array | undefined>(shards.length).fill(undefined);
   for (const i of among.slice(0, dataShards)) known[i] = shards[i];

@@ -1,4 +1,4 @@
-/** Memory of one read: a slab cut into places for the blocks in flight, in each of which the pieces of the data shards lie one behind another. */
+/** The memory of one read: a slab divided into a buffer per block in flight, each with its data shards contiguous. */
 import { isStorageError } from '../../base/index.js';
 import { trySpareSlab, type Slab } from '../../erasure/index.js';
 import { acquireSlab } from '../slabs.js';
@@ -8,7 +8,7 @@ export class ReadMemory {
   readonly #free: Uint8Array[] = [];
   #pending = 0;
   #isReleased = false;
-  /** A call that hangs may write into the memory at any time to come: it is never used again. */
+  /** A hung call may still write into the memory at any time, so it is never reused. */
   #isLost = false;
 
   private constructor(
@@ -21,7 +21,7 @@ export class ReadMemory {
 
   /**
    * Memory for `places` blocks with pieces of up to `shardSize` bytes.
-   * @param dataShards all, from 0; those last that are read last: parity is read to their places
+   * @param dataShards all data shard indexes (from 0) in read order; parity is read into the buffers of the last ones
    */
   static async open(dataShards: readonly number[], shardSize: number, places: number): Promise<ReadMemory> {
     return new ReadMemory(await acquireSlab(dataShards.length * shardSize * places), dataShards, places);
@@ -31,7 +31,7 @@ export class ReadMemory {
     return this.#isReleased;
   }
 
-  /** True where all places are free, or as many others: a second slab is taken if there is one to spare. */
+  /** True if `places` buffers are free. Takes a second slab if necessary and one is spare. */
   hasRoom(): boolean {
     if (this.#free.length >= this.places) return true;
     const [first, second] = this.#slabs;
@@ -47,12 +47,12 @@ export class ReadMemory {
       this.#free.push(slab.bytes.subarray(end - placeSize, end));
   }
 
-  /** A place for one block; the reader never has more blocks in flight than there are places, but late calls may still fill one. */
+  /** A buffer for one block. At most `places` blocks are in flight, but a late call may still occupy a buffer. */
   block(shardSize: number): BlockMemory {
     return new BlockMemory(this, this.#free.pop(), shardSize);
   }
 
-  /** Gives a place back when nothing writes into it any more. */
+  /** Returns a buffer to the free list once nothing writes into it. */
   giveBack(place: Uint8Array): void {
     this.#free.push(place);
   }
@@ -84,7 +84,7 @@ export class ReadMemory {
 
 /** The pieces of one block. */
 export class BlockMemory {
-  /** Data shards whose place nobody has. */
+  /** Data shards whose buffer is unclaimed. */
   readonly #unused: number[];
   #pending = 0;
   #isReleased = false;
@@ -98,14 +98,17 @@ export class BlockMemory {
     this.#unused = place === undefined ? [] : [...memory.dataShards];
   }
 
-  /** Where a shard's piece is read to: a data shard's own place, a parity shard's that of one it stands in for. Who finds it taken gets memory of its own. */
+  /**
+   * The buffer to read a shard's piece into: a data shard's own, or for a parity shard that of a data shard it
+   * replaces. Allocates a new one if it is taken.
+   */
   piece(shard: number): Uint8Array {
     const at = shard < this.memory.dataShards.length ? this.#unused.indexOf(shard) : this.#unused.length - 1;
     const [taken] = at < 0 ? [] : this.#unused.splice(at, 1);
     return this.#ownPlace(taken) ?? new Uint8Array(new SharedArrayBuffer(this.shardSize));
   }
 
-  /** Where a data shard is rebuilt: in its own place, which may be that of one of the pieces that it is made of. */
+  /** The buffer to reconstruct a data shard in: its own, which may hold one of the input pieces. */
   rebuilt(shard: number, pieces: readonly (Uint8Array | undefined)[]): Uint8Array {
     const own = this.#ownPlace(shard);
     const at = this.#unused.indexOf(shard);
@@ -115,7 +118,7 @@ export class BlockMemory {
       pieces.some(
         (piece) => piece !== undefined && piece.buffer === own?.buffer && piece.byteOffset === own.byteOffset,
       );
-    // Once it is released, the memory may be somebody else's.
+    // Once released, the memory may belong to another request.
     return own !== undefined && isFree && !this.memory.isReleased ? own : new Uint8Array(this.shardSize);
   }
 

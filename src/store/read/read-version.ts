@@ -1,5 +1,5 @@
 /**
- * Which version of an object a set holds. Half of the drives decide where they agree, all are asked where they do not
+ * Resolves which version of an object a set holds. Half of the drives decide if they agree; otherwise all are queried
  * (docs/internals/reads.md).
  */
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
@@ -28,24 +28,30 @@ export interface VersionQuery extends Named {
   readonly path: string;
   /** True to get inline data along with the metadata. */
   readonly inline: boolean;
-  /** True to have every drive asked. */
+  /** True to query every drive. */
   readonly askAll?: boolean;
-  /** True where the version is going to be changed on the drives that say they have it: late ones are waited for until those make a write quorum. */
+  /**
+   * True if the version will be updated on the drives that report it: waits for late drives until those form a write
+   * quorum.
+   */
   readonly isForChange?: boolean;
-  /** Told of drives that answered and do not have the version that was found as the others have it. */
+  /** Called with the drives that responded but lack the found version or have it in a different state. */
   readonly onDamage?: (slots: readonly number[]) => void;
 }
 
 export interface FoundVersion extends AgreedVersion {
   readonly set: ErasureSet;
   readonly isLatest: boolean;
-  /** With the drives that were asked: one that came under another path meanwhile is in another slot of the set, and has another shard. */
+  /**
+   * The set's drives as queried: a drive that has since appeared under another path is in another slot, with another
+   * shard.
+   */
   readonly asked: ErasureSet;
-  /** Parsed xl.meta by slot, of the drives that were asked and answered. */
+  /** Parsed xl.meta by slot, for the drives that responded. */
   readonly metas: readonly (XlMeta | undefined)[];
 }
 
-/** How long a look-up that prepares a change waits for drives that it cannot do without. Those that hang are away soon. */
+/** How long a lookup for an update waits for drives that it needs. Hung drives soon go offline. */
 const CHANGE_WAIT_MS = 4000;
 
 type Answer = XlMeta | 'absent' | { readonly failure: unknown };
@@ -62,8 +68,9 @@ export async function findVersion(query: VersionQuery, latency: Latency): Promis
 }
 
 /**
- * Slots in the order to ask them: drives that should hold data shards first, those being healed and late ones last. It is the same on every
- * node: were each to ask its own drives, a change under way could be seen through one, and then not yet through another.
+ * Slots in query order: drives that should hold data shards first, healing and late drives last. The order is the same
+ * on every node: if each preferred its own drives, a change in progress could be visible through one node and then not
+ * yet through another.
  */
 function readingOrder(set: ErasureSet, volume: string, path: string): number[] {
   const distribution = hashOrder(`${volume}/${path}`, set.size);
@@ -75,7 +82,7 @@ function readingOrder(set: ErasureSet, volume: string, path: string): number[] {
   return set.drives.map((_, slot) => slot).sort((a, b) => rank(a) - rank(b));
 }
 
-/** The questions and answers of one look-up. */
+/** The requests and responses of one lookup. */
 class Poll {
   readonly #answers: (Answer | undefined)[];
   readonly #asked: ErasureSet;
@@ -83,7 +90,7 @@ class Poll {
   readonly #pending = new Map<number, Promise<void>>();
   readonly #order: readonly number[];
   readonly #few: number;
-  /** Answers that come later say nothing about how long one should wait. */
+  /** Responses that arrive afterwards are not sampled for latency. */
   isOver = false;
 
   constructor(
@@ -99,8 +106,8 @@ class Poll {
   }
 
   /**
-   * Asks as many drives as can decide: they stand for the whole set if they agree on a version, all in time. Where they agree
-   * that there is none, the others are asked too: drives that lost what they had look the same.
+   * Queries the fewest drives that can decide. They stand for the whole set if all respond in time and agree on a
+   * version. If they agree that there is none, the others are queried too: drives that lost their data look the same.
    */
   async askFew(): Promise<FoundVersion | 'undecided'> {
     const slots = this.#order.slice(0, this.#few);
@@ -112,7 +119,7 @@ class Poll {
     const first = says[0];
     if (typeof first !== 'object' || !says.every((say) => typeof say === 'object' && sameVersions(say, first)))
       return 'undecided';
-    // Of the whole set: a version that the few do not have, or that needs more drives than were asked, is for all to decide.
+    // Decided for the whole set: a version that these drives lack, or that needs more drives, requires querying all.
     const decision = this.#decide();
     if (decision.kind !== 'found') return 'undecided';
     const { agreed } = decision;
@@ -123,7 +130,7 @@ class Poll {
     return this.#found(agreed, agreed.entry.header.versionId === latest?.header.versionId);
   }
 
-  /** Asks drives of this node in place of remote ones for the data: what shard they hold only their own records tell. */
+  /** Queries local drives to read data from instead of remote ones: only their own records name their shards. */
   async #askNearby(asked: readonly number[]): Promise<void> {
     const remoteCount = asked.filter((slot) => this.#drives[slot]?.isLocal === false).length;
     const near = this.#order
@@ -134,7 +141,7 @@ class Poll {
     await this.#answersInTime();
   }
 
-  /** Asks every drive that was not asked yet. */
+  /** Queries all remaining drives. */
   async askAll(): Promise<FoundVersion | undefined> {
     for (const slot of this.#order) this.#ask(slot);
     const startedMs = performance.now();
@@ -169,7 +176,7 @@ class Poll {
     }
   }
 
-  /** True where a change would reach too few drives, were it made on those only that have answered. */
+  /** True if the drives that have responded so far are too few for an update's write quorum. */
   #needsMore({ slots, version }: AgreedVersion): boolean {
     if (this.query.isForChange !== true || version.kind !== 'object') return false;
     return slots.length < writeQuorum(version.erasure.dataShards, version.erasure.parityShards);
@@ -180,7 +187,7 @@ class Poll {
     return decideVersion(says, this.query.versionId);
   }
 
-  /** A newer version that too few drives hold is passed over only where the others cannot have lost it. */
+  /** A newer version on too few drives is ignored only if the other drives cannot have lost it. */
   async #reconsider(decision: Decision): Promise<Decision> {
     const { volume, path, versionId } = this.query;
     const says = this.#answers.map((_, slot) => this.#say(slot));

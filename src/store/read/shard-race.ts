@@ -1,4 +1,4 @@
-/** Any k of n shards: the preferred ones are asked first, and each that fails or is late is answered for by the next. */
+/** Hedged reads of any k of n shards: preferred shards go first, and each failed or late read starts the next. */
 import { StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { isLate, markLate } from './late-drives.js';
@@ -6,15 +6,15 @@ import type { Latency } from './latency.js';
 
 export interface RaceEntrant {
   readonly drive: Drive;
-  /** Set where it was late or gave something damaged: others are preferred from then on. */
+  /** Set after a late or corrupted read: other entrants are preferred from then on. */
   isSlow: boolean;
-  /** Set by the attempt where it failed for good: it is not asked again. */
+  /** Set by the attempt on a permanent failure: the entrant is not tried again. */
   failure: unknown;
 }
 
 /**
- * Runs `attempt` on entrants in order until `needed` of them succeeded; gives what these gave. Attempts still under way when this resolves go on;
- * their memory stays theirs. Throws read-quorum when too few are left, with what happened to each.
+ * Runs `attempt` on entrants in order until `needed` have succeeded, and returns their results. Attempts still in
+ * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
  */
 export function raceShards<Entrant extends RaceEntrant, Result>(
   needed: number,

@@ -11,7 +11,7 @@ import { sameBytes } from '../same-version.js';
 import type { DriveShard } from './drive-shard.js';
 import { intactPiece } from './inline-frame.js';
 
-/** Bytes hashed before other work gets its turn. */
+/** Bytes hashed before yielding to the event loop. */
 const SLICE_BYTES = 1024 * 1024;
 
 /** A block of a part. */
@@ -32,8 +32,8 @@ export class ShardReader {
   }
 
   /**
-   * Fills `piece` with the drive's piece of a block. `use` is told of each call that writes into it. Throws frame-corrupt, and what the drive
-   * throws.
+   * Fills `piece` with the drive's piece of a block. `use` receives each call that writes into it. Throws
+   * frame-corrupt, and what the drive throws.
    */
   async read(block: PartBlock, piece: Uint8Array, use: (call: Promise<void>) => Promise<void>): Promise<void> {
     const { partNumber, index, frameOffset } = block;
@@ -48,7 +48,7 @@ export class ShardReader {
     if (isWhole && !sameBytes(hashOf(piece, part.fileHash), part.fileHash.hash)) throw damaged(partNumber);
   }
 
-  /** Shows that a part is there. */
+  /** Checks that a part exists. */
   async check(partNumber: number): Promise<void> {
     const part = this.#own.parts.find(({ number }) => number === partNumber);
     if (part?.fileHash === undefined) await this.#reader.read(partNumber, 0, new Uint8Array(FRAME_HASH_SIZE));
@@ -78,7 +78,7 @@ export async function verifyFile(
   fileHash: FileHash,
 ): Promise<void> {
   const hasher = createFileHash(fileHash.algorithm);
-  // Memory of its own: a call that hangs may write into it at any time to come.
+  // A separate buffer: a hung call may still write into it at any time.
   const memory = new Uint8Array(new SharedArrayBuffer(Math.min(SLICE_BYTES, fileSizeBytes)));
   for (let at = 0; at < fileSizeBytes; at += memory.length) {
     const slice = memory.subarray(0, Math.min(memory.length, fileSizeBytes - at));

@@ -1,11 +1,11 @@
-/** One drive's shard of a version, with what reading it has shown of the drive. */
+/** One drive's shard of a version, and the failures seen while reading it. */
 import { isStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { BlockMemory } from './read-memory.js';
 import type { RaceEntrant } from './shard-race.js';
 import type { PartBlock, ShardReader } from './shard-reader.js';
 
-/** What is wrong with part files: bytes that do not match their hash, a file that is not there, one that may not be read. */
+/** Damage to a part file: a hash mismatch, a missing file, or denied access. */
 export type Damage = 'frame-corrupt' | 'file-not-found' | 'file-access-denied';
 
 export interface ShardSourceOptions {
@@ -13,7 +13,7 @@ export interface ShardSourceOptions {
   /** From 0; data shards first. */
   readonly shard: number;
   readonly reader: ShardReader;
-  /** Told once of each kind. */
+  /** Called once per kind of damage. */
   readonly onDamage: (damage: Damage) => void;
   /**
    * Reads the drive's record before its data. Resolves with another reader where the record describes another form of
@@ -28,7 +28,7 @@ export class ShardSource implements RaceEntrant {
   isSlow = false;
   failure: unknown = undefined;
   readonly #options: ShardSourceOptions;
-  /** Drives that were away while an object was uploaded may lack different parts. */
+  /** Drives that were offline during an upload may lack different parts. */
   #lacks: Set<number> | undefined;
   #told: Set<Damage> | undefined;
   #checked: Promise<void> | undefined;
@@ -60,7 +60,7 @@ export class ShardSource implements RaceEntrant {
     return { shard: this.shard, piece };
   }
 
-  /** Shows that a part is there. */
+  /** Checks that a part exists. */
   async find(partNumber: number): Promise<void> {
     const { checkRecord } = this.#options;
     if (checkRecord !== undefined) await this.#check(checkRecord);
@@ -92,7 +92,7 @@ export class ShardSource implements RaceEntrant {
     return this.#checked;
   }
 
-  /** A damaged piece says nothing about the next one, nor a part that is missing about other parts; any other failure is the source's last. */
+  /** A corrupted piece or a missing part does not rule out the others; any other failure disables the source. */
   #note(error: unknown, partNumber: number): void {
     if (isStorageError(error, 'frame-corrupt')) this.isSlow = true;
     else if (isStorageError(error, 'file-not-found')) (this.#lacks ??= new Set()).add(partNumber);

@@ -1,6 +1,6 @@
 /**
- * A version's bytes from its shards: block by block, the next one read ahead, every frame verified, whatever is
- * missing, damaged or late rebuilt from other shards.
+ * Reads a version from its shards block by block, with read-ahead. Every frame is verified, and missing, corrupted or
+ * late shards are reconstructed from the others.
  */
 import { StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -18,7 +18,7 @@ import { raceShards } from './shard-race.js';
 import { ShardReader } from './shard-reader.js';
 import { ShardSource } from './shard-source.js';
 
-/** Bytes as they are given out: slices of memory that `release` gives back. */
+/** Decoded bytes: slices of memory that `release` frees. */
 interface ReadyBytes {
   readonly slices: readonly Uint8Array[];
   readonly release: () => void;
@@ -39,7 +39,7 @@ export class StripeReader {
   readonly #onDamage: StripeReaderOptions['onDamage'];
   /** Memory of the blocks in flight, from the first read on. */
   #memory: Promise<ReadMemory> | undefined;
-  /** Blocks that were read when it was opened, and not given out yet. */
+  /** Blocks that were prefetched on open and not yet returned. */
   #early: (ReadyBytes & { readonly block: BlockRead })[] = [];
   #isClosed = false;
 
@@ -71,8 +71,8 @@ export class StripeReader {
   }
 
   /**
-   * Makes sure that the data is there, and stays while this is open. Throws read-quorum.
-   * @param readsAll the first blocks are read meanwhile, as all of a small object always is
+   * Checks that the data exists; it stays available while the reader is open. Throws read-quorum.
+   * @param readsAll prefetches the first blocks; a small object is always prefetched in full
    */
   async check(readsAll: boolean): Promise<void> {
     const { size, parts, erasure } = this.#version;
@@ -86,7 +86,7 @@ export class StripeReader {
     await raceShards(erasure.dataShards, this.#sources, (source) => source.find(part.number), this.#latency);
   }
 
-  /** The bytes of a range; each slice is valid until the next is asked for. Throws range-invalid, read-quorum. */
+  /** The bytes of a range; each slice is valid until the next is requested. Throws range-invalid, read-quorum. */
   async *read(range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
     const plan = planBlocks(this.#version, range);
     let blocks = take(plan, this.#places);
@@ -95,9 +95,9 @@ export class StripeReader {
       while (blocks.length > 0) {
         const { slices, release } = await (next ?? this.#readBlocks(blocks));
         blocks = take(plan, this.#places);
-        // Reading ahead takes twice the memory. Among many readers there is none to spare, and others use the time while one waits.
+        // Read-ahead doubles the memory. With many readers there is none to spare, and the others fill the idle time.
         next = blocks.length > 0 && (await this.#memory)?.hasRoom() === true ? this.#readBlocks(blocks) : undefined;
-        // Awaited above; a rejection until then has an owner.
+        // Awaited above; until then a rejection must not count as unhandled.
         next?.catch(() => undefined);
         for (const slice of slices) {
           if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
@@ -119,7 +119,7 @@ export class StripeReader {
     void this.#memory?.then((memory) => memory.release());
   }
 
-  /** A block that was read at the opening, cut to what is wanted. */
+  /** A prefetched block, trimmed to the requested range. */
   #takeEarly({ partNumber, index, from, to }: BlockRead): ReadyBytes | undefined {
     const at = this.#early.findIndex(({ block }) => block.partNumber === partNumber && block.index === index);
     const [early] = at < 0 ? [] : this.#early.splice(at, 1);
@@ -137,7 +137,7 @@ export class StripeReader {
     return (await this.#memory).block(block.shardSize);
   }
 
-  /** All data shards in the order in which they are asked for, those last that no drive has. */
+  /** All data shards in read order, followed by those that no drive has. */
   #dataShards(): number[] {
     const read = this.#sources.map(({ shard }) => shard);
     const all = [...Array(this.#version.erasure.dataShards).keys()];
@@ -150,12 +150,12 @@ export class StripeReader {
     return Math.max(1, Math.min(Math.floor(LARGE_SLAB_SIZE / erasure.blockSizeBytes), blockCount(size, erasure)));
   }
 
-  /** Their bytes are one slice, where none is late, missing or damaged. */
+  /** The blocks form a single slice unless a shard is late, missing or corrupted. */
   async #readBlocks(blocks: readonly BlockRead[]): Promise<ReadyBytes> {
     const ready = await Promise.all(blocks.map((block) => this.#readBlock(block)));
     return {
       slices: joinNeighbours(ready.flatMap(({ slices }) => slices)),
-      // Last come, first served: the next blocks get their places in the same order.
+      // The free list is LIFO: releasing in reverse gives the next blocks their buffers in the same order.
       release: () => ready.reverse().forEach((block) => block.release()),
     };
   }
@@ -218,7 +218,7 @@ function cutBlock(shards: Shards, dataShards: number, { from, to, shardSize }: B
   return slices;
 }
 
-/** The same bytes with what lies one behind another in one slice: each is written to the socket on its own. */
+/** Merges slices that are adjacent in memory, because each slice is a separate socket write. */
 function joinNeighbours(slices: readonly Uint8Array[]): Uint8Array[] {
   const joined: Uint8Array[] = [];
   for (const slice of slices) {

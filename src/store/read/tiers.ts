@@ -1,20 +1,20 @@
-/** What is said of objects whose data MinIO moved to a tier, wherever somebody wants to read it. */
+/** Errors for reads of objects whose data was transitioned to a tier. */
 import { StorageError } from '../../base/index.js';
 import { tierAloneOf, tierOf, type ObjectVersion } from '../../format/index.js';
 
-/** Where the data of a version is, and how it comes back to the drives; undefined where they have it. */
+/** A message that names the version's tier and how to restore it; undefined if the drives have the data. */
 export function whereOnTier(version: ObjectVersion): string | undefined {
   const tier = version.size === 0 ? undefined : tierAloneOf(version);
   return tier === undefined ? undefined : sentenceOf(tier);
 }
 
-/** Throws object-on-tier where the drives have nothing of a version but its record. */
+/** Throws object-on-tier if the drives have only the version's metadata. */
 export function requireOnDrives(version: ObjectVersion): void {
   const where = whereOnTier(version);
   if (where !== undefined) throw new StorageError('object-on-tier', where, { versionId: version.versionId });
 }
 
-/** The error of a version that the drives do not give, where they had a restored copy of it; undefined for any other. */
+/** The error for a tiered version whose restored copy is unreadable; undefined for a version that is not tiered. */
 export function lostCopyError(version: ObjectVersion): StorageError | undefined {
   const tier = tierOf(version);
   return tier === undefined

@@ -1,4 +1,4 @@
-/** A body, of a request or of stored bytes that are written anew, copied into memory of the store's choosing, its length held to what was declared. */
+/** Copies a request body, or stored data being rewritten, into the store's buffers and enforces its declared length. */
 import { copyBytes, StorageError } from '../../base/index.js';
 import type { Named } from '../quorum.js';
 import type { Body } from '../types.js';
@@ -22,13 +22,13 @@ export class BodyReader {
     this.#signal = signal;
   }
 
-  /** Bytes given out so far. */
+  /** Bytes returned so far. */
   get size(): number {
     return this.#size;
   }
 
   /**
-   * Fills `target` as far as the body goes and gives the number of bytes, which is less than asked only at the body's end.
+   * Fills `target` and returns the number of bytes, which is short only at the end of the body.
    * Throws size-mismatch, aborted, or what the body's stream throws.
    */
   async fill(target: Uint8Array): Promise<number> {
@@ -40,7 +40,7 @@ export class BodyReader {
         this.#rest = this.#rest.subarray(taken);
         filled += taken;
       }
-      // The last byte is not the end: what follows it (a trailer, one byte too many) decides about the body too.
+      // Read past the last byte: a trailer or an excess byte can still invalidate the body.
       const isComplete = this.#size + filled === this.#body.size;
       if (this.#isDone || (filled === target.length && !isComplete)) break;
       await this.#next(filled);
@@ -61,7 +61,7 @@ export class BodyReader {
     return first !== undefined && pieces.length === 1 ? first : Buffer.concat(pieces);
   }
 
-  /** Stops reading; the rest of the body is not wanted. */
+  /** Stops reading and discards the rest of the body. */
   async close(): Promise<void> {
     if (this.#isDone) return;
     this.#isDone = true;

@@ -1,4 +1,4 @@
-/** DeleteObject: a marker, one version, or the object, as the bucket's versioning says. */
+/** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
 import type { LockHandle } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
 import { NULL_VERSION_ID, encodeVersion, isPurged, type DeleteMarker, type Version } from '../../format/index.js';
@@ -123,7 +123,7 @@ async function removeVersion(
 const WAS_MISSING = { wasMissing: true } as const;
 
 /**
- * What was never there needs no marker, nor what another hides already.
+ * No marker is written if the key does not exist or its latest version is already a marker.
  * A marker from another server keeps its time.
  */
 async function putMarker(

@@ -1,30 +1,30 @@
 /**
- * Order and limits of what a set's drives are asked to change. Changes of one object on one drive follow each other even
- * when a write was answered before its slowest drive was done, and a drive that does not keep up is left out instead of
- * piling up work or holding up the others.
+ * Orders and limits the changes sent to each drive. Changes of one object on one drive run in sequence, even if a write
+ * was acknowledged before its slowest drive finished. A drive that falls behind is skipped, so that it neither
+ * accumulates work nor delays the others.
  */
 import { InFlightMap, StorageError, withLimit } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { LONG_GRACE, gather } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
 
-/** Changes that may wait for a drive that is behind the others; it misses the next ones. */
+/** The most changes queued for a lagging drive; it misses any further ones. */
 const PENDING_MAX = 512;
-/** What removed objects leave drives to do takes milliseconds. */
+/** The cleanup after object deletions takes only milliseconds. */
 const SETTLED_WAIT_MS = 5000;
 
 /** One drive's unfinished changes, by object; the last of each object. */
 interface Lane {
   readonly last: InFlightMap<string, Promise<void>>;
   pending: number;
-  /** Changes that were answered without this drive and are still under way on it. */
+  /** Changes that were acknowledged without this drive and are still in progress on it. */
   overdue: number;
 }
 
 export class DriveLanes {
   readonly #lanes = new WeakMap<Drive, Lane>();
 
-  /** True while the drive has not finished something that others finished long ago: do not wait for it. */
+  /** True while the drive is working on something that the others finished long ago: do not wait for it. */
   isOverdue(drive: Drive): boolean {
     return this.#lane(drive).overdue > 0;
   }
@@ -43,12 +43,12 @@ export class DriveLanes {
     lane.last.set(object, done);
   }
 
-  /** The change of an object that is under way on a drive, the last one of several; it ends by itself. */
+  /** The last pending change of an object on a drive. It always ends by itself. */
   underWay(drive: Drive, object: string): Promise<void> | undefined {
     return this.#lane(drive).last.get(object);
   }
 
-  /** Throws drive-not-found or drive-timeout where the drive should not be asked. */
+  /** Returns drive-not-found or drive-timeout if the drive should be skipped. */
   refuse(drive: Drive | undefined): StorageError | undefined {
     if (drive?.state !== 'online') {
       const state = drive?.state ?? 'missing';
@@ -60,8 +60,9 @@ export class DriveLanes {
   }
 
   /**
-   * What becomes of a step of a change on a set's drives, by slot; undefined where a drive is late. All are waited for, for a while: what only
-   * a quorum has may be lost with the next machine. A drive is late once, then nobody waits for it until it has answered.
+   * The outcomes of one step of a change, by slot; undefined for a late drive. All drives get a grace period, because
+   * data on only a quorum may be lost with the next node failure. A late drive is not waited for again until it
+   * responds.
    */
   async outcomes<T>(
     drives: readonly (Drive | undefined)[],
@@ -77,7 +78,7 @@ export class DriveLanes {
     return outcomes;
   }
 
-  /** Resolves when the changes of a volume's objects that are under way now have ended, or after five seconds: a drive may hang. */
+  /** Resolves when the volume's current changes have ended, or after five seconds, because a drive may hang. */
   async settled(drives: readonly (Drive | undefined)[], volume: string): Promise<void> {
     const underWay = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#lane(drive).last]));
     await withLimit(
@@ -86,7 +87,7 @@ export class DriveLanes {
     );
   }
 
-  /** Resolves when nothing is under way on these drives any more. */
+  /** Resolves when no change is in progress on these drives. */
   async idle(drives: readonly (Drive | undefined)[]): Promise<void> {
     for (const drive of drives) {
       while (drive !== undefined && this.#lane(drive).last.size > 0) await Promise.all(this.#lane(drive).last.values());

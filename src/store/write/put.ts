@@ -38,9 +38,9 @@ type VersionedPut = PutOptions &
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
 
 /**
- * Stores an object. Nothing is visible until all of the body has come, `judge` accepted it and a quorum of drives has it.
- * Throws object-name-invalid, object-name-too-long, bucket-not-found, size-mismatch, aborted, object-locked, write-quorum, storage-full,
- * and what the body, `judge` and the precondition throw.
+ * Stores an object. Nothing is visible until the whole body has arrived, `judge` has accepted it and a quorum of drives
+ * has it. Throws object-name-invalid, object-name-too-long, bucket-not-found, size-mismatch, aborted, object-locked,
+ * write-quorum, storage-full, and what the body, `judge` and the precondition throw.
  */
 export async function putObject(
   context: StoreContext,
@@ -132,7 +132,7 @@ interface Written {
   readonly inline?: readonly Uint8Array[];
   /** By slot: why a drive has no part file. */
   readonly failures?: readonly (StorageError | undefined)[];
-  /** Called when the part files become the transaction's. */
+  /** Called when the transaction takes ownership of the part files. */
   readonly onStaging?: () => void;
 }
 
@@ -155,7 +155,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
-      // What came from elsewhere keeps its time, and takes its place among the others by it.
+      // A version from another source keeps its time, which determines its position among the versions.
       if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
         version = { ...version, modTimeNs: newestModTimeNs + 1n };
       const entry = encodeVersion(version, { shardIndex: 1 });

@@ -1,10 +1,11 @@
 /**
- * What a crash left half done is completed or dropped: at start, before requests are served, and from time to time what
- * another server that went away left on our drives, or what a drive that was away could not be told. It reads what lies in the
- * drives' `tmp` and, for the objects named there, their xl.meta; never all objects. Repeating it is harmless.
+ * Completes or drops interrupted writes. Runs at startup before requests are served, and periodically for transactions
+ * that a failed server left on our drives or that an offline drive could not finish. It reads only the drives' `tmp`
+ * and the xl.meta of the objects named there, never all objects. Idempotent.
  *
- * A transaction that is committed on some drive, or that drives without it already show (they settled it), may have been
- * acknowledged: it is committed on the drives that staged it. Any other cannot have been: it is dropped, once that is certain.
+ * A transaction that is committed on some drive, or whose result shows on drives that have already settled it, may have
+ * been acknowledged, so it is committed on the drives that staged it. Any other is dropped, once it is certain that it
+ * was not acknowledged.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
@@ -18,7 +19,7 @@ export interface RecoveryReport {
   /** Transactions carried to their end. */
   readonly completed: number;
   readonly dropped: number;
-  /** Drives whose leftovers could not be read; they are looked at again at the next start. */
+  /** Drives whose leftovers could not be read; they are retried at the next start. */
   readonly unread: readonly string[];
 }
 
@@ -27,17 +28,20 @@ interface Leftover {
   readonly transaction: StagedTransaction;
 }
 
-/** How long a change that is under way may keep recovery from looking at its object; the next round looks again. */
+/** How long recovery waits for the lock of a change in progress; the next round retries. */
 const LOCK_WAIT_MS = 5000;
 
 interface RecoverOptions {
-  /** Also what was begun on this server's drives since it runs and has not been touched for so long: by servers that are gone, or where a drive was away. */
+  /**
+   * Also recover transactions begun on this server's drives since startup and idle for this long, because their server
+   * failed or a drive was offline.
+   */
   readonly abandonedMs?: number;
 }
 
 /**
- * Looks after what lies on this server's own drives; other servers look after theirs. Each object is locked meanwhile:
- * whoever began the change has lost the lock then, or has finished.
+ * Recovers the transactions on this server's own drives; other servers recover theirs. Each object is locked meanwhile,
+ * so the original writer has either finished or lost the lock.
  */
 export async function recover(context: StoreContext, options: RecoverOptions = {}): Promise<RecoveryReport> {
   let completed = 0;
@@ -69,7 +73,7 @@ export async function recover(context: StoreContext, options: RecoverOptions = {
 
 type Leftovers = readonly [Leftover, ...Leftover[]];
 
-/** Transactions of a set that left something on this server's drives, by id, each with all drives that have something of it. */
+/** A set's transactions with leftovers on this server's drives, by ID, each with its leftovers on all drives. */
 async function leftoversOf(
   set: ErasureSet,
   options: RecoverOptions,
@@ -94,7 +98,10 @@ async function leftoversOf(
   return byId;
 }
 
-/** True where the transaction was completed, false where it was dropped, undefined where others have done it meanwhile or drives are away that must be heard. */
+/**
+ * Returns true if the transaction was completed, false if it was dropped, and undefined if it was resolved elsewhere
+ * meanwhile or the decision depends on offline drives.
+ */
 async function recoverOne(
   context: StoreContext,
   set: ErasureSet,
@@ -102,7 +109,7 @@ async function recoverOne(
   before: Leftovers,
   options: RecoverOptions,
 ): Promise<boolean | undefined> {
-  // At the start of a server whose drives are all its own nobody else can have done anything.
+  // At startup with only local drives, no other server can have changed anything.
   const mayHaveChanged = options.abandonedMs !== undefined || set.drives.some((drive) => drive?.isLocal === false);
   const leftovers = mayHaveChanged ? (await leftoversOf(set, options, [])).get(id) : before;
   if (leftovers === undefined) return undefined;
@@ -110,7 +117,7 @@ async function recoverOne(
   const verdict = isCommitted ? 'done' : await judge(set, leftovers);
   if (verdict === 'open') return undefined;
   const isDone = verdict === 'done';
-  // Drives of which nothing is left may have settled it, or missed it: healing looks.
+  // Drives without leftovers either settled the transaction or missed it; healing checks which.
   const missed = isDone
     ? set.drives.flatMap((drive, slot) => (leftovers.some((leftover) => leftover.drive === drive) ? [] : [slot]))
     : [];
@@ -143,8 +150,8 @@ async function recoverOne(
 }
 
 /**
- * A change that others have and that will never be committed on this drive: a later one was staged there since, or its xl.meta is another one
- * now or cannot be read. Healing brings it what the others have.
+ * Abandons a change that other drives have but this drive can never commit: a later change was staged on it, or its
+ * xl.meta has changed or is unreadable. Healing brings the drive up to date.
  */
 async function giveUp(set: ErasureSet, { drive, transaction }: Leftover): Promise<void> {
   const { volume, path } = transaction;
@@ -155,12 +162,13 @@ async function giveUp(set: ErasureSet, { drive, transaction }: Leftover): Promis
 }
 
 /**
- * What is to become of a change that nobody is known to have committed. It is done where drives that have nothing of it left show its
- * result. One that has the new version is enough: what it had before may be nowhere else. That something is not there has other causes
- * too, so of a removal they must be a majority with those that staged it.
+ * Decides a change that no drive is known to have committed. It is done if drives without leftovers show its result.
+ * One drive with the new version is enough, because the version it replaced may exist nowhere else. Absence has other
+ * causes too, so for a removal those drives and the ones that staged it must form a majority.
  *
- * It is dropped where no drive that is away can have committed it, or more than half of all hold the same without it. Else it waits: it
- * may have taken the place of what was there before on that drive, and not enough of either be left without the other.
+ * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it.
+ * Otherwise it stays open: it may have replaced the previous version on an offline drive, leaving too few shards of
+ * either version.
  */
 async function judge(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
   const [{ drive: first, transaction }] = leftovers;
@@ -188,8 +196,8 @@ async function judge(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'd
 }
 
 /**
- * False where the drive's object has changed since the transaction was staged there, so that committing would undo a later
- * change: it adds or replaces one version, or takes one away, and nothing else may differ but free versions.
+ * False if the object has changed on the drive since staging, so that committing would undo a later change. A
+ * transaction adds, replaces or removes one version; apart from that, only free versions may differ.
  */
 async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
   const next = versionsOf(transaction.xlMeta);
@@ -208,7 +216,7 @@ function contains(entries: readonly XlVersionEntry[], wanted: XlVersionEntry): b
   return entries.some((entry) => sameBytes(entry.headerBytes, wanted.headerBytes));
 }
 
-/** Versions of a staged xl.meta; none where the object goes away; undefined where it cannot be read. */
+/** The versions of a staged xl.meta: empty if the object is being removed, undefined if it is unreadable. */
 function versionsOf(xlMeta: Uint8Array | undefined): readonly XlVersionEntry[] | undefined {
   if (xlMeta === undefined) return undefined;
   if (xlMeta.length === 0) return [];

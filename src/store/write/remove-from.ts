@@ -1,4 +1,4 @@
-/** The same change on all drives of a set, where it brings no data: a version that goes, or a marker. */
+/** Applies a change without data to all drives of a set: a version removal or a delete marker. */
 import { StorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { VersionChange } from '../../drive/index.js';
@@ -6,7 +6,7 @@ import { encodeVersion, type DeleteMarker } from '../../format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
 
-/** Removes a version from one set; nothing changes where it is not there. Throws write-quorum. */
+/** Removes a version from one set; a no-op if it is absent. Throws write-quorum. */
 export function removeFrom(
   context: StoreContext,
   ref: ObjectRef,

@@ -1,4 +1,4 @@
-/** PutObjectRetention and PutObjectLegalHold: a change of metadata that the lock which is there must allow. */
+/** PutObjectRetention and PutObjectLegalHold: a metadata update that the existing lock must allow. */
 import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } from '../../bucket/index.js';
 import { msToNs } from '../../format/index.js';
 import type { StoreContext } from '../context.js';

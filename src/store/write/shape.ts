@@ -9,17 +9,17 @@ import type { ObjectRef } from '../context.js';
 const REDUCED_REDUNDANCY = 'REDUCED_REDUNDANCY';
 const STANDARD = 'STANDARD';
 
-/** Shards of at most this size are kept in xl.meta, as MinIO does; an eighth of it where versions pile up there. */
+/** Shards up to this size are inlined in xl.meta, as in MinIO; an eighth of it if versioning is enabled. */
 const INLINE_SHARD_BYTES_MAX = 128 * 1024;
 const INLINE_SHARD_BYTES_MAX_VERSIONED = INLINE_SHARD_BYTES_MAX / 8;
 
 export interface Shape {
   readonly erasure: ErasureLayout;
-  /** Internal metadata that says so where the parity was raised for offline drives. */
+  /** Internal metadata that records a parity upgrade due to offline drives. */
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Throws write-quorum where half of the drives or more are offline. */
+/** Throws write-quorum if at least half of the drives are offline. */
 export function shapeFor(set: ErasureSet, ref: ObjectRef, storageClass: string | undefined): Shape {
   const isSystem = ref.bucket === SYSTEM_VOLUME;
   const parity = isSystem
@@ -49,7 +49,7 @@ export function shapeFor(set: ErasureSet, ref: ObjectRef, storageClass: string |
   };
 }
 
-/** User metadata that remembers the storage class: STANDARD is what an object without it has. */
+/** User metadata that records the storage class. An object without it is STANDARD. */
 export function storageClassMeta(storageClass: string | undefined): [string, string][] {
   return storageClass === undefined || storageClass === '' || storageClass === STANDARD
     ? []

@@ -1,4 +1,4 @@
-/** The part files of one write, on all drives of a set: a drive that fails or does not keep up is dropped, the others go on. */
+/** Writes the part files of one write to all drives of a set. A drive that fails or falls behind is dropped. */
 import { StorageError, isStorageError } from '../../base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -28,12 +28,14 @@ export class ShardWriters {
     );
   }
 
-  /** By slot: why the drive has no whole part file, undefined where it has. */
+  /** By slot: why the drive's part file is incomplete, or undefined. */
   get failures(): readonly (StorageError | undefined)[] {
     return this.#failures;
   }
 
-  /** Appends to each slot's file. Resolves when no drive that counts needs the memory any more. Throws write-quorum, storage-full. */
+  /**
+   * Appends to each slot's file. Resolves when no remaining drive needs the memory. Throws write-quorum, storage-full.
+   */
   async append(framesOf: (slot: number) => readonly Uint8Array[]): Promise<void> {
     await this.#onEach((writer, slot) => writer.write(framesOf(slot)));
   }
@@ -81,7 +83,7 @@ export class ShardWriters {
   #drop(slot: number, outcome: Outcome<void> | undefined): void {
     const endpoint = this.options.drives[slot]?.endpoint;
     const error = outcome?.ok === false ? outcome.error : undefined;
-    // Part files have names of our own until they are staged: what is wrong with one says nothing about the client's.
+    // Part files have internal names until they are staged, so a name error says nothing about the client's key.
     if (isStorageError(error, 'file-exists', 'file-access-denied', 'file-name-invalid'))
       this.#failures[slot] = new StorageError('drive-faulty', error.message, { drive: endpoint, cause: error });
     else
@@ -92,7 +94,7 @@ export class ShardWriters {
               drive: endpoint,
               cause: error,
             });
-    // What it has so far goes with the transaction; a hung drive is not waited for.
+    // The partial file is removed with the transaction; a hung drive is not waited for.
     void this.#writers[slot]?.abort().catch(() => undefined);
   }
 }

@@ -1,10 +1,11 @@
-/** Staging on a drive where another server may have left a change of the same object, or be making one. */
+/** Staging on a drive where another server may have an abandoned or in-progress change of the same object. */
 import { StorageError } from '../../base/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 
 /**
- * Stages a change in the place of one that was never committed: its server went away, or is late. The object's lock tells which of the
- * two counts: `isLate` says whether the caller has let go of that since it asked. Throws drive-timeout then, and what the drive throws.
+ * Stages a change, replacing an uncommitted one whose server failed or is late. The object's lock decides which wins:
+ * `isLate` reports whether the caller has released it since the request. Throws drive-timeout in that case, and what
+ * the drive throws.
  */
 export async function stageOver(
   drive: Drive,

@@ -1,6 +1,6 @@
 /**
- * A body on its way into part files: cut into blocks, coded, hashed, written to all drives. Two stripes are in flight: while
- * the drives write one, the next is filled from the socket.
+ * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. Two
+ * stripes are in flight: while the drives write one, the next is filled from the socket.
  */
 import { BLOCK_SIZE_BYTES } from '../../base/index.js';
 import { erasureCodec, trySpareSlab, type Codec, type Slab } from '../../erasure/index.js';
@@ -11,7 +11,7 @@ import type { Body } from '../types.js';
 import type { BodyReader } from './body-reader.js';
 import type { ShardWriters } from './shard-writers.js';
 
-/** Bodies up to this size are digested on the spot: a thread costs more than it saves. */
+/** Bodies up to this size are digested on the calling thread: another thread costs more than it saves. */
 export const UNTHREADED_DIGEST_BYTES_MAX = 256 * 1024;
 
 export interface StripedBody {
@@ -46,7 +46,7 @@ class Stripe {
     return shardCount * (Math.ceil(blockSize / layout.dataShards) + HIGHWAY_HASH_SIZE);
   }
 
-  /** Codes and hashes the first `size` bytes of the block; gives hash and shard by shard index (from 0). */
+  /** Encodes and hashes the first `size` bytes of the block. Returns hash and shard by shard index (from 0). */
   encode(codec: Codec, size: number): (readonly [Uint8Array, Uint8Array])[] {
     const { dataShards, parityShards } = this.layout;
     const shardSize = Math.ceil(size / dataShards);
@@ -87,7 +87,7 @@ export async function writeStripes(
     if (known !== undefined) return known;
     const size = Stripe.slabSize(blockSize, layout);
     const [first] = stripes;
-    // With one stripe in hand it must not wait for another: all who write might wait for each other.
+    // Waiting for a second slab while holding one could deadlock the writers.
     const slab = first === undefined ? await acquireSlab(size) : trySpareSlab(size);
     if (slab === undefined && first !== undefined) return first;
     const stripe = new Stripe(slab ?? (await acquireSlab(size)), blockSize, layout);
@@ -104,7 +104,7 @@ export async function writeStripes(
       const frames = stripe.encode(codec, size);
       const written = writers.append((slot) => frames[(layout.distribution[slot] ?? 1) - 1] ?? []);
       stripe.free = Promise.all([written, digested]).then(() => undefined);
-      // Awaited before the slab is used again; a rejection until then has an owner.
+      // Awaited before the slab is reused; until then a rejection must not count as unhandled.
       stripe.free.catch(() => undefined);
       if (size < blockSize || reader.size === body.size) break;
     }

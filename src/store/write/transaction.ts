@@ -11,7 +11,7 @@ import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
 import type { DriveLanes } from './drive-lanes.js';
 import { stageOver } from './stage-over.js';
 
-/** What a drive is to do: a change, nothing (its shards could not be written, for instance), or a reason not to be asked. */
+/** A drive's change, or the reason to skip the drive (for example, its shards could not be written). */
 export type DriveChange = VersionChange | StorageError;
 
 export interface TransactionRequest extends Named {
@@ -20,16 +20,16 @@ export interface TransactionRequest extends Named {
   readonly drives: readonly (Drive | undefined)[];
   readonly volume: string;
   readonly path: string;
-  /** One per slot. `newestModTimeNs` is undefined at first; the change is asked for again where a drive holds a newer version. */
+  /** One per slot. Called first with undefined, and again with `newestModTimeNs` if a drive holds a newer version. */
   readonly changes: (newestModTimeNs: bigint | undefined) => readonly DriveChange[];
-  /** Mod time of what `changes` last gave; a version that is not newer than the object's newest is staged again. */
+  /** Mod time of the last result of `changes`. A version that is not newer than the object's newest is restaged. */
   readonly modTimeNs?: () => bigint;
-  /** Looks at what the drives hold that staged the change. Where it says no, the change is dropped. */
+  /** Receives the prior state of the drives that staged the change. If it returns false, the change is dropped. */
   readonly isNeeded?: (before: readonly StageResult[]) => boolean;
   readonly quorum: number;
-  /** The object's lock, looked at once more before anything becomes visible; none where nobody else can know the object. */
+  /** The object's lock, rechecked before anything becomes visible. Omitted if no other request can know the object. */
   readonly lock?: LockHandle;
-  /** Slots that take the change but lack some of its data: noted as if they missed it. */
+  /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
   readonly incomplete?: readonly number[];
   /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
   readonly keepsTierData?: boolean;
@@ -40,20 +40,20 @@ export interface TransactionRequest extends Named {
 export interface TransactionResult {
   /** Slots on which the change is visible. */
   readonly committed: readonly number[];
-  /** Slots that were asked and missed the change or have not finished it: they need to be healed if they stay behind. */
+  /** Slots that missed the change or have not finished it. They need healing unless they catch up. */
   readonly missed: readonly number[];
-  /** False where no drive found anything to change, or the change was not needed. */
+  /** False if no drive found anything to change, or the change was not needed. */
   readonly changed: boolean;
 }
 
 /**
- * `leavesTrace`: some drive misses the change, and until that is noted a crash must not forget it. `newestModTimeNs`: of the object, on
- * the drives that staged the change in time.
+ * `leavesTrace`: some drive misses the change, which must survive a crash until it is in the heal journal.
+ * `newestModTimeNs`: of the object, on the drives that staged the change in time.
  */
 type Verdict =
   | { readonly kind: 'commit'; readonly leavesTrace: boolean; readonly newestModTimeNs: bigint | undefined }
   | { readonly kind: 'drop' };
-/** `missed`: slots to note before what the transaction left is removed. */
+/** `missed`: slots to record in the heal journal before the transaction's files are removed. */
 type Ending = { readonly kind: 'settle'; readonly missed: readonly number[] } | { readonly kind: 'leave' };
 
 /** A promise with its resolver. */
@@ -74,16 +74,16 @@ class Signal<T> {
   }
 }
 
-/** One drive's way through the transaction. Its promises never reject. */
+/** One drive's progress through the transaction. Its promises never reject. */
 interface Passage {
   readonly staged: Promise<Outcome<StageResult>>;
   readonly committed: Promise<Outcome<void>>;
 }
 
 /**
- * Carries a change out. Resolves once a quorum of drives shows it; drives that are late finish by themselves. On failure
- * to stage, everything is dropped on all drives; on failure to commit, what was committed stays (the outcome is open and
- * recovery completes it). Throws write-quorum, storage-full, bucket-not-found, object-name-invalid.
+ * Applies a change. Resolves once a quorum of drives has committed it; late drives finish in the background. If staging
+ * fails, the change is dropped on all drives. If the commit fails, what was committed stays (the outcome is undecided
+ * and recovery completes it). Throws write-quorum, storage-full, bucket-not-found, object-name-invalid.
  */
 export async function runTransaction(
   lanes: DriveLanes,
@@ -103,7 +103,7 @@ export async function runTransaction(
       const error = refusal ?? new StorageError('drive-not-found', 'This slot has no drive');
       const failed = Promise.resolve<Outcome<never>>({ ok: false, error });
       stagedOnce.push(failed);
-      // Shards may lie on a drive that takes no part any more, and may be away.
+      // A drive that no longer takes part may still hold shards, and may be offline.
       if (drive !== undefined) void outcomeOf(drive.settle(request.id));
       return { staged: failed, committed: failed };
     }
@@ -202,14 +202,14 @@ function enter(
     const options = { leavesTrace: verdict.leavesTrace };
     const isChanged = !outcome.ok || outcome.value.changed;
     let commit: Outcome<void> = isChanged ? await outcomeOf(drive.commit(id, options)) : { ok: true, value: undefined };
-    // Committing again is harmless, and a drive that lost the answer only must not miss the change.
+    // Commit is idempotent, and a drive must not miss the change just because its response was lost.
     if (!commit.ok && drive.state === 'online' && request.lock?.signal.aborted !== true)
       commit = await outcomeOf(drive.commit(id, options));
     committed.resolve(commit);
-    // What a failed commit left undone is recovery's to judge, and so is a change that no quorum shows.
+    // Recovery decides on a failed commit, and on a change that reached no quorum.
     const ending = await signals.finished.promise;
     if (ending.kind === 'leave' || !commit.ok) return;
-    // Until it is settled, the transaction itself tells recovery of the change; from then on the note tells what is to be brought to others.
+    // Until it is settled, the transaction records the change for recovery; afterwards the heal journal does.
     if (ending.missed.length > 0) await outcomeOf(drive.noteMissed(ending.missed, { volume, path }));
     await outcomeOf(drive.settle(id));
   });
@@ -217,8 +217,8 @@ function enter(
 }
 
 /**
- * Why a drive that staged the change must not commit it. One that did so late, when the object's lock may be another's, shows by what it
- * holds that the object has been changed since; healing brings it what it missed.
+ * Why a drive that staged the change must not commit it. A late drive may stage after the object's lock has passed to
+ * another writer; a newer version on it shows that the object has changed since. Healing repairs the missed write.
  */
 function refusalOf({ newestModTimeNs }: StageResult, verdict: Verdict, drive: Drive): StorageError | undefined {
   if (verdict.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
@@ -229,8 +229,8 @@ function refusalOf({ newestModTimeNs }: StageResult, verdict: Verdict, drive: Dr
 }
 
 /**
- * The same for a drive that knows no object where a new version is late: an object that was removed leaves nothing to tell it by. What most
- * drives still show was not removed; and a removal that comes from now on finds the version here.
+ * The same check for a late new version on a drive without the object, since a removal leaves no trace. A version that
+ * a majority of drives still shows was not removed, and any later removal will find it on this drive.
  */
 async function removedSince(
   { drives, volume, path }: TransactionRequest,
@@ -271,7 +271,7 @@ function newestOf(staged: readonly (Outcome<StageResult> | undefined)[]): bigint
   return newest;
 }
 
-/** Outcomes with those still missing as timeouts. */
+/** Replaces missing outcomes with timeout errors. */
 function toOutcomes<T>(outcomes: readonly (Outcome<T> | undefined)[], request: TransactionRequest): Outcome<T>[] {
   return outcomes.map(
     (outcome, slot) =>
@@ -284,7 +284,7 @@ function toOutcomes<T>(outcomes: readonly (Outcome<T> | undefined)[], request: T
   );
 }
 
-/** Says so where a drive misses the change for good. */
+/** Logs a warning if an online drive ultimately misses the change. */
 function watchMissed(request: TransactionRequest, slot: number, passage: Passage | undefined, log: Log): void {
   const drive = request.drives[slot];
   if (drive === undefined || passage === undefined) return;

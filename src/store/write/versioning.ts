@@ -2,8 +2,8 @@
 import type { Versioning } from '../../bucket/index.js';
 
 /**
- * A function where versioning can change during the request. It is called under the object's lock: a request that
- * began before versioning was enabled must not overwrite or delete a version afterwards.
+ * A function if versioning can change during the request. It is called under the object's lock: a request that began
+ * before versioning was enabled must not overwrite or delete a version afterwards.
  */
 export type KeyVersioning = Versioning | (() => Promise<Versioning>);
 
