@@ -1,13 +1,13 @@
-/** What gives the server access to a file that was refused to it: the command, for the topmost folder or file in the way. */
+/** Suggests the command that fixes a permission error, for the topmost directory or file that denies access. */
 import { constants, accessSync, lstatSync } from 'node:fs';
 import { userInfo } from 'node:os';
 
-/** How the system refuses a path: EPERM where even its owner may not change it. */
+/** The errno with which access to a path is denied: EPERM if even its owner may not change it. */
 type Refusal = (path: string, isFolder: boolean) => 'EACCES' | 'EPERM' | undefined;
 
 /**
- * @param paths that the refused call was given
- * @param root folder of the drive, above which nothing is looked at
+ * @param paths the path arguments of the denied call
+ * @param root the drive's directory; nothing above it is checked
  */
 export function accessAdvice(paths: readonly string[], root: string, refusal: Refusal = refusalNow): string {
   const uid = process.geteuid?.();

@@ -1,6 +1,6 @@
 /**
- * How many calls a drive answered, how long they took and how they failed. Counting one is a few additions: the link to
- * the drive's thread takes the time anyway.
+ * Call counts, durations and errors of a drive. Counting a call costs a few additions, because the link to the drive's
+ * thread measures the time anyway.
  */
 import type { DriveErrorCode } from '../base/index.js';
 
@@ -15,16 +15,16 @@ export interface CallCounts {
 export interface DriveCalls {
   /** By MinIO's names of storage calls, since the drive was opened. */
   readonly total: Readonly<Record<string, CallCounts>>;
-  /** The same of about the last minute. */
+  /** The same for about the last minute. */
   readonly recent: Readonly<Record<string, CallCounts>>;
-  /** Calls under way. */
+  /** Calls in flight. */
   readonly waiting: number;
   readonly availabilityErrors: number;
   readonly timeoutErrors: number;
   readonly ioErrors: number;
-  /** True where the last change was refused because the file system can be read only. */
+  /** True if the last write failed because the file system is read-only. */
   readonly isReadOnly: boolean;
-  /** True where the last change found no space. */
+  /** True if the last write failed for lack of space. */
   readonly isFull: boolean;
 }
 
@@ -73,7 +73,7 @@ export class CallMeter {
       case 'drive-full':
         this.#isFull = true;
         return;
-      // Answers, not failures: what was asked for is not there, or not as it should be.
+      // Not drive failures: the requested item is missing or not as expected.
       default:
         return;
     }
@@ -109,7 +109,7 @@ export class CallMeter {
   }
 }
 
-/** Calls that write: one that succeeds shows that the drive takes writes again. */
+/** Write calls: a successful one shows that the drive accepts writes again. */
 const CHANGES: ReadonlySet<string> = new Set(['WriteAll', 'WriteMetadata', 'RenameData', 'CreateFile', 'MakeVol']);
 
 function add(window: Window, name: string, elapsedMs: number): void {

@@ -1,4 +1,4 @@
-/** How MinIO calls what a drive's thread is asked: traces and metrics carry these names. */
+/** MinIO's names for the calls to a drive thread, as used in traces and metrics. */
 import type { CallName, Calls } from './messages.js';
 
 export const MINIO_CALLS: Readonly<Record<CallName, string>> = {
@@ -42,7 +42,7 @@ export const MINIO_CALLS: Readonly<Record<CallName, string>> = {
   closeWalk: 'WalkDir',
 };
 
-/** Volume and path of a call as far as its arguments tell: the texts that are not ids of transactions. */
+/** The volume and path of a call: its string arguments, except transaction IDs. */
 export function pathOf(args: Calls[CallName]['args']): string {
   return args.filter((value): value is string => typeof value === 'string' && !UUID.test(value)).join('/');
 }

@@ -4,8 +4,9 @@
  * Names: a *volume* is a bucket or `.minio.sys`; a *path* is relative to its volume with `/` between components, none of
  * them empty, `.` or `..`. A call that breaks this is refused with `file-name-invalid`.
  *
- * Errors: calls reject with StorageErrors of the drive family only. What may be the drive's own fault is
- * `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no answer in time), never `file-not-found`.
+ * Errors: calls reject with StorageErrors of the drive family only. A possible fault of the drive itself is
+ * `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no response in time), never
+ * `file-not-found`.
  * Every call ends within the drive's deadline, even when a system call hangs.
  */
 import type { XlVersionEntry } from '../format/index.js';
@@ -19,22 +20,22 @@ export interface DriveInfo {
   readonly freeInodes: number;
   /** `st_dev` of the path: two drives with the same value share a file system. */
   readonly deviceId: number;
-  /** `st_ino` of the path: the same for two paths to one folder. */
+  /** `st_ino` of the path: the same for two paths to one directory. */
   readonly folderInode: number;
-  /** True where the path lies on the device of `/`: an empty mount point looks like that. */
+  /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
 }
 
 /**
- * What a drive is at the moment; only `online` drives take calls. `offline`: it is not there, or its node is not. `faulty`: it gives I/O
- * errors, or hangs. `foreign`: another drive is in its place. `unformatted`: it has no format.json.
+ * Only `online` drives accept calls. `offline`: the drive or its node is unavailable. `faulty`: it returns I/O errors
+ * or hangs. `foreign`: another drive is in its place. `unformatted`: it has no format.json.
  */
 export type DriveState = 'online' | 'offline' | 'faulty' | 'foreign' | 'unformatted';
 
 export interface VolumeInfo {
   readonly name: string;
   readonly createdMs: number;
-  /** When something directly in its folder was made, moved or removed last, by whomever; undefined from nodes of an older release. */
+  /** The directory's mtime: when any process last created, moved or removed an entry. Undefined from older nodes. */
   readonly modifiedMs?: number;
 }
 
@@ -46,30 +47,30 @@ export type VersionChange = (
   | {
       readonly kind: 'put';
       readonly entry: XlVersionEntry;
-      /** The inline shard stream (bitrot frames included) of this drive; undefined where the data is in part files or there is none. */
+      /** This drive's inline shard stream, with bitrot frames; undefined if the data is in part files or absent. */
       readonly inline?: Uint8Array;
       /** Directory below `.minio.sys` holding this version's part files, renamed to `<object>/<dataDir>` at commit; absent for files created in this transaction. */
       readonly dataFrom?: string;
     }
   | { readonly kind: 'remove'; readonly versionId: string }
 ) & {
-  /** Id of the free version that takes the place of a version with data on a tier; undefined where that data is not to be deleted. */
+  /** ID of the free version that replaces a version with tiered data; undefined if that data must not be deleted. */
   readonly freeVersionId?: string;
 };
 
 export interface StageResult {
-  /** Mod time of the newest version that the object had before, undefined where there was no object. */
+  /** Mod time of the object's newest version before the change; undefined if the object did not exist. */
   readonly newestModTimeNs?: bigint;
-  /** Id of that version where it is a delete marker. */
+  /** ID of that version if it is a delete marker. */
   readonly newestMarker?: string;
-  /** False where a `remove` found nothing to remove: the transaction is then empty and commits as a no-op. */
+  /** False if a `remove` found nothing to remove: the transaction is then empty and commits as a no-op. */
   readonly changed: boolean;
-  /** The change of the object that is staged on the drive and not committed. This one was not staged, and must name it to take its place. */
+  /** The object's staged, uncommitted transaction that blocked this one. Pass it as `inPlaceOf` to replace it. */
   readonly occupiedBy?: string;
 }
 
 export interface CommitOptions {
-  /** Have the transaction listed as `committed` until it is settled, whatever the change: somebody else missed it. */
+  /** List the transaction as `committed` until it is settled, whatever the change, because another drive missed it. */
   readonly leavesTrace?: boolean;
 }
 
@@ -80,11 +81,11 @@ export interface StagedTransaction {
   readonly volume: string;
   readonly path: string;
   /**
-   * `staged`: not yet visible on this drive. `committed`: visible, and something is left to do: old data to be removed, or a trace
-   * that was asked for.
+   * `staged`: not yet visible on this drive. `committed`: visible, but old data remains to be removed, or `leavesTrace`
+   * was set.
    */
   readonly state: 'staged' | 'committed';
-  /** xl.meta as it will be after the commit; empty bytes where the object goes away; undefined once committed. */
+  /** xl.meta as it will be after the commit; empty if the object is deleted; undefined once committed. */
   readonly xlMeta?: Uint8Array;
 }
 
@@ -108,7 +109,7 @@ export interface DataReader {
    * settles; after `drive-timeout` the hung call may still write into it, so it must never be used again.
    */
   read(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
-  /** As `read` for the piece of the frame at `offset`, behind its hash: `frame-corrupt` too where they do not match. */
+  /** Like `read`, for the data after the hash of the frame at `offset`. A hash mismatch is also `frame-corrupt`. */
   readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
   close(): void;
 }
@@ -121,12 +122,12 @@ export interface WalkOptions {
   /** False: entries one level below the prefix's last `/`, directories as prefixes ending in `/`. */
   readonly recursive: boolean;
   /**
-   * What to send of each object: xl.meta as it is (`whole`), without inline data (`records`), in brief where that tells all that a listing
-   * shows (`brief`), or only its version headers (`headers`). The last two may be from memory where the object's folder has not
-   * changed since. A node of an older release sends records for `brief`.
+   * What to send for each object: xl.meta unchanged (`whole`), without inline data (`records`), a summary if that
+   * covers everything a listing shows (`brief`), or only its version headers (`headers`). The last two may come from a
+   * cache if the object's directory is unchanged. A node of an older release sends records for `brief`.
    */
   readonly detail: 'whole' | 'records' | 'brief' | 'headers';
-  /** How many entries the consumer is likely to take: none is made ahead of it beyond these. */
+  /** How many entries the consumer is likely to take; prefetching stops there. */
   readonly expected?: number;
   readonly signal?: AbortSignal;
 }
@@ -151,35 +152,35 @@ export interface FrameRun {
   readonly frameCount: number;
 }
 
-/** An object by the folder it has in its volume; a volume itself where the path is empty. */
+/** An object, named by its directory in its volume; the volume itself if the path is empty. */
 export interface ChangedName {
   readonly volume: string;
   readonly path: string;
 }
 
-/** What the drive in another slot of this drive's set has missed. */
+/** The writes that the drive in another slot of this erasure set has missed. */
 export interface MissedChanges {
   readonly slot: number;
-  /** True where there was too much to note: the whole drive must be looked at. */
+  /** True if the heal journal overflowed: the whole drive must be checked. */
   readonly isAll: boolean;
-  /** All there are; `changes` may be fewer. */
+  /** The total; `changes` may hold fewer. */
   readonly count: number;
   readonly changes: readonly ChangedName[];
 }
 
 export interface Drive {
-  /** Path or URL, as people typed it. */
+  /** Path or URL, as the operator entered it. */
   readonly endpoint: string;
   readonly isLocal: boolean;
   /** The drive's own UUID from format.json once the cluster attached it; calls check that the drive still carries it. */
   readonly id: string | undefined;
   readonly state: DriveState;
-  /** How its calls went; undefined where nobody counts them. */
+  /** Call statistics; undefined if they are not collected. */
   readonly calls?: DriveCalls;
 
   /**
-   * Attaches the identity that every later call insists on: format.json is looked at each time. It is for life: another disk in the same
-   * place is another drive.
+   * Sets the ID that every later call checks against format.json. The ID is permanent: another disk in the same place
+   * is another drive.
    */
   attach(id: string): void;
   info(): Promise<DriveInfo>;
@@ -195,8 +196,9 @@ export interface Drive {
   /** A whole small file. */
   readFile(volume: string, path: string): Promise<Uint8Array>;
   /**
-   * Replaces a small file atomically and durably: temporary file, fdatasync, rename, fsync of the folder. Parents are made.
-   * With `isFormatting`, throws drive-foreign where the drive has a format.json: another disk may have come into its place.
+   * Replaces a small file atomically and durably: temporary file, fdatasync, rename, fsync of the directory. Creates
+   * parent directories. With `isFormatting`, throws drive-foreign if the drive has a format.json, because the disk may
+   * have been swapped.
    */
   writeFile(
     volume: string,
@@ -204,9 +206,9 @@ export interface Drive {
     bytes: Uint8Array,
     options?: { readonly isFormatting: boolean },
   ): Promise<void>;
-  /** Names in a folder, sorted by bytes, directories ending in `/`. */
+  /** Names in a directory, sorted by bytes; subdirectories end in `/`. */
   listDir(volume: string, path: string): Promise<string[]>;
-  /** Removes a file or a whole folder, then parents that became empty up to (not including) the volume. */
+  /** Removes a file or a directory tree, then parents that became empty up to (not including) the volume. */
   remove(volume: string, path: string): Promise<void>;
 
   /** The object's xl.meta; `inline: false` leaves the inline data out (the rest of the bytes are unchanged). */
@@ -219,8 +221,8 @@ export interface Drive {
   /**
    * Makes the change and the transaction's part files durable beside the object, not yet visible. Staging again, before the
    * commit, replaces the change. A `put` on a damaged xl.meta starts a new one. The caller holds the object's write lock until
-   * after `commit`. What another transaction staged for the object, and did not commit, stays unless it is the one named by `inPlaceOf`;
-   * then it cannot become visible any more.
+   * after `commit`. Another transaction's uncommitted change to the object stays staged unless `inPlaceOf` names it;
+   * then it can no longer become visible.
    */
   stage(
     transaction: string,
@@ -229,22 +231,26 @@ export interface Drive {
     change: VersionChange,
     inPlaceOf?: string,
   ): Promise<StageResult>;
-  /** Makes a staged change visible: renames, durable when this resolves. Repeating it is harmless. `drive-timeout` where a later change was staged. */
+  /** Makes a staged change visible by durable renames. Idempotent. `drive-timeout` if a later change was staged. */
   commit(transaction: string, options?: CommitOptions): Promise<void>;
   /**
-   * After the quorum: removes what the change replaced (or, for a transaction never committed, all it wrote and staged). To be called
-   * though the drive may be away: then it rejects, and `listStaged` sees to the rest. Never rejects for what is already gone.
+   * After the quorum: removes what the change replaced (or, for an uncommitted transaction, all it wrote and staged).
+   * Call it even if the drive may be offline: it then rejects, and `listStaged` cleans up later. Never rejects for
+   * files that are already gone.
    */
   settle(transaction: string): Promise<void>;
   /** Hands a staged transaction to the next `listStaged`, because its writer has disconnected. */
   abandon?(transaction: string): void;
   /**
-   * Transactions that an earlier process left behind, and those of this one whose settling failed; those without a staged change are
-   * removed by the call. With `abandonedMs`, also those staged in this process that nobody has touched for so long.
+   * Transactions left by an earlier process, and those of this one that failed to settle; the call removes those
+   * without a staged change. With `abandonedMs`, also those staged in this process that have been idle that long.
    */
   listStaged(options?: { readonly abandonedMs?: number }): Promise<StagedTransaction[]>;
 
-  /** Moves a part file of a transaction into an upload's folder with its `part.N.meta`; `upload-not-found` becomes `file-not-found` of the folder. */
+  /**
+   * Moves a transaction's part file into an upload's directory with its `part.N.meta`. A missing upload is
+   * `file-not-found` for that directory, not `upload-not-found`.
+   */
   commitPart(
     transaction: string,
     uploadPath: string,
@@ -255,29 +261,29 @@ export interface Drive {
 
   /** @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable */
   openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader;
-  /** Size of each part file, -1 where it is missing. */
+  /** Size of each part file, -1 if it is missing. */
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]>;
   /**
-   * Checks frames against their bitrot hashes, where the drive is. Rejects with `frame-corrupt` where one does not match or the file
-   * does not have its size, with `file-not-found` where it is missing. One call should ask for 16 MiB at most, so that it ends in time.
+   * Checks frames against their bitrot hashes on the drive's node. Rejects with `frame-corrupt` on a hash or file size
+   * mismatch, with `file-not-found` if the file is missing. A call should cover at most 16 MiB to meet its deadline.
    */
   verifyPart(volume: string, path: string, dataDir: string, partNumber: number, frames: FrameRun): Promise<void>;
-  /** Renames `<object>/<dataDir>` to a folder below `.minio.sys` that is not there yet; parents are made. `file-not-found` where it is missing. */
+  /** Renames `<object>/<dataDir>` to a new path below `.minio.sys`, creating parents. `file-not-found` if missing. */
   moveData(volume: string, path: string, dataDir: string, to: string): Promise<void>;
 
-  /** Notes that the drives in these slots of the set missed a change. As durable as the calls before it, and before those after it. */
+  /** Adds heal journal entries for these slots of the set. They reach the disk in order with the calls around them. */
   noteMissed(slots: readonly number[], name: ChangedName): Promise<void>;
-  /** What was noted, by slot, `limit` changes of each at most; for counts alone, with limit 0, nothing is read twice. */
+  /** Heal journal entries by slot, at most `limit` each. Limit 0 returns only counts, which are cached. */
   listMissed(limit: number): Promise<MissedChanges[]>;
-  /** Slots that are noted to have missed a change of this object. */
+  /** The slots that have a heal journal entry for this object. */
   missedBy(name: ChangedName): Promise<number[]>;
-  /** Forgets notes of a slot; what is not noted is fine. */
+  /** Removes heal journal entries of a slot; missing entries are ignored. */
   forgetMissed(slot: number, names: readonly ChangedName[] | 'all'): Promise<void>;
 
   /**
-   * Keys in order of their UTF-8 bytes, in batches. Descends into folders of objects that are not their data dirs, so `a` and `a/b` both
-   * come. An unreadable xl.meta comes as an entry with empty `meta`. A missing volume rejects with `volume-not-found`.
-   * An empty batch is a sign of progress, for example while a large directory is read.
+   * Yields keys in order of their UTF-8 bytes, in batches. Descends into an object's subdirectories other than its data
+   * dirs, so both `a` and `a/b` are listed. An unreadable xl.meta yields an entry with empty `meta`. A missing volume
+   * rejects with `volume-not-found`. An empty batch signals progress, for example while a large directory is read.
    */
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]>;
 }

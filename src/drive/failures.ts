@@ -1,6 +1,6 @@
 /**
  * What an operating system error means for a drive. Anything not known to be harmless counts as a faulty drive, never as
- * a missing file: a missing file makes the store forget data, a faulty drive only makes it ask another.
+ * a missing file: a missing file makes the store forget data, a faulty drive only makes it try another.
  */
 import { StorageError, type DriveErrorCode } from '../base/index.js';
 import { accessAdvice } from './access.js';
@@ -28,32 +28,32 @@ const ADVICE: Partial<Record<DriveErrorCode, string>> = {
   'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
 };
 
-/** The errno name (`ENOENT`) of a failed file call, or undefined where the error is something else. */
+/** The errno name (`ENOENT`) of a failed file call, or undefined for any other error. */
 function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('errno' in error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** The paths that a failed file call was given: where to, where from. */
+/** The paths of a failed file call: destination, then source. */
 function pathsOf(error: unknown): string[] {
   const { dest, path } = error as { readonly dest?: unknown; readonly path?: unknown };
   return [dest, path].filter((one) => typeof one === 'string');
 }
 
-/** True where the error is one of these errnos. */
+/** True if the error is one of these errnos. */
 export function isErrno(error: unknown, ...names: readonly string[]): boolean {
   const name = errnoOf(error);
   return name !== undefined && names.includes(name);
 }
 
-/** True where bytes, inodes or the user's share of them are used up. */
+/** True if space, inodes or the user's quota are exhausted. */
 export function isFull(error: unknown): boolean {
   return isErrno(error, 'ENOSPC', 'EDQUOT');
 }
 
 /**
- * The StorageError of a failed file call. StorageErrors pass through; what is no file error at all (a bug) is returned as
- * it is. `action` completes "cannot ...", e.g. `read bucket/key/xl.meta`.
+ * The StorageError of a failed file call. StorageErrors and errors without an errno (bugs) are returned unchanged.
+ * `action` completes "cannot ...", e.g. `read bucket/key/xl.meta`.
  */
 export function driveFailure(error: unknown, action: string, drive: string): Error {
   const name = errnoOf(error);

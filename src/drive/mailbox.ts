@@ -1,9 +1,9 @@
 /**
- * One end of the way between the event loop and a thread of several drives. What both sides say to each other in one turn travels as one message:
- * to wake the other side costs more than most of what it is woken for.
+ * One end of the channel between the event loop and a thread that serves several drives. The batches of one turn travel
+ * as one message, because waking the other side costs more than most calls.
  */
 
-/** What one drive's line sends, with the buffers that go along. */
+/** One drive's batch, with the buffers to transfer. */
 export interface OutgoingBatch<Batch> {
   readonly batch: Batch;
   readonly transfers: readonly ArrayBuffer[];
@@ -18,7 +18,7 @@ export class Mailbox<Batch> {
 
   constructor(private readonly port: { postMessage(post: BatchEnvelope<Batch>, transfers: ArrayBuffer[]): void }) {}
 
-  /** Has `write` called for the line's letter when the turn ends, or at the next `send`. */
+  /** Calls `write` for the line's batch at the end of this turn of the event loop, or at the next `send`. */
   plan(line: number, write: () => OutgoingBatch<Batch>): void {
     if (this.#lines.size === 0) setImmediate(() => this.send());
     this.#lines.set(line, write);

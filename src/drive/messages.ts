@@ -1,6 +1,6 @@
 /**
- * What travels between a LocalDrive and its thread: batches of calls one way, batches of answers the other. Byte strings
- * of a batch are packed into one buffer, because moving many small ones costs more than the file calls.
+ * The messages between a LocalDrive and its thread: batches of calls and of responses. The byte strings of a batch are
+ * packed into one buffer, because transferring many small ones costs more than the file calls.
  */
 import type { DriveErrorCode } from '../base/index.js';
 import type { XlVersionHeader } from '../format/index.js';
@@ -19,7 +19,9 @@ import type {
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
 export type BytesRef = readonly [buffer: number, offset: number, length: number];
-/** For `buffer`: the arena, which the thread has from the start: sending shared memory with each message costs more than all the rest of it. */
+/**
+ * As `buffer`: the arena. The thread gets it at startup, because sending shared memory would dominate a message's cost.
+ */
 export const ARENA = -1;
 
 /** A part file of a transaction; `writer` tells the thread's open files apart. */
@@ -53,7 +55,7 @@ export interface WalkBatch {
   readonly isLast: boolean;
 }
 
-/** Every call a thread answers: its arguments and its result. */
+/** Every call a thread handles: its arguments and its result. */
 export interface Calls {
   attach: { args: readonly [id: string]; result: void };
   probe: { args: readonly []; result: void };
@@ -72,7 +74,7 @@ export interface Calls {
     args: readonly [transaction: string, volume: string, path: string, change: PackedChange];
     result: StageResult;
   };
-  /** True where nothing is left to settle. */
+  /** True if nothing is left to settle. */
   commit: { args: readonly [transaction: string, leavesTrace: boolean]; result: boolean };
   settle: { args: readonly [transaction: string]; result: void };
   listStaged: { args: readonly [abandoned: readonly string[]]; result: StagedTransaction[] };
@@ -80,7 +82,7 @@ export interface Calls {
     args: readonly [transaction: string, uploadPath: string, dataDir: string, partNumber: number, partMeta: BytesRef];
     result: void;
   };
-  /** Buffers in shared memory come as they are, others packed. */
+  /** Buffers in shared memory are passed as they are, others packed. */
   writePart: { args: readonly [part: PartName, buffers: readonly (Uint8Array | BytesRef)[]]; result: void };
   closePart: { args: readonly [part: PartName]; result: void };
   abortPart: { args: readonly [part: PartName]; result: void };
@@ -92,7 +94,7 @@ export interface Calls {
     args: readonly [reader: number, volume: string, path: string, dataDir: string, openPart?: number | undefined];
     result: void;
   };
-  /** Fills a place in the arena or other shared memory, or gives the bytes back where only their count is given. */
+  /** Fills a range of the arena or other shared memory, or returns the bytes if `target` is only a length. */
   readData: {
     args: readonly [reader: number, partNumber: number, offset: number, target: Uint8Array | BytesRef | number];
     result: Uint8Array | undefined;
@@ -113,14 +115,14 @@ export interface Calls {
   listMissed: { args: readonly [limit: number]; result: MissedChanges[] };
   missedBy: { args: readonly [name: ChangedName]; result: number[] };
   forgetMissed: { args: readonly [slot: number, names: readonly ChangedName[] | 'all']; result: void };
-  /** With the first batch. */
+  /** Returns the first batch. */
   openWalk: { args: readonly [walk: number, volume: string, options: Omit<WalkOptions, 'signal'>]; result: WalkBatch };
   nextWalk: { args: readonly [walk: number]; result: WalkBatch };
   closeWalk: { args: readonly [walk: number]; result: void };
 }
 export type CallName = keyof Calls;
 
-/** id 0: nobody waits for the answer. */
+/** id 0: no response is expected. */
 export type Request = { [Name in CallName]: readonly [id: number, name: Name, args: Calls[Name]['args']] }[CallName];
 export interface RequestBatch {
   readonly requests: readonly Request[];
@@ -128,7 +130,7 @@ export interface RequestBatch {
 }
 
 export interface Failure {
-  /** undefined: a bug in the thread, not the drive's answer. */
+  /** undefined: a bug in the thread, not a drive error. */
   readonly code: DriveErrorCode | undefined;
   readonly message: string;
 }
@@ -178,7 +180,7 @@ export class BatchBuffer {
     return [0, offset, bytes.length];
   }
 
-  /** The buffers of the batch, to be transferred; the parcel is empty again. */
+  /** Returns the buffers of the batch for transfer and starts an empty batch. */
   seal(): ArrayBuffer[] {
     if (this.#used === 0 && this.#large.length === 0) return [];
     const buffers = [this.#packed.buffer.slice(0, this.#used), ...this.#large];

@@ -1,8 +1,9 @@
 /**
- * One server for each drive. What claims a drive is a socket in Linux's abstract namespace, named after the device and inode of its folder:
- * links and bind mounts lead to the same name and copies have others, the kernel gives it up with the process, and no file system is kept
- * busy. Processes with a network of their own, as in containers, do not see each other's sockets. For them a note on the drive says who serves
- * it: whoever finds a stranger's knocks, by a file that the stranger removes while it lives.
+ * Ensures one server per drive. A claim is a socket in Linux's abstract namespace, named after the device and inode of
+ * the drive's directory: links and bind mounts share the name, copies do not, the kernel releases it on exit, and no
+ * file system is kept busy. Processes in different network namespaces (containers) do not see each other's sockets, so
+ * a file on the drive also names its server. A server that finds another's file there creates a knock file, which the
+ * other server removes if it is still running.
  */
 import { randomUUID } from 'node:crypto';
 import { readFile, readlink } from 'node:fs/promises';
@@ -16,19 +17,19 @@ import type { Drive } from '../drive.js';
 
 const NOTE_PATH = 'mts/served-by.json';
 const KNOCK_PATH = 'mts/knock';
-/** Servers look every two seconds. */
+/** Servers check for the knock file every two seconds. */
 const KNOCK_LIMIT_MS = 5000;
 const KNOCK_PAUSE_MS = 200;
 const ASK_LIMIT_MS = 1000;
 
-/** Who serves a drive. */
+/** Identifies the server that uses a drive. */
 interface Note {
   readonly token: string;
   readonly host: string;
   readonly process: number;
-  /** Of the machine's last start. */
+  /** The kernel's boot ID. */
   readonly boot: string;
-  /** Those in the same one see each other's sockets. */
+  /** The network namespace: processes in the same one see each other's sockets. */
   readonly network: string;
 }
 
@@ -45,7 +46,7 @@ export class DriveClaims {
 
   constructor(private readonly log: Log) {}
 
-  /** Throws a UsageError where another server has the drive. Harmless when repeated; another disk in its place is claimed in its stead. */
+  /** Throws a UsageError if another server uses the drive. Idempotent; if the disk was swapped, claims the new one. */
   async take(drive: Drive): Promise<void> {
     const { deviceId, folderInode } = await drive.info();
     const name = `\0mts-drive-${deviceId}-${folderInode}`;
@@ -68,7 +69,7 @@ export class DriveClaims {
     throw inUse(drive, `process ${note.process} on ${note.host}`);
   }
 
-  /** Leaves word on a drive that is taken and has its identity. One that is full or only reads does without. */
+  /** Writes `NOTE_PATH` on a claimed drive that has its ID. A full or read-only drive goes without. */
   async mark(drive: Drive): Promise<void> {
     const held = this.#held.get(drive.endpoint);
     if (held === undefined || held.isMarked) return;
@@ -77,7 +78,7 @@ export class DriveClaims {
     await drive.writeFile(SYSTEM_VOLUME, NOTE_PATH, bytes).catch(ignoreFailure);
   }
 
-  /** Tells whoever knocked at the drive that it is served. */
+  /** Removes the knock file, which shows another server that the drive is in use. */
   async answer(drive: Drive): Promise<void> {
     if (this.#held.has(drive.endpoint)) await drive.remove(SYSTEM_VOLUME, KNOCK_PATH).catch(ignoreFailure);
   }
@@ -107,7 +108,7 @@ async function describeSelf(): Promise<Note> {
   return { token: randomUUID(), host: hostname(), process: process.pid, boot: boot.trim(), network };
 }
 
-/** undefined where somebody has the name. */
+/** Returns undefined if the name is already bound. */
 function claim(name: string): Promise<Server | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {
@@ -143,7 +144,7 @@ async function readNote(drive: Drive): Promise<Note | undefined> {
   }
 }
 
-/** True where it is certain that the note outlived its server: that would have the socket, or the machine was started since. */
+/** True if the note's server has certainly exited: it would still hold the socket, or the machine has rebooted. */
 function isGone(note: Note, self: Note): boolean {
   if (self.network !== '' && note.boot === self.boot) return note.network === self.network;
   return note.host === self.host && (self.network !== '' || !isRunning(note.process));
@@ -158,7 +159,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Knocks, and gives whether anybody took the knock away. On a drive that takes no file nobody can be asked, nor write. */
+/** Creates the knock file and returns whether a server removed it. False on a drive that no server can write to. */
 async function isAnswered(drive: Drive): Promise<boolean> {
   try {
     await drive.writeFile(SYSTEM_VOLUME, KNOCK_PATH, new Uint8Array());

@@ -1,6 +1,6 @@
 /**
- * The threads of a server's drives. Each disk has its own, so that one that hangs holds up no other. Drives that are folders of
- * one disk share them: to wake one thread for all four drives of a set costs a quarter, and each takes some 18 MB.
+ * The threads of a server's drives. Each disk has its own, so a hung disk blocks no other. Drives that are directories
+ * on one disk share threads: one wakeup for a set's four drives costs a quarter, and a thread takes about 18 MB.
  */
 import { stat } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
@@ -12,15 +12,15 @@ import type { ThreadData } from '../messages.js';
 import { DriveThreads } from './drive-threads.js';
 import type { DriveThread } from './thread-link.js';
 
-/** A disk that does not say by then which it is gets a thread for each of its drives. */
+/** A drive whose disk is not identified within this time gets its own thread. */
 const LOOK_MS = 1000;
-/** One would stand still with each file call that waits for the disk, all of them would take the processors from those who ask. */
+/** A single thread would stall on every blocking file call; one per core would take CPU from request handling. */
 const threadsPerDisk = (processes: number): number => Math.max(2, Math.floor(availableParallelism() / 2 / processes));
 
 export class DiskThreads {
   readonly #threads = new Map<number, DriveThreads>();
 
-  /** @param disks folder of a drive -> `st_dev`; others get a thread of their own */
+  /** @param disks drive directory -> `st_dev`; other drives get their own thread */
   private constructor(
     private readonly disks: ReadonlyMap<string, number>,
     private readonly perDisk: number,

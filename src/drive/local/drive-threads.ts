@@ -1,6 +1,6 @@
 /**
- * Threads that drives share: one takes some 18 MB, whatever it does. Drives of one thread wait for each other, so one that hangs holds up its
- * neighbours.
+ * Threads shared by drives, because even an idle thread takes about 18 MB. The drives of one thread wait for each
+ * other, so a hung drive blocks the others.
  */
 import type { Worker } from 'node:worker_threads';
 
@@ -9,7 +9,7 @@ import { Mailbox, type OutgoingBatch, type BatchEnvelope } from '../mailbox.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import type { DriveThread } from './thread-link.js';
 
-/** A thread's garbage is small change; without a limit each thread would let tens of megabytes of it pile up. */
+/** A thread allocates only small objects; without a limit each would accumulate tens of megabytes of garbage. */
 const YOUNG_HEAP_MB = 12;
 
 export class DriveThreads {
@@ -18,7 +18,7 @@ export class DriveThreads {
   /** At most `most` threads run. */
   constructor(private readonly most: number) {}
 
-  /** What answers the calls of one more drive. */
+  /** Assigns one more drive to a thread. */
   start(data: ThreadData): DriveThread {
     const thread =
       this.#threads.length < this.most
@@ -39,14 +39,14 @@ class SharedThread {
   readonly worker: Worker;
   readonly mailbox: Mailbox<RequestBatch>;
   readonly #lines = new Map<number, (batch: ResponseBatch) => void>();
-  /** Those that keep the process alive. */
+  /** The lines that keep the process alive. */
   readonly #held = new Set<number>();
   #lastLine = 0;
   #driveCount = 0;
 
   constructor(private readonly onEmpty: () => void) {
     this.worker = startThread(new URL('../thread/drive-thread.js', import.meta.url), YOUNG_HEAP_MB);
-    // Each drive listens to its end.
+    // Each drive listens for the thread's exit.
     this.worker.setMaxListeners(0);
     this.worker.on('message', (post: BatchEnvelope<ResponseBatch>) => {
       for (const [line, batch] of post) this.#lines.get(line)?.(batch);

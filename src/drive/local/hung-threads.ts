@@ -1,6 +1,6 @@
 /**
- * Threads that were given up inside a hung system call. Node waits at the end of a process for each of its threads, here as long as the
- * drive hangs: where one is left, the process ends by a signal instead.
+ * Threads abandoned in a hung system call. On exit, Node waits for every thread, here for as long as the drive hangs.
+ * If such a thread remains, the process therefore terminates itself with a signal.
  */
 
 interface Thread {
@@ -10,7 +10,7 @@ interface Thread {
 
 const hung = new Set<Thread>();
 
-/** Neither the process nor anybody in it waits for this thread any more. */
+/** Keeps this thread from delaying the exit of the process. */
 export function abandonThread(thread: Thread): void {
   thread.unref();
   if (hung.size === 0) process.on('exit', endAtOnce);
@@ -21,7 +21,7 @@ export function abandonThread(thread: Thread): void {
   });
 }
 
-/** Service managers take an end by SIGTERM for a clean one, any other for a failure. */
+/** Service managers treat termination by SIGTERM as a clean exit, and by any other signal as a failure. */
 function endAtOnce(exitCode: number): void {
   process.removeAllListeners('SIGTERM');
   process.kill(process.pid, exitCode === 0 ? 'SIGTERM' : 'SIGKILL');

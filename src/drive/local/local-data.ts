@@ -14,7 +14,7 @@ export class LocalShardWriter implements ShardWriter {
   ) {}
 
   write(buffers: readonly Uint8Array[]): Promise<void> {
-    // Shared memory is written from where it is; the rest is copied now, so that the caller gets it back at once.
+    // Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once.
     const parts = buffers.map((buffer) => sharedRef(buffer) ?? this.link.pack(buffer));
     return this.#watched(() => this.link.call('writePart', [this.part, parts]));
   }
@@ -27,7 +27,7 @@ export class LocalShardWriter implements ShardWriter {
     try {
       await this.link.call('abortPart', [this.part]);
     } catch {
-      // The transaction's folder goes with settle or listStaged, and this file with it.
+      // settle or listStaged removes the transaction's directory, including this file.
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * A drive in a folder of this machine. The calls are made in a thread; this side packs those of one
- * turn of the event loop into one message, sees to it that each ends in time, and knows what state the drive is in.
+ * A drive in a local directory. The calls run in a thread; this side packs the calls of one turn of the event loop into
+ * one message, enforces their deadlines, and tracks the drive's state.
  */
 import type { Tracer } from '../../base/index.js';
 import { arenaMemory } from '../../erasure/index.js';
@@ -33,18 +33,18 @@ import { ThreadLink, type DriveThread } from './thread-link.js';
 interface LocalDriveOptions {
   /** Every call ends within this. Default 30 s: a sleeping disk needs some ten to spin up. */
   readonly deadlineMs?: number;
-  /** Hears of every call while somebody listens. */
+  /** Receives every call while a trace is active. */
   readonly tracer?: Tracer;
-  /** What the drive is called; in a cluster its URL. Default: its folder. */
+  /** The drive's name; in a cluster its URL. Default: its directory. */
   readonly name?: string;
-  /** True: not a byte of the drive is ever changed; calls that would are refused with `drive-read-only`. */
+  /** True: the drive is never modified; write calls fail with `drive-read-only`. */
   readonly isReadOnly?: boolean;
-  /** Starts what answers the drive's calls. Default: a thread of its own. */
+  /** Starts the thread that handles the drive's calls. Default: a dedicated thread. */
   readonly startThread?: (data: ThreadData) => DriveThread;
 }
 
 export const DEADLINE_MS = 30_000;
-/** Those that are never settled stay in memory. */
+/** Bounds `#settled`, where transactions that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
 
 export class LocalDrive implements Drive {
@@ -53,11 +53,11 @@ export class LocalDrive implements Drive {
   #id: string | undefined;
   readonly #link: ThreadLink;
   readonly #order: StagedOrder;
-  /** Committed transactions of which the thread has nothing left: their settling needs no message. */
+  /** Committed transactions that left nothing in the thread: settling them needs no message. */
   readonly #settled = new Set<string>();
   #lastNumber = 0;
 
-  /** Starts the drive's thread. The folder need not be there yet: calls then say `drive-not-found` until it is. */
+  /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
   constructor(folder: string, options: LocalDriveOptions = {}) {
     if (options.isReadOnly !== true) requirePosix(`write to drive ${folder}`);
     const thread = (options.startThread ?? startOwnThread)({
@@ -167,7 +167,7 @@ export class LocalDrive implements Drive {
       const isSettled = await this.#link.call('commit', [transaction, leavesTrace]);
       if (isSettled) this.#noteSettled(transaction);
     } catch (error) {
-      // Whoever asked leaves it to recovery.
+      // The caller leaves the transaction to recovery.
       this.#order.leave(transaction);
       throw error;
     }

@@ -1,4 +1,4 @@
-/** A walk seen from outside the thread: batches are asked for one ahead of the consumer, and no further than it is likely to go. */
+/** The event loop's side of a walk: prefetches one batch ahead of the consumer, up to the expected entry count. */
 import type { WalkEntry, WalkOptions } from '../drive.js';
 import type { WalkBatch } from '../messages.js';
 import type { ThreadLink } from './thread-link.js';
@@ -6,7 +6,7 @@ import type { ThreadLink } from './thread-link.js';
 /** A walk that finds no key for this long yields an empty batch, so that its drive is not taken for unresponsive. */
 const PROGRESS_MS = 500;
 
-/** Throws what the drive answers, and `signal.reason` once that is aborted. */
+/** Throws the drive's errors, and `signal.reason` once the signal is aborted. */
 export async function* walkBatches(
   link: ThreadLink,
   walk: number,
@@ -15,7 +15,7 @@ export async function* walkBatches(
 ): AsyncGenerator<WalkEntry[], void> {
   const { signal, ...wanted } = options;
   signal?.throwIfAborted();
-  // Who asks for more than it expected may want all there is.
+  // A consumer that takes more than it expected may want everything.
   let ahead = wanted.expected ?? Infinity;
   let next: Promise<WalkBatch> | undefined = link.call('openWalk', [walk, volume, wanted]);
   let isOpen = true;
@@ -27,7 +27,7 @@ export async function* walkBatches(
       isOpen = !batch.isLast;
       ahead = ahead > 0 ? ahead - batch.sizes.length : Infinity;
       next = isOpen && ahead > 0 ? link.call('nextWalk', [walk]) : undefined;
-      // A consumer that stops here never looks at it.
+      // A consumer that stops here never awaits it.
       next?.catch(() => undefined);
       if (batch.sizes.length === 0 && (!isOpen || performance.now() - yieldedMs < PROGRESS_MS)) continue;
       yield batch.sizes.length === 0 ? [] : entriesOf(batch);

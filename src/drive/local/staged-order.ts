@@ -1,10 +1,10 @@
 /**
- * The order of changes that different servers stage on one drive. A server that is slow, or that stood still and goes on
- * without knowing that it lost its lock, must not commit what it computed from an older state: of the changes staged for an
- * object only one may still become visible. The next one takes its place by naming it, so that a call which the network held
- * back cannot take the place of what was staged since.
+ * Orders the changes that different servers stage on one drive. A server that is slow, or that resumes after a stall
+ * unaware that it lost its lock, must not commit a change computed from an older state: only one of an object's staged
+ * changes may become visible. A new change replaces it by naming it, so a call delayed by the network cannot replace a
+ * change staged since.
  *
- * Beside it, what the drive's thread holds for transactions and nobody will ask for any more.
+ * Also tracks abandoned transactions for which the drive's thread still holds state.
  */
 import { StorageError } from '../../base/index.js';
 
@@ -21,7 +21,7 @@ export class StagedOrder {
   readonly #next = new Map<string, string>();
   /** Transactions whose part files are being written, until they are settled. */
   readonly #written = new Set<string>();
-  /** Over, but the drive could not be told, or did not commit: it was away, or hung. */
+  /** Ended transactions that failed to settle or commit because the drive was offline or hung. */
   readonly #left = new Set<string>();
 
   constructor(private readonly endpoint: string) {}
@@ -30,10 +30,10 @@ export class StagedOrder {
     this.#written.add(transaction);
   }
 
-  /** Gives the transaction that is in the way; undefined where this one may become visible now. */
+  /** Returns the transaction that blocks this one; undefined if this one may now become visible. */
   stage(transaction: string, volume: string, path: string, inPlaceOf?: string): string | undefined {
     const object = `${volume}/${path}`;
-    // Known in either case: its server may go away before it settles what it wrote.
+    // Recorded in either case: its server may disconnect before it settles what it wrote.
     this.#staged.set(transaction, { object, touchedMs: performance.now(), isCommitted: false });
     const next = this.#next.get(object);
     if (
@@ -47,15 +47,15 @@ export class StagedOrder {
     return undefined;
   }
 
-  /** True where no part files were written in a transaction: one that finds nothing to change then has nothing on the drive. */
+  /** True if the transaction wrote no part files: if it also changes nothing, it has nothing on the drive. */
   isEmpty(transaction: string): boolean {
     return !this.#written.has(transaction);
   }
 
-  /** Throws drive-timeout where another change of the object was staged since. */
+  /** Throws drive-timeout if another change of the object was staged since. */
   commit(transaction: string): void {
     const staged = this.#staged.get(transaction);
-    // One of an earlier life of the drive: whoever commits that holds the object's lock.
+    // Staged before the drive was opened: the caller that commits it holds the object's lock.
     if (staged === undefined) return;
     staged.touchedMs = performance.now();
     if (this.#next.get(staged.object) === transaction) {
@@ -69,7 +69,7 @@ export class StagedOrder {
     );
   }
 
-  /** True where the drive may have something of the transaction that was made through here. */
+  /** True if the transaction was written or staged through this instance, so the drive may hold data of it. */
   settle(transaction: string): boolean {
     const wasWritten = this.#written.delete(transaction);
     const staged = this.#staged.get(transaction);
@@ -79,14 +79,14 @@ export class StagedOrder {
     return true;
   }
 
-  /** Notes that the commit or the settling of a transaction failed. */
+  /** Records that a transaction failed to commit or settle. */
   leave(transaction: string): void {
     this.#left.add(transaction);
   }
 
   /**
-   * Transactions whose commit or settling failed, and staged ones that nobody has touched for this long: their server is gone.
-   * How long part files take that are not staged is their client's business.
+   * Transactions that failed to commit or settle, and staged ones idle for `idleMs`, whose server is gone. Unstaged
+   * part files have no time limit here: their duration depends on the client.
    */
   abandoned(idleMs = Infinity): string[] {
     const limitMs = performance.now() - idleMs;
@@ -96,7 +96,7 @@ export class StagedOrder {
     ];
   }
 
-  /** The drive knows now that these are over. */
+  /** Call once the drive's thread knows that these transactions have ended. */
   told(transactions: readonly string[]): void {
     for (const transaction of transactions) this.#left.delete(transaction);
   }

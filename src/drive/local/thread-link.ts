@@ -1,6 +1,4 @@
-/**
- * The line between a LocalDrive and its thread: batches, deadlines, and what to answer when the thread hangs or has ended.
- */
+/** The link between a LocalDrive and its thread: batches, deadlines, and errors for a hung or exited thread. */
 import { InFlightMap, StorageError, type DriveErrorCode, type Tracer } from '../../base/index.js';
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
@@ -20,17 +18,17 @@ import {
 } from '../messages.js';
 import { abandonThread } from './hung-threads.js';
 
-/** Calls under way, all queued in the drive's thread: far more than a server's requests need, and a bound on memory. */
+/** Limit on calls queued in the drive's thread: far more than a server's requests need, and a bound on memory. */
 const CALLS_MAX = 16_384;
-/** How often a drive that is not online is looked at when nobody calls it. */
+/** How often a drive that is not online is probed, even without calls. */
 const PROBE_INTERVAL_MS = 1000;
 
-/** What answers a drive's calls: a worker, as far as a drive needs to know. */
+/** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
-  /** Has `write` called for what is to be sent when this turn of the event loop ends. */
+  /** Calls `write` for the batch to send at the end of this turn of the event loop. */
   plan(write: () => OutgoingBatch<RequestBatch>): void;
   /** Sends what is planned without waiting for the end of the turn. */
   hurry?(): void;
@@ -43,7 +41,7 @@ interface Pending {
   deadlineAtMs: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
-  /** What it is about; only where somebody listens. */
+  /** The call's volume and path; set only while a trace is active. */
   readonly path: string | undefined;
 }
 
@@ -54,11 +52,11 @@ export class ThreadLink {
   #requests: Request[] = [];
   #lastId = 0;
   #state: DriveState = 'online';
-  /** The thread has loaded. Until then no call of it can hang, however slowly a busy machine starts it. */
+  /** The thread has loaded. Until then no call times out, however slowly a busy machine starts it. */
   #isReady = false;
-  /** A call ran out of time and no probe has come back since. */
+  /** A call timed out and no probe has succeeded since. */
   #isHung = false;
-  /** The probe under way, if any. It may take as long as it takes. */
+  /** The probe in flight, if any. It has no deadline. */
   #probeId: number | undefined;
   #whenIdle: (() => void) | undefined;
   #closed: Promise<void> | undefined;
@@ -96,7 +94,7 @@ export class ThreadLink {
     return this.#parcel.add(bytes);
   }
 
-  /** A call with an answer. */
+  /** Makes a call and returns its result. */
   call<Name extends CallName>(name: Name, args: Calls[Name]['args']): Promise<Calls[Name]['result']> {
     const refusal = this.#refusal();
     if (refusal !== undefined) return Promise.reject(refusal);
@@ -108,12 +106,12 @@ export class ThreadLink {
     this.worker.hurry?.();
   }
 
-  /** A call that nobody waits for. */
+  /** Makes a call without a response. */
   tell<Name extends CallName>(name: Name, args: Calls[Name]['args']): void {
     if (this.#end === undefined) this.#push([0, name, args] as unknown as Request);
   }
 
-  /** Refuses new calls at once; resolves when those under way have ended, and the thread. */
+  /** Rejects new calls at once; resolves when the pending calls and the thread have ended. */
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
   }
@@ -121,7 +119,7 @@ export class ThreadLink {
   async #close(): Promise<void> {
     if (this.#end === undefined && !this.#isHung) {
       if (this.#pending.size > 0) await new Promise<void>((resolve) => (this.#whenIdle = resolve));
-      // Where the thread fails now there is nothing left to close.
+      // If the thread fails now, there is nothing left to close.
       await this.#send('close', []).catch(() => undefined);
     }
     this.#stop('drive-not-found', `drive ${this.drive} was closed`);
@@ -143,7 +141,7 @@ export class ThreadLink {
   }
 
   #push(request: Request): void {
-    // At the end of the turn: requests that its answers give rise to shall travel together.
+    // Send at the end of the turn, so that the requests triggered by its responses share one message.
     if (this.#requests.push(request) === 1) this.worker.plan(() => this.#write());
   }
 
@@ -183,7 +181,7 @@ export class ThreadLink {
     else pending.reject(new StorageError(value.code, value.message, { drive: this.drive }));
   }
 
-  /** A call's time and how it ended, for who wants to know. */
+  /** Records a call's duration and outcome for metrics and traces. */
   #count({ name, path, deadlineAtMs }: Pending, nowMs: number, failure: Failure | undefined): void {
     const elapsedMs = nowMs - (deadlineAtMs - this.deadlineMs);
     if (failure === undefined) this.#meter.answered(MINIO_CALLS[name], elapsedMs, nowMs);
@@ -218,14 +216,14 @@ export class ThreadLink {
     if (oldest === undefined) return;
     const waitMs = Math.max(0, oldest.deadlineAtMs - performance.now());
     this.#deadlineTimer = setTimeout(() => {
-      // Answers that came while this process itself was held up (stopped, asleep) go first.
+      // First handle responses that arrived while this process itself was stopped or suspended.
       setImmediate(() => {
         this.#deadlineTimer = undefined;
         this.#expire();
         this.#watchDeadline();
       });
     }, waitMs + 1);
-    // The thread keeps the process alive, not the clock.
+    // The thread keeps the process alive, not the timer.
     this.#deadlineTimer.unref();
   }
 
@@ -254,7 +252,7 @@ export class ThreadLink {
     this.#push([this.#probeId, 'probe', []]);
   }
 
-  /** Ends everything under way and all that comes later, with one error. */
+  /** Fails all pending and future calls with one error. */
   #stop(code: DriveErrorCode, message: string): void {
     if (this.#end !== undefined) return;
     this.#end = this.#error(code, message);

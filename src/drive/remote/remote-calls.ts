@@ -1,11 +1,11 @@
 /**
- * What a drive and the node that owns it say to each other. Every operation is `drive.<name>`; its payload begins with the
- * drive's path on its node and the id that it must carry (null where nobody knows one yet), and its answer with the
- * state that the drive is in.
+ * The protocol between a remote drive and the node that owns it. Every operation is `drive.<name>`. Its payload begins
+ * with the drive's path on its node and its expected ID (null if not yet known), and its response with the drive's
+ * state.
  */
 import type { Drive, DriveState, WalkOptions } from '../drive.js';
 
-/** Calls with plain arguments and a plain answer: a row here and a method in RemoteDrive make one. */
+/** Calls with plain arguments and a plain result. To add one, add a row here and a method to RemoteDrive. */
 export const PLAIN_CALLS = [
   'info',
   'makeVolume',
@@ -36,7 +36,7 @@ export type PlainCall = (typeof PLAIN_CALLS)[number];
 export type DriveAddress = readonly [path: string, id: string | null];
 export type StatefulResponse = readonly [state: DriveState, value: unknown];
 
-/** Shard data of one message: so much waits whole in memory on the other side. */
+/** Limit on shard data per message, which the receiver buffers in full. */
 export const SHARD_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A part file being written; the position shows the other side that nothing before is missing. */
@@ -65,5 +65,5 @@ export type ReadPayload = readonly [
   length: number,
 ];
 export type WalkPayload = readonly [...DriveAddress, volume: string, options: Omit<WalkOptions, 'signal'>];
-/** Key, and the meta of what is no prefix. */
+/** Keys with their metadata, which is null for a prefix. */
 export type WalkItem = readonly (readonly [key: string, meta: Uint8Array | null])[];

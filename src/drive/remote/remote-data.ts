@@ -1,4 +1,4 @@
-/** The two streams of a remote drive. Each belongs to one connection: what it had open there is gone when that breaks. */
+/** The two streams of a remote drive. Each is bound to one connection and loses its open files if that breaks. */
 import { StorageError } from '../../base/index.js';
 import type { CallOptions } from '../../net/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
@@ -7,22 +7,22 @@ import { SHARD_BYTES_MAX } from './remote-calls.js';
 
 /** How a remote drive's streams make calls: the operation without `drive.`, and what follows the drive's address. */
 export interface RemoteCalls {
-  /** Number of the connection there is; undefined where there is none. */
+  /** Number of the current connection; undefined if there is none. */
   readonly connection: number | undefined;
   callOn(operation: string, args: readonly unknown[], options: CallOptions): Promise<unknown>;
-  /** Part files of a transaction are written on a connection; with that, the other side forgets them. */
+  /** Records the connection that carries a transaction's part files; the owner discards them if it closes. */
   wroteOn(transaction: string, connection: number): void;
 }
 
 let lastNumber = 0;
 
-/** Shared memory is written from where it is; the rest is copied now, so that the caller gets it back at once. */
+/** Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once. */
 export function sharedOrCopy(buffer: Uint8Array): Uint8Array {
   return buffer.buffer instanceof SharedArrayBuffer ? buffer : new Uint8Array(buffer);
 }
 
 export class RemoteShardWriter implements ShardWriter {
-  /** Unique in this process, for whichever drive. */
+  /** Unique in this process, across all drives. */
   readonly #number = ++lastNumber;
   #connection: number | undefined;
   #position = 0;
@@ -49,7 +49,7 @@ export class RemoteShardWriter implements ShardWriter {
     try {
       await this.#send('abortPart', []);
     } catch {
-      // The transaction's folder goes with settle or listStaged, and this file with it.
+      // settle or listStaged removes the transaction's directory, including this file.
     }
   }
 
@@ -79,7 +79,7 @@ export class RemoteShardWriter implements ShardWriter {
   }
 }
 
-/** The same bytes in order, in lists of a message each. */
+/** Splits the bytes, in order, into one list per message. */
 function portionsOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
   const portions: Uint8Array[][] = [[]];
   let room = SHARD_BYTES_MAX;
@@ -101,7 +101,7 @@ function portionsOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
 export class RemoteDataReader implements DataReader {
   readonly #number = ++lastNumber;
   readonly #connection: number;
-  /** Gives why it could not be opened; never rejects. */
+  /** Resolves with the error if opening failed; never rejects. */
   readonly #opening: Promise<unknown>;
   #isClosed = false;
 
@@ -113,13 +113,13 @@ export class RemoteDataReader implements DataReader {
     onlyPart: number | undefined,
   ) {
     this.#connection = calls.connection ?? -1;
-    // Nobody waits for it: the first read says what is wrong.
+    // Not awaited: the first read reports a failure.
     this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart]).catch(
       (error: unknown) => error,
     );
   }
 
-  /** Resolves when the owner has it open; rejects with the reason why not. */
+  /** Resolves when the owner has opened the directory; rejects if opening failed. */
   async opened(): Promise<void> {
     const failure = await this.#opening;
     if (failure instanceof Error) throw failure;
@@ -135,7 +135,7 @@ export class RemoteDataReader implements DataReader {
     await this.#outcomeOf(Promise.all(reads));
   }
 
-  /** Verified here: what came over the network is what counts. */
+  /** Verified on this side, so that the check covers the network transfer. */
   async readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
     if (this.#isClosed) throw closed();
     const hash = await this.#outcomeOf(
@@ -150,7 +150,7 @@ export class RemoteDataReader implements DataReader {
     this.#call('closeData', [this.#number]).catch(() => undefined);
   }
 
-  /** What a read gives; the reason why nothing could be opened goes before its own failure. */
+  /** Awaits a read. If it fails, an error from opening takes precedence over its own. */
   async #outcomeOf<T>(read: Promise<T>): Promise<T> {
     try {
       return await read;

@@ -1,6 +1,6 @@
 /**
- * A drive of another node. Its calls are made there, on the LocalDrive of its owner; this side adds the id that it must
- * carry, and knows its state: offline while the node is away, else what the owner last said.
+ * A drive of another node. Its calls run on the owner's LocalDrive; this side adds the expected drive ID and tracks the
+ * state: offline while the node is unreachable, otherwise what the owner last reported.
  */
 import { isStorageError, StorageError, type DriveErrorCode } from '../../base/index.js';
 import { PeerError, type CallOptions, type Peer } from '../../net/index.js';
@@ -29,11 +29,11 @@ import { RemoteDataReader, RemoteShardWriter, type RemoteCalls } from './remote-
 
 export interface RemoteDriveOptions {
   readonly peer: Peer;
-  /** URL, as people typed it. */
+  /** URL, as the operator entered it. */
   readonly endpoint: string;
   /** On its node. */
   readonly path: string;
-  /** Every call ends within this. Default: the owner's limit and a second, so that its answer is heard. */
+  /** Deadline of every call. Default: the owner's deadline plus a second, so that its response can arrive. */
   readonly deadlineMs?: number;
 }
 
@@ -49,7 +49,7 @@ export class RemoteDrive implements Drive {
   /** Transaction -> the connection on which its part files were written, until it is settled. */
   readonly #writtenOn = new Map<string, number>();
   #id: string | undefined;
-  /** What the owner last said; undefined before it has on this connection. */
+  /** The state that the owner last reported on this connection, if any. */
   #told: DriveState | undefined;
   #stopWatch = new AbortController();
   #waiting = 0;
@@ -84,13 +84,13 @@ export class RemoteDrive implements Drive {
 
   attach(id: string): void {
     this.#id = id;
-    // As a local drive does: what was known is of the time before; any call looks.
+    // As on a local drive, the previous state is stale; the next call checks it.
     this.#told = 'online';
     this.#call('attach', []).catch(() => undefined);
     this.#watch();
   }
 
-  /** Lets go of the drive; its owner keeps it. What was begun there can still be given up. */
+  /** Releases the drive; its owner keeps it open. Operations started there can still be aborted. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#unlisten();
@@ -252,7 +252,7 @@ export class RemoteDrive implements Drive {
     return this.#call(name, args) as ReturnType<Drive[Name]>;
   }
 
-  /** A call that takes up the part files of a transaction: where their connection broke, they are gone. */
+  /** Makes a call that uses a transaction's part files, which are lost if their connection broke. */
   #afterWriting<Name extends 'stage' | 'commitPart'>(
     name: Name,
     ...args: Parameters<Drive[Name]>
@@ -281,7 +281,7 @@ export class RemoteDrive implements Drive {
     }
   }
 
-  /** What an error means for this drive, with its name as people typed it. */
+  /** Converts an error to a StorageError of this drive, named by its endpoint. */
   #named(error: unknown): unknown {
     if (!isStorageError(error) && !(error instanceof PeerError)) return error;
     const { message } = error;
@@ -292,7 +292,7 @@ export class RemoteDrive implements Drive {
     return new StorageError(code, message, { drive: this.endpoint, cause: error });
   }
 
-  /** Listens to the owner's word on the state, as long as the connection lasts. */
+  /** Subscribes to the owner's state reports for the life of the connection. */
   #watch(): void {
     const { peer, path } = this.#options;
     this.#stopWatch.abort();
@@ -313,16 +313,16 @@ export class RemoteDrive implements Drive {
   }
 }
 
-/** Calls that let go of what was begun on the owner's drive: a closed one still makes them, else part files would stay there. */
+/** Cleanup calls. A closed drive still makes them, or part files would remain on the owner's drive. */
 const GIVES_UP: ReadonlySet<CallName> = new Set<CallName>(['abortPart', 'settle', 'closeData']);
 
-/** States that an error tells before the owner's next word. */
+/** States that an error implies before the owner's next report. */
 const STATE_OF: Readonly<Partial<Record<string, DriveState>>> = {
   'drive-foreign': 'foreign',
   'drive-unformatted': 'unformatted',
 };
 
-/** A drive whose node does not answer is away; one whose node is late may have carried the call out. */
+/** A drive on an unreachable node is offline; after a timeout, the node may have executed the call. */
 function codeOf({ fault }: PeerError): DriveErrorCode {
   return fault === 'late' ? 'drive-timeout' : 'drive-not-found';
 }

@@ -1,4 +1,4 @@
-/** The other end of remote drives: calls of other nodes, made on this node's own drives. */
+/** The server side of remote drives: runs other nodes' calls on this node's drives. */
 import { pause, StorageError } from '../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../hash/index.js';
 import { DataResponse, sharedMemory, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
@@ -21,15 +21,15 @@ export interface ServedDrives {
   /** This node's drive at a path, once it has one. */
   find(path: string): Drive | undefined;
   /**
-   * Opens the folder of such a drive anew, to look at what is mounted there without an identity: for callers that know none,
-   * where the drive has one and does not carry it.
+   * Opens the drive's directory again without an ID, to inspect what is mounted there. Used for callers that know no
+   * ID, when the drive has one that the disk does not carry.
    */
   openGuest(path: string): Drive;
 }
 
-/** How often the states of drives are looked at for those who listen. */
+/** How often drive states are polled for subscribers. */
 const LOOK_MS = 500;
-/** A guest stays open for the next call of its caller's look. */
+/** How long a guest drive stays open for its caller's next call. */
 const GUEST_IDLE_MS = 5000;
 
 /** Registers the operations of drives. */
@@ -68,7 +68,7 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   });
 }
 
-/** Calls, whose first argument is a transaction, after which its part files are somebody else's business. */
+/** Calls whose first argument is a transaction and that take over responsibility for its part files. */
 const ENDS_WRITING: ReadonlySet<PlainCall> = new Set<PlainCall>(['stage', 'commitPart', 'settle']);
 
 type Transactions = Map<Drive, Set<string>>;
@@ -125,12 +125,12 @@ class DriveHost {
 
   constructor(private readonly drives: ServedDrives) {}
 
-  /** This node's drive, which must be the one that the caller means. */
+  /** Returns this node's drive; throws unless it has the ID that the caller expects. */
   owned([path, id]: DriveAddress): Drive {
     const drive = this.drives.find(path);
     if (drive === undefined)
       throw new StorageError('drive-not-found', `drive ${path} is not in use on this node`, { drive: path });
-    // The caller's quorum came first; this node's own comes to the same, or will say so.
+    // The caller reached quorum first; this node's own quorum will agree or report the mismatch.
     if (drive.id === undefined && id !== null) drive.attach(id);
     if (drive.id !== (id ?? undefined))
       throw new StorageError(
@@ -146,7 +146,7 @@ class DriveHost {
     if (id !== null && ENDS_WRITING.has(name)) return this.#afterWriting(name, this.owned([path, id]), args, caller);
     if (id !== null) return stated(this.owned([path, id]), (drive) => invoke(drive, name, args));
     const own = this.drives.find(path);
-    // One that is faulty may hang, and would have its guests hang too.
+    // A faulty drive may hang, and its guests would hang too.
     if (own?.id === undefined || own.state === 'online' || own.state === 'faulty')
       return stated(own ?? this.owned([path, id]), (drive) => invoke(drive, name, args));
     return this.#asGuest(path, (drive) => stated(drive, () => invoke(drive, name, args)));
@@ -232,12 +232,12 @@ class DriveHost {
     return this.#read(call, 0);
   }
 
-  /** The frame's hash is the answer's value. */
+  /** The response's value is the frame's hash. */
   readFrame(call: IncomingCall): Promise<unknown> {
     return this.#read(call, HIGHWAY_HASH_SIZE);
   }
 
-  /** `valueBytes`: so much of what is read, before what was asked for, is the answer's value. */
+  /** Reads `valueBytes` extra bytes ahead of the requested data and returns them as the response's value. */
   async #read({ payload, caller }: IncomingCall, valueBytes: number): Promise<unknown> {
     const [path, id, number, partNumber, offset, length] = payload as ReadPayload;
     const open = this.#session(caller).readers.get(number);
@@ -315,6 +315,6 @@ async function stated(drive: Drive, work: (drive: Drive) => Promise<unknown>): P
 
 function invoke(drive: Drive, name: PlainCall, args: readonly unknown[]): Promise<unknown> {
   const methods = drive as unknown as Record<PlainCall, (...args: unknown[]) => Promise<unknown>>;
-  // What was left out came as null.
+  // Omitted arguments arrive as null.
   return methods[name](...args.map((value) => value ?? undefined));
 }

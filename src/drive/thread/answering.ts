@@ -1,4 +1,4 @@
-/** Answers batches of calls with batches of answers, in order but for what waits for a sync. */
+/** Handles batches of calls and batches their responses, in order except for calls that wait for a sync. */
 import { StorageError, type DriveErrorCode } from '../../base/index.js';
 import { driveFailure } from '../failures.js';
 import type { OutgoingBatch } from '../mailbox.js';
@@ -13,7 +13,7 @@ import {
 } from '../messages.js';
 import { ThreadCalls, WalkResponse } from './thread-calls.js';
 
-/** One drive's end of the way to the event loop. */
+/** One drive's end of the channel to the event loop. */
 export class Responder {
   readonly #parcel = new BatchBuffer();
   readonly #root: string;
@@ -21,14 +21,14 @@ export class Responder {
   #answers: DriveResponse[] = [];
   #transfers: ArrayBuffer[] = [];
 
-  /** @param plan has the answers taken when the turn ends, at the latest */
+  /** @param plan schedules sending the responses, at the latest at the end of the turn */
   constructor(
     private readonly plan: (write: () => OutgoingBatch<ResponseBatch>) => void,
     { root, arena, isReadOnly, writesParts }: ThreadData,
   ) {
     this.#root = root;
     this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts);
-    // Says that it is there: calls' deadlines count from now on.
+    // Reports that the thread is ready: call deadlines start now.
     this.#announce();
   }
 

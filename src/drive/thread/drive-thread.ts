@@ -6,13 +6,13 @@ import { Mailbox, type BatchEnvelope } from '../mailbox.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import { Responder } from './answering.js';
 
-/** A drive that comes, or one that goes. */
+/** Adds a drive, or removes it if `data` is absent. */
 interface Opening {
   readonly line: number;
   readonly data?: ThreadData;
 }
 
-/** One drive's answers wait for those of others no longer than this. */
+/** The longest that one drive's responses wait for those of other drives. */
 const WAIT_MS_MAX = 1;
 
 assert(parentPort !== null, 'this module is the entry of a worker thread');

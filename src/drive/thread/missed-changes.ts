@@ -1,9 +1,10 @@
 /**
- * What other drives of the set missed, in the drive's thread: `.minio.sys/mts/missed/<slot>/<hash of the name>`, a link whose
- * content is `volume/path` of an object, or a volume alone. Making a link is one step of the file system's journal, in the order
- * of all others, so a note is there after a crash if what came after it is. A note of a name that is noted already costs one call.
+ * The heal journal: writes that other drives of the set missed. An entry is the symlink
+ * `.minio.sys/mts/missed/<slot>/<hash of the name>`, whose target is an object's `volume/path` or a volume alone.
+ * Creating a symlink is one ordered step in the file system's journal, so an entry survives a crash if any later change
+ * does. A duplicate entry costs one call.
  *
- * A slot with very many notes gets a last one called `all`: its drive must be looked at as a whole.
+ * A slot that overflows gets a last entry named `all`: its whole drive must be checked.
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
@@ -16,13 +17,13 @@ import { checkName, checkPath } from './files/names.js';
 import type { Removals } from './files/removals.js';
 import type { DriveRoot } from './files/root.js';
 
-/** Healing a drive that missed more than this takes about as long object by object as all of it does. */
+/** Beyond this many entries, healing object by object takes about as long as healing the whole drive. */
 const NOTES_MAX = 100_000;
 const ALL = 'all';
 
 export class MissedChangeLog {
   readonly #folder: string;
-  /** Notes by slot, once counted. */
+  /** Entry counts by slot, once counted. */
   readonly #counts = new Map<number, number>();
 
   constructor(
@@ -33,7 +34,7 @@ export class MissedChangeLog {
     this.#folder = `${root.path}/${SYSTEM_VOLUME}/mts/missed`;
   }
 
-  /** Forgets what it counted: another file system may be mounted now. */
+  /** Clears the cached counts, because another file system may be mounted now. */
   recount(): void {
     this.#counts.clear();
   }
@@ -71,7 +72,7 @@ export class MissedChangeLog {
     );
   }
 
-  /** Slots with a note of this name, or with more notes than are kept. */
+  /** The slots that have an entry for this name or have overflowed. */
   by(changed: ChangedName): number[] {
     this.root.check();
     const name = noteName(changed);
@@ -117,7 +118,7 @@ export class MissedChangeLog {
         end < 0 ? { volume: content, path: '' } : { volume: content.slice(0, end), path: content.slice(end + 1) },
       ];
     } catch (error) {
-      // Not one of ours, or forgotten meanwhile.
+      // Not a journal entry, or removed in the meantime.
       if (isErrno(error, 'ENOENT', 'EINVAL')) return [];
       throw error;
     }

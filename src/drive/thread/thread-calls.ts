@@ -1,4 +1,4 @@
-/** The calls of a drive's thread, each handed to the part of the room that carries it out. */
+/** Dispatches the calls of a drive's thread to the classes that implement them. */
 import { StorageError } from '../../base/index.js';
 import type { DriveState, StagedTransaction, StageResult, VersionChange } from '../drive.js';
 import { isErrno } from '../failures.js';
@@ -70,8 +70,8 @@ export class ThreadCalls {
   readonly #missed: MissedChangeLog;
 
   /**
-   * @param arena memory that calls may speak of places in, where they come from another thread
-   * @param isReadOnly has calls that write refused
+   * @param arena shared memory that calls from another thread can refer to by offset
+   * @param isReadOnly rejects calls that write
    * @param writesParts see `ThreadData`
    */
   constructor(
@@ -242,7 +242,7 @@ export class ThreadCalls {
     return listStaged(this.#root, this.#area, this.#removals);
   }
 
-  /** Shows that calls come back, a sync among them. Only an I/O error makes it fail: what else a drive answers, it answers. */
+  /** Checks that calls return, including a sync. Only an I/O error fails it: any other error is still a response. */
   async #probe(): Promise<void> {
     const file = `${this.#root.tmp}/probe`;
     try {

@@ -16,7 +16,7 @@ import type { Syncs } from './files/syncs.js';
 import type { WorkArea } from './files/work-area.js';
 import type { DataReaders } from './parts/data-readers.js';
 
-/** An S3 bucket name has at least three characters; what is shorter (or has other ones, as `lost+found`) is none. */
+/** An S3 bucket name has at least three characters; shorter names and other characters (`lost+found`) are excluded. */
 const BUCKET_LIKE = /^[a-z0-9][a-z0-9._-]{2,}$/i;
 
 export class Volumes {
@@ -174,7 +174,7 @@ export class Volumes {
     }
   }
 
-  /** What is left of removed objects that are still being read does not count, but is noted. */
+  /** Data dirs of deleted objects that are still being read do not count; they are added to `leaving`. */
   #holdsFile(folder: string, leaving: string[]): boolean {
     return hasEntry(folder, (entry) => {
       if (!entry.isDirectory()) return true;
@@ -185,7 +185,7 @@ export class Volumes {
     });
   }
 
-  /** Takes the data of a removed object out of its volume until nobody reads it any more. */
+  /** Moves a deleted object's data out of its volume, and removes it after the last reader closes. */
   #carryOut(dataDir: string): void {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');
@@ -199,7 +199,7 @@ export class Volumes {
     this.readers.follow(dataDir, into, remove);
   }
 
-  /** Takes a folder out of sight in one step, then removes it bit by bit; a crash in between leaves it to listStaged. */
+  /** Hides a directory with one rename, then removes it incrementally; after a crash, listStaged removes the rest. */
   #moveToTrash(folder: string): Promise<void> {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');

@@ -1,10 +1,10 @@
-/** Small steps on files that several calls of the drive's thread are made of. */
+/** File helpers shared by the calls of the drive's thread. */
 import { closeSync, linkSync, openSync, readdirSync, statSync, unlinkSync, writeSync, writevSync } from 'node:fs';
 
 import { isErrno } from '../../failures.js';
 import type { Syncs } from './syncs.js';
 
-/** Creates a file that must not exist and writes it; gives the open descriptor, for a sync. */
+/** Creates a file that must not exist and writes it; returns the open descriptor, for a sync. */
 export function createFile(path: string, bytes: Uint8Array): number {
   const fd = openSync(path, 'wx');
   try {
@@ -30,11 +30,11 @@ export async function syncAndClose(fd: number, syncs: Syncs): Promise<void> {
   }
 }
 
-/** Writes all of the buffers at a position; gives the position after them. */
+/** Writes all of the buffers at a position; returns the position after them. */
 export function writeAll(fd: number, buffers: readonly Uint8Array[], position: number): number {
   const size = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
   let written = writevSync(fd, buffers, position);
-  // A short write (a signal, a quota just reached) goes on where it stopped, until it fails or is done.
+  // Resume after a short write (a signal, a quota just reached) until it fails or is done.
   while (written < size) {
     let skip = written;
     const rest: Uint8Array[] = [];
@@ -47,7 +47,7 @@ export function writeAll(fd: number, buffers: readonly Uint8Array[], position: n
   return position + size;
 }
 
-/** Removes a file; true where there was one. */
+/** Removes a file; true if it existed. */
 export function unlinkIfThere(path: string): boolean {
   try {
     unlinkSync(path);
@@ -58,24 +58,24 @@ export function unlinkIfThere(path: string): boolean {
   }
 }
 
-/** Gives a file a second name; false where there is no such file, or the file system cannot. */
+/** Creates a hard link; false if the file is missing or the file system cannot link it. */
 export function linkIfPossible(path: string, name: string): boolean {
   try {
     linkSync(path, name);
     return true;
   } catch (error) {
-    // EPERM is what file systems without hard links say, and Linux of files that are somebody else's.
+    // EPERM comes from file systems without hard links, and from Linux for another user's files.
     if (isErrno(error, 'ENOENT', 'EPERM', 'ENOTSUP', 'ENOSYS', 'EMLINK', 'EACCES')) return false;
     throw error;
   }
 }
 
-/** True where the path leads to something. */
+/** True if the path exists. */
 export function isThere(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Names in a folder; none where there is no folder. */
+/** Names in a directory; empty if it does not exist. */
 export function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder);

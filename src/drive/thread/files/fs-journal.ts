@@ -1,4 +1,4 @@
-/** Whether a file system makes changes of folders last in the order in which they were made. */
+/** Detects whether a file system persists directory changes in the order in which they were made. */
 import { readFileSync, readlinkSync, statfsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 
@@ -8,8 +8,8 @@ const EXT4 = 0xef53;
 const XFS = 0x58465342;
 
 /**
- * True where an fsync of one folder also makes everything last that was changed before in others: the journals of XFS and ext4
- * are one sequence. ext4 can be made without a journal.
+ * True if an fsync of one directory also makes all earlier changes to other directories durable: the journals of XFS
+ * and ext4 are sequential. ext4 can be created without a journal.
  */
 export function keepsOrder(path: string): boolean {
   const { type } = statfsSync(path);
@@ -22,7 +22,7 @@ export function keepsOrder(path: string): boolean {
     const name = basename(readlinkSync(`/sys/dev/block/${device}`));
     return /^\d/.test(readFileSync(`/sys/fs/ext4/${name}/journal_task`, 'utf8'));
   } catch (error) {
-    // Without /sys nobody knows.
+    // Unknown without /sys.
     if (isErrno(error, 'ENOENT', 'ENOTDIR', 'EACCES')) return false;
     throw error;
   }

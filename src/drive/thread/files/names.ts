@@ -1,4 +1,4 @@
-/** Volumes, paths and transaction ids as they become part of a file name: nothing may lead out of its folder. */
+/** Validates volumes, paths and transaction IDs used in file names, so that none escapes its directory. */
 import { StorageError } from '../../../base/index.js';
 
 /** An empty component, `.`, `..` or a NUL. */

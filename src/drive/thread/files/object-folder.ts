@@ -1,4 +1,4 @@
-/** Folders of objects in the drive's thread: made where a rename finds none, pruned where a removal leaves none. */
+/** Object directories in the drive's thread: created when a rename needs them, pruned when a removal empties them. */
 import { mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
@@ -6,9 +6,9 @@ import { isErrno } from '../../failures.js';
 import type { DriveRoot } from './root.js';
 
 /**
- * Makes a folder and its parents below a volume, never the volume itself (ENOENT is thrown where that is missing). An fsync
- * of the folder makes its parents' entries last too: file systems that drives are made of (XFS, ext4, btrfs) log changes of
- * folders in order.
+ * Creates a directory and its parents below a volume, never the volume itself (throws ENOENT if that is missing). An
+ * fsync of the directory also makes its parents' entries durable: the file systems used for drives (XFS, ext4, btrfs)
+ * log directory changes in order.
  */
 export function makeFolder(folder: string, volumeFolder: string): void {
   try {
@@ -22,7 +22,7 @@ export function makeFolder(folder: string, volumeFolder: string): void {
   }
 }
 
-/** Renames into a folder that is made where it is missing. The folder wants an fsync afterwards. */
+/** Renames into a directory, creating it if missing. The directory needs an fsync afterwards. */
 export function renameInto(from: string, folder: string, name: string, volumeFolder: string): void {
   const to = `${folder}/${name}`;
   try {
@@ -34,7 +34,7 @@ export function renameInto(from: string, folder: string, name: string, volumeFol
   }
 }
 
-/** Removes a folder unless something is in it. */
+/** Removes a directory if it is empty. */
 export function removeEmptyFolder(folder: string): void {
   try {
     rmdirSync(folder);
@@ -43,11 +43,11 @@ export function removeEmptyFolder(folder: string): void {
   }
 }
 
-/** Removes a folder and the parents that it leaves empty, up to (not including) the volume's folder; gives the first that stays. */
+/** Removes a directory and emptied parents, up to but excluding the volume's; returns the first that remains. */
 export function pruneFolders(folder: string, volumeFolder: string): string {
   let path = folder;
   for (; path.length > volumeFolder.length; path = dirname(path)) {
-    // Most parents hold other objects, and an error costs more than a look.
+    // Most parents hold other objects, and an error costs more than a stat.
     if (path !== folder && holdsFolders(path)) break;
     try {
       rmdirSync(path);
@@ -60,7 +60,7 @@ export function pruneFolders(folder: string, volumeFolder: string): string {
   return path;
 }
 
-/** True where a folder is sure to hold others; file systems that do not count them say 1. */
+/** True if a directory certainly has subdirectories; file systems that do not count them report one link. */
 function holdsFolders(path: string): boolean {
   return (statSync(path, { throwIfNoEntry: false })?.nlink ?? 0) > 2;
 }
@@ -70,7 +70,7 @@ export function linkTo(volume: string, path: string): string {
   return `../../${volume}/${path}`;
 }
 
-/** Volume and path of a link made by `linkTo`; undefined where it is another's. */
+/** Volume and path of a link made by `linkTo`; undefined for any other link. */
 export function linkTarget(
   root: DriveRoot,
   link: string,

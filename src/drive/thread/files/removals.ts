@@ -1,6 +1,5 @@
 /**
- * Removal of what nobody can see any more: straight to unlink, in slices between other calls so that a big tree does not
- * hold up the drive.
+ * Unlinks files that are no longer visible, in time slices between other calls so a big tree does not block the drive.
  */
 import { rmdirSync, unlinkSync, type Dirent } from 'node:fs';
 
@@ -34,7 +33,7 @@ export class Removals {
   readonly #jobs: Job[] = [];
   #isScheduled = false;
 
-  /** Removes a file or a whole folder. What is already gone is fine. Small ones are gone when this returns. */
+  /** Removes a file or directory tree, ignoring missing files. A small tree is gone when this returns. */
   tree(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#jobs.push({ folders: [], files: [path], resolve, reject });
@@ -63,7 +62,7 @@ export class Removals {
   }
 }
 
-/** Removes one thing of a job; false when nothing is left. */
+/** Removes one entry of a job; false when nothing is left. */
 function removeNext(job: Job): boolean {
   const folder = job.folders.at(-1);
   const file = (folder ?? job).files.pop();
@@ -85,7 +84,7 @@ function removeNext(job: Job): boolean {
   try {
     rmdirSync(folder.path);
   } catch (error) {
-    // Something was put in meanwhile: leave it to whoever did.
+    // An entry was created in the meantime: leave the directory to its writer.
     if (!isErrno(error, 'ENOENT', 'ENOTEMPTY', 'EEXIST')) throw error;
   }
   return true;

@@ -1,6 +1,6 @@
 /**
- * The drive's root folder inside its thread: names become paths here, and here the drive's identity is watched, so that
- * nothing is ever written to the empty mount point of a drive that went away.
+ * The drive's root directory in its thread. Resolves names to paths and checks the drive's identity, so that nothing is
+ * ever written to the empty mount point of an unmounted drive.
  */
 import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
 
@@ -11,7 +11,7 @@ import { driveFailure, isErrno } from '../../failures.js';
 import { checkName, checkPath } from './names.js';
 import { Spelling } from './spelling.js';
 
-/** First piece of a file that is wanted whole: most small files end within it, and asking for more than there is costs nothing. */
+/** Size of the first read of a whole file: most small files fit, and reading past the end costs nothing. */
 export const WHOLE_FILE_BYTES = 64 * 1024;
 
 interface Identity {
@@ -26,9 +26,9 @@ export class DriveRoot {
   /** Bytes read last; valid until the next read. */
   #scratch = Buffer.allocUnsafeSlow(256 * 1024);
   #id: string | undefined;
-  /** Objects in xl.json may lie on it: looked for where nothing else is found. Nobody knows it of a drive without an identity. */
+  /** The drive may hold xl.json objects, tried if xl.meta is missing. Assumed for a drive without an identity. */
   holdsOldObjects = true;
-  /** xl.meta of the keys that empty folders are on it; undefined where they are none. */
+  /** The xl.meta that represents an empty directory as a key; undefined if such directories are not keys here. */
   oldFolder: Uint8Array | undefined;
   #identity: Identity = { state: 'online' };
   /** Of the format.json that was last read and accepted. */
@@ -45,12 +45,12 @@ export class DriveRoot {
     return this.#identity.state;
   }
 
-  /** The one that format.json must have. */
+  /** The ID that format.json must have. */
   get id(): string | undefined {
     return this.#id;
   }
 
-  /** Every later check insists on this id in format.json. */
+  /** Every later check requires this ID in format.json. */
   attach(id: string): void {
     this.#id = id;
     this.#spelling.reset();
@@ -93,8 +93,8 @@ export class DriveRoot {
   }
 
   /**
-   * Throws unless the drive is the attached one. Looks each time, which takes some microseconds: another disk in its place would get this
-   * one's shards, and where two change places one of them would be heard twice by a quorum.
+   * Throws unless the drive is the attached one. Checks every time, which takes microseconds: a replacement disk would
+   * otherwise receive this drive's shards, and of two swapped disks one would count twice in a quorum.
    */
   check(): void {
     this.#identity = this.#id === undefined ? this.#lookAtRoot() : this.#lookAtFormat(this.#id);
@@ -113,7 +113,7 @@ export class DriveRoot {
       );
   }
 
-  /** Throws where there is a format.json, which nobody looking for a drive to format expects. */
+  /** Throws if a drive that is about to be formatted has a format.json. */
   checkUnformatted(): void {
     if (statSync(this.#formatFile, { throwIfNoEntry: false }) === undefined) return;
     throw new StorageError(
@@ -159,8 +159,8 @@ export class DriveRoot {
   }
 
   /**
-   * Reads a whole file, without asking for its size first. `lengthWanted` may stop it early: given the bytes so far, it
-   * says how many are wanted in all. The result is a view of scratch memory, valid until the next read.
+   * Reads a whole file without a stat. `lengthWanted` may stop it early: given the bytes so far, it returns the total
+   * length needed. The result is a view of scratch memory, valid until the next read.
    */
   read(file: string, firstBytes: number, lengthWanted?: (bytes: Uint8Array) => number): Uint8Array {
     const fd = openSync(file, 'r');
@@ -175,7 +175,7 @@ export class DriveRoot {
         if (isEnd) break;
         const more = lengthWanted?.(this.#scratch.subarray(0, length)) ?? Infinity;
         if (more <= length) break;
-        // Step by step: a damaged length may ask for gigabytes that are not there.
+        // Grow in steps: a corrupted length may claim gigabytes that do not exist.
         wanted = Math.min(more, wanted * 4);
       }
       return this.#scratch.subarray(0, length);
@@ -255,15 +255,18 @@ function isSameFile(now: Stats, before: Stats | undefined): boolean {
 
 interface FoundIdentity {
   readonly driveId: string;
-  /** The table of drives has the id, and the drive's own was blanked by a release of 2025: its slot is known from what it holds. */
+  /** The drive table lists the ID, and a 2025 release blanked the drive's own: its contents determine its slot. */
   isBlankFor(id: string): boolean;
-  /** Its sets were made before 2021: objects in xl.json may lie in them. */
+  /** Its sets were created before 2021 and may hold xl.json objects. */
   readonly isOld: boolean;
-  /** Drives of the only set there is, where releases from 2018 on made it: those showed empty folders as keys. Of several sets it is another than today's that has such a key. */
+  /**
+   * The drives of the only set, if a release from 2018 on created it: those listed empty directories as keys. With
+   * several sets, such a key is in a different set than today.
+   */
   readonly oldSet: readonly unknown[] | undefined;
 }
 
-/** What the text of a format.json of any erasure format says; undefined where it names no drive. */
+/** Parses a format.json of any erasure format; undefined if it names no drive. */
 function identityIn(text: string): FoundIdentity | undefined {
   try {
     const { xl } = JSON.parse(text) as {

@@ -1,6 +1,6 @@
 /**
- * The only asynchronous file calls: those that wait for the device. They run beside each other so that the file system can
- * commit many at once, and within a bound so that a drive that hangs does not take all of libuv's pool.
+ * The only asynchronous file calls: those that wait for the device. They run concurrently so that the file system can
+ * commit many at once, but with a limit so that a hung drive does not occupy all of libuv's pool.
  */
 import { close, closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
 
@@ -8,7 +8,7 @@ import { isErrno } from '../../failures.js';
 import { keepsOrder } from './fs-journal.js';
 import type { DriveRoot } from './root.js';
 
-/** More than libuv's pool has by default; a process that gives it more threads shall not be held back here. */
+/** Above the default size of libuv's pool, so that a process with a larger pool is not limited here. */
 const RUNNING_MAX = 16;
 
 type Start = (done: (error: Error | null) => void) => void;
@@ -16,7 +16,7 @@ type Start = (done: (error: Error | null) => void) => void;
 export class Syncs {
   #running = 0;
   readonly #waiting: (() => void)[] = [];
-  /** Folders with an fsync under way: the last one that runs, and the one after it that has not begun. */
+  /** Directories with an fsync in progress: the running one, and the queued one after it. */
   readonly #folders = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
   #isOrdered: boolean | undefined;
 
@@ -28,8 +28,8 @@ export class Syncs {
   }
 
   /**
-   * Makes renames between the work area and another folder last. Where a journal keeps the order of changes, an fsync of the
-   * work area does, and all who ask for one share it.
+   * Makes renames between the work area and another directory durable. If a journal orders the changes, an fsync of the
+   * work area suffices, and all callers share it.
    */
   renames(folder: string): Promise<void> {
     this.#isOrdered ??= keepsOrder(this.root.path);
@@ -54,8 +54,8 @@ export class Syncs {
   }
 
   /**
-   * The entries of a folder: what was created, renamed or removed in it. While one fsync of a folder runs, all who ask
-   * share the next: objects made beside each other cost two of their parent's, not one each.
+   * Syncs a directory's entries. Callers that arrive while one fsync runs share the next, so objects created
+   * concurrently cost two fsyncs of their parent, not one each.
    */
   folder(path: string): Promise<void> {
     const known = this.#folders.get(path);
@@ -71,7 +71,7 @@ export class Syncs {
     return known.next;
   }
 
-  /** When a folder's fsync has ended, the one after it is the last; without one the folder is forgotten. */
+  /** When a directory's fsync ends, the queued one becomes `last`; without one, the entry is dropped. */
   #watch(path: string, sync: Promise<void>): void {
     const ended = (): void => {
       const folder = this.#folders.get(path);

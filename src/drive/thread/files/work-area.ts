@@ -1,6 +1,6 @@
 /**
- * The files of transactions: `.minio.sys/tmp/<transaction>.<member>`. They have no folder of their own, because making and
- * removing one costs a drive more than what lies in it.
+ * The files of transactions: `.minio.sys/tmp/<transaction>.<member>`. A transaction has no directory of its own,
+ * because creating and removing one costs more than its contents do.
  */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -37,7 +37,7 @@ export class WorkArea {
     return this.#live.get(transaction) ?? new Set();
   }
 
-  /** Runs a call that creates a file of a transaction; the work area is made where it is missing. */
+  /** Runs a call that creates a file of a transaction; creates the work area if it is missing. */
   create<T>(transaction: string, call: () => T): T {
     const created = this.#createInTmp(call);
     if (!this.#live.has(transaction)) this.#live.set(transaction, new Set());
@@ -51,7 +51,7 @@ export class WorkArea {
     this.#live.get(transaction)?.add(dataDir);
   }
 
-  /** Removes files of a transaction, in this order; what is not there is fine. */
+  /** Removes files of a transaction, in this order; missing files are ignored. */
   unlink(transaction: string, members: readonly string[]): void {
     for (const member of members) unlinkIfThere(this.path(transaction, member));
   }

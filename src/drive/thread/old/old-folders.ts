@@ -1,6 +1,6 @@
 /**
- * Keys that end in a slash on drives of 2018 to 2020: empty folders. Each is read as the xl.meta that stands for one (format/xl-meta/old-folder.ts),
- * and has it from its first change on.
+ * On drives from 2018 to 2020, a key that ends in a slash is an empty directory. It is read as a synthetic xl.meta
+ * (format/xl-meta/old-folder.ts), which is written to the drive on the key's first change.
  */
 import { statSync } from 'node:fs';
 
@@ -10,10 +10,10 @@ import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
 import { DIRECTORY_SUFFIX } from '../walk/key-parts.js';
 
-/** Removals and writes leave folders empty for a moment, or until what a crash left is tidied. */
+/** Removals and writes leave directories empty for a moment, or until crash recovery cleans up. */
 const SETTLED_MS = 60 * 60_000;
 
-/** The xl.meta of the key whose folder would be `dir__XLDIR__`, where there is only an empty `dir`; else undefined. */
+/** The xl.meta of the key stored as `dir__XLDIR__`, if only an empty `dir` exists; otherwise undefined. */
 export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array | undefined {
   if (root.oldFolder === undefined || !objectFolder.endsWith(DIRECTORY_SUFFIX)) return undefined;
   const folder = plainFolderOf(objectFolder);
@@ -29,7 +29,10 @@ export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array
   }
 }
 
-/** Before a change: the key gets the xl.meta that it was read as. A crash at any point leaves one or the other. undefined where it is no such key. */
+/**
+ * Before a change, writes the key's synthetic xl.meta. A crash at any point leaves the old or the new form. Returns
+ * undefined for any other key.
+ */
 export function adoptOldFolder(
   root: DriveRoot,
   volumes: { writeFile(volume: string, path: string, bytes: Uint8Array): Promise<void> },

@@ -1,6 +1,7 @@
 /**
- * Objects of 2016 to 2020 in their folders: `xl.json`, with `part.N` beside it. The first change that keeps one makes it a legacy version
- * in an xl.meta, and its part files then lie in `legacy/` (some releases left them where they were: both places are looked at).
+ * Objects from 2016 to 2020: `xl.json`, with `part.N` beside it. The first change that keeps such an object converts it
+ * to a legacy version in an xl.meta and moves its part files to `legacy/`. Some releases did not move them, so both
+ * places are checked.
  */
 import { lstatSync, mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 
@@ -13,7 +14,10 @@ import { readOldFolder } from './old-folders.js';
 
 const PART_FILE = /^part\.[1-9]\d*$/;
 
-/** Reads an object's xl.meta or, on a drive that may hold such objects, its xl.json or what stands for one. Throws what the file system throws. */
+/**
+ * Reads an object's xl.meta or, on a drive that may hold old objects, its xl.json or synthetic xl.meta. Throws what the
+ * file system throws.
+ */
 export function readObjectMeta(
   root: DriveRoot,
   folder: string,
@@ -34,7 +38,7 @@ export function readObjectMeta(
   }
 }
 
-/** True where the folder has the metadata of an object. Throws ENOTDIR below a file: `stat` says nothing of that since Node 22. */
+/** True if the directory has object metadata. Throws ENOTDIR below a file, which `stat` hides since Node 22. */
 export function hasObjectMeta(root: DriveRoot, folder: string): boolean {
   const isMeta = lstatSync(`${folder}/xl.meta`, { throwIfNoEntry: false }) !== undefined;
   return isMeta || (root.holdsOldObjects && isThere(`${folder}/xl.json`));
@@ -48,7 +52,7 @@ export function partFileOf(dataFolder: string, partNumber: number): string {
   return isThere(beside) ? beside : file;
 }
 
-/** The part files of an old object become those of its legacy version. What was begun is carried on where this is repeated. */
+/** Moves an old object's part files to its legacy version. Calling it again resumes an interrupted move. */
 export function gatherLegacyParts(objectFolder: string): void {
   moveLegacyParts(objectFolder, `${objectFolder}/${LEGACY_DATA_DIR}`);
 }
@@ -65,7 +69,7 @@ export function moveLegacyParts(from: string, to: string): void {
   for (const name of parts) renameSync(`${from}/${name}`, `${to}/${name}`);
 }
 
-/** Removes the part files of an old object wherever they lie; whatever else is in `legacy/` is a key's. */
+/** Removes an old object's part files from both places; anything else in `legacy/` belongs to a key. */
 export function removeLegacyParts(objectFolder: string): void {
   const folder = `${objectFolder}/${LEGACY_DATA_DIR}`;
   for (const name of partFilesIn(folder)) unlinkIfThere(`${folder}/${name}`);
@@ -73,12 +77,12 @@ export function removeLegacyParts(objectFolder: string): void {
   removeEmptyFolder(folder);
 }
 
-/** Removes those that lie beside the metadata. */
+/** Removes the part files beside the metadata. */
 export function removeBesideParts(objectFolder: string): void {
   for (const name of partFilesIn(objectFolder)) unlinkIfThere(`${objectFolder}/${name}`);
 }
 
-/** True where part files lie beside the metadata. */
+/** True if there are part files beside the metadata. */
 export function hasBesideParts(objectFolder: string): boolean {
   return partFilesIn(objectFolder).length > 0;
 }

@@ -11,7 +11,7 @@ export class AlignedMemory {
   /** @param chunkSize a multiple of 64 KiB */
   constructor(private readonly chunkSize: number) {}
 
-  /** A chunk with arbitrary contents; undefined where too many are in use. */
+  /** A chunk with arbitrary contents; undefined if too many are in use. */
   take(): Uint8Array | undefined {
     const free = this.#free.pop();
     if (free !== undefined || this.#count === CHUNKS_MAX) return free;

@@ -1,6 +1,6 @@
 /**
  * Open data dirs in the drive's thread. Each part file stays open, so that it can be read to its end even when an
- * overwrite replaces it; whoever removes a data dir asks here first.
+ * overwrite replaces it. Code that removes a data dir checks here first.
  */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
@@ -40,7 +40,7 @@ export class DataReaders {
       folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
     } catch (error) {
       const failure = driveFailure(error, `open ${volume}/${path}`, this.root.path);
-      // Nobody waits for the opening: the first read says it.
+      // Opening has no response: the first read reports the error.
       this.#readers.set(id, { failure, driveId: this.root.id, volume, folder: '', files: new Map() });
       return;
     }
@@ -54,14 +54,14 @@ export class DataReaders {
     }
   }
 
-  /** Fills `target` (shared memory), or gives that many bytes as a view of scratch memory. */
+  /** Fills `target` (shared memory), or returns that many bytes as a view of scratch memory. */
   read(id: number, partNumber: number, offset: number, target: Uint8Array | number): Uint8Array | undefined {
     const bytes = typeof target === 'number' ? this.root.scratch(target) : target;
     this.#read(id, partNumber, offset, [bytes]);
     return typeof target === 'number' ? bytes : undefined;
   }
 
-  /** As `read` for the piece of the frame at `offset`. Throws frame-corrupt where it does not match its hash. */
+  /** Like `read`, for the data of the frame at `offset`. Throws frame-corrupt if it does not match its hash. */
   readFrame(id: number, partNumber: number, offset: number, target: Uint8Array | number): Uint8Array | undefined {
     const piece = typeof target === 'number' ? this.root.scratch(target) : target;
     this.#read(id, partNumber, offset, [this.#hash, piece]);
@@ -91,7 +91,7 @@ export class DataReaders {
     }
   }
 
-  /** A file of the same name on another disk is another shard, which nothing in it would tell. */
+  /** Checks the drive's identity: the same file name on another disk is another shard, undetectable by content. */
   #openPart(reader: Reader, partNumber: number): number {
     const [oldest] = reader.files;
     if (oldest !== undefined && reader.files.size >= OPEN_FILES_MAX) {
@@ -129,7 +129,7 @@ export class DataReaders {
     for (const id of [...this.#readers.keys()]) this.close(id);
   }
 
-  /** Where a data dir is open: has `act` called after its last close, and says true. */
+  /** If the data dir is open, returns true and calls `act` after its last close. */
   isOpen(folder: string, act: () => void): boolean {
     if (!this.#openFolders.has(folder)) return false;
     this.#atClose.set(folder, [...(this.#atClose.get(folder) ?? []), act]);
@@ -141,7 +141,7 @@ export class DataReaders {
     return this.#atClose.has(folder);
   }
 
-  /** Lets those who read a data dir go on where it was moved; `act` is called after its last close. */
+  /** Redirects the readers of a moved data dir; `act` is called after its last close. */
   follow(from: string, to: string, act: () => void): void {
     for (const reader of this.#readers.values()) if (reader.folder === from) reader.folder = to;
     this.#openFolders.set(to, this.#openFolders.get(from) ?? 0);
@@ -150,7 +150,7 @@ export class DataReaders {
     this.#atClose.delete(from);
   }
 
-  /** Size of each part file, -1 where it is missing. */
+  /** Size of each part file, -1 if it is missing. */
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): number[] {
     this.root.check();
     const folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;

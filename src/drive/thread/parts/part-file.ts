@@ -1,6 +1,6 @@
 /**
- * A part file being written. Its bytes are collected in a chunk of aligned memory; full chunks go past the page cache straight
- * to the drive while the next bytes still come, so that little is left to do for the sync at the end.
+ * A part file being written. Its bytes are collected in a chunk of aligned memory. Full chunks are written with direct
+ * I/O while more bytes arrive, so the final sync has little left to do.
  */
 import { closeSync, constants, openSync } from 'node:fs';
 
@@ -35,7 +35,7 @@ export class PartFile {
     return this.#inTurn(() => this.#append(buffers));
   }
 
-  /** Everything is written when this resolves; gives the open descriptor, for a sync. No call may follow. */
+  /** Finishes writing and returns the open descriptor, for a sync. No call may follow. */
   async finish(): Promise<number> {
     await this.#inTurn(() => this.#writeRest());
     this.#release();
@@ -53,7 +53,7 @@ export class PartFile {
 
   #inTurn(work: () => void | Promise<void>): Promise<void> {
     this.#last = this.#last.then(work);
-    // Whoever called has it; the next in turn gets it too.
+    // The caller receives the error, and so does the next queued call.
     this.#last.catch(() => undefined);
     return this.#last;
   }

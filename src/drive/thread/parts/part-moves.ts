@@ -1,4 +1,4 @@
-/** Part files that go to another place of the drive: into an upload's folder, or out of an object's. */
+/** Moves part files within the drive: into an upload's directory, or out of an object's. */
 import { renameSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
@@ -26,7 +26,7 @@ interface PartTools {
 export class PartMoves {
   constructor(private readonly tools: PartTools) {}
 
-  /** Moves a part file of a transaction into an upload's folder, then its `part.N.meta`; the meta's presence makes the part one. */
+  /** Moves a transaction's part file into an upload's directory, then its `part.N.meta`, which commits the part. */
   async commitPart(
     transaction: string,
     uploadPath: string,
@@ -64,7 +64,7 @@ export class PartMoves {
     try {
       const from = `${folder}/${checkName(dataDir)}`;
       if (dataDir === LEGACY_DATA_DIR) gatherLegacyParts(folder);
-      // Looked at first: a rename of what is not there would make the target's parents for nothing.
+      // Stat first: renaming a missing source would create the target's parents for nothing.
       statSync(from);
       if (dataDir === LEGACY_DATA_DIR) {
         makeFolder(target, root.folderOf(SYSTEM_VOLUME));

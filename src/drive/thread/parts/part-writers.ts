@@ -15,7 +15,7 @@ const CHUNK_BYTES = 512 * 1024;
 
 interface Writer {
   readonly transaction: string;
-  /** One that failed keeps its error: every later call gives the same. */
+  /** A failed writer keeps its error, which every later call throws. */
   readonly file: PartFile | Error;
 }
 
@@ -88,7 +88,7 @@ export class PartWriters {
         throw driveFailure(outcome.reason, `sync the part files of transaction ${transaction}`, this.root.path);
   }
 
-  /** Closes the part files of a transaction that is not going to be; those that are being written, when no write uses them any more. */
+  /** Closes the part files of an aborted transaction, each after its pending writes. */
   drop(transaction: string): void {
     for (const fd of this.#unsynced.get(transaction) ?? []) closeSync(fd);
     this.#unsynced.delete(transaction);
@@ -111,7 +111,7 @@ export class PartWriters {
     if (known instanceof PartFile) return known;
     if (known !== undefined) throw known;
     try {
-      // On another disk in its place the file would pass for that one's, whose own has the same name and another shard.
+      // On a swapped disk, the file would pass for that disk's own shard, which has the same name.
       this.root.check();
       if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
       const file = new PartFile(this.#path(part), this.#memory, this.syncs);

@@ -1,4 +1,4 @@
-/** Bitrot check of part files in the drive's thread, so that only a verdict travels. */
+/** Bitrot check of part files in the drive's thread, so that only the result is transferred. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
 import { StorageError } from '../../../base/index.js';
@@ -12,7 +12,7 @@ import { partFileOf } from '../old/old-objects.js';
 /** Bytes read and hashed before other calls get their turn. */
 const SLICE_BYTES = 1024 * 1024;
 
-/** What `Drive.verifyPart` answers. */
+/** Implements `Drive.verifyPart`. */
 export async function verifyPart(
   root: DriveRoot,
   volume: string,
@@ -47,7 +47,7 @@ export async function verifyPart(
   }
 }
 
-/** Where the first frame begins whose hash does not match. */
+/** The offset of the first frame whose hash does not match. */
 function firstBadFrame(bytes: Uint8Array, frameSize: number): number | undefined {
   for (let at = 0; at < bytes.length; at += frameSize) {
     const pieceStart = at + HIGHWAY_HASH_SIZE;

@@ -1,4 +1,4 @@
-/** What an object has before a change, and which data dirs it uses. */
+/** Reads an object's metadata before a change, and the data dirs it uses. */
 import { rmdirSync } from 'node:fs';
 
 import { StorageError } from '../../../base/index.js';
@@ -10,7 +10,7 @@ import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from './version-change.js';
 
-/** The object's xl.meta in scratch memory, undefined where there is none. `action` is for messages. */
+/** The object's xl.meta in scratch memory, undefined if there is none. `action` is for messages. */
 export function readCurrent(
   root: DriveRoot,
   volume: string,
@@ -19,7 +19,7 @@ export function readCurrent(
   action: string,
 ): Uint8Array | undefined {
   try {
-    // Most writes are of new objects, for which a look costs less than an error. Most removals find their object.
+    // Most writes are of new objects, for which a stat costs less than an error. Most removals find their object.
     if (change.kind === 'put' && !hasObjectMeta(root, objectFolder) && isThere(root.folderOf(volume))) return undefined;
     return readObjectMeta(root, objectFolder, WHOLE_FILE_BYTES);
   } catch (error) {
@@ -34,7 +34,7 @@ export function readCurrent(
   }
 }
 
-/** A folder where xl.meta should be: nobody misses it where it is empty; what it holds may be objects. */
+/** Removes a directory in the place of xl.meta, but only if it is empty: it may hold objects. */
 function removeEmptyFolder({ path }: DriveRoot, folder: string, action: string): undefined {
   try {
     rmdirSync(folder);
@@ -48,7 +48,7 @@ function removeEmptyFolder({ path }: DriveRoot, folder: string, action: string):
   }
 }
 
-/** The data dirs an object uses now; undefined where that cannot be known, so nothing may be removed. */
+/** The data dirs an object uses now; undefined if that is unknown, so nothing may be removed. */
 export function usedDataDirs(root: DriveRoot, objectFolder: string): Set<string> | undefined {
   try {
     return dataDirsOf(parseXlMeta(readObjectMeta(root, objectFolder, WHOLE_FILE_BYTES)));

@@ -1,6 +1,6 @@
 /**
- * What a commit does to an object's folder, and what takes it back. Each step may have been made by an earlier try, or by an earlier
- * process.
+ * The steps of a commit in an object's directory, and their rollback. An earlier attempt or process may already have
+ * completed any step.
  */
 import { renameSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -33,7 +33,7 @@ export class ObjectMoves {
     this.#pins = new PinnedFiles(tools.root, tools.syncs);
   }
 
-  /** Moves data dirs and then xl.meta into the object's folder. Steps that an earlier try made are passed over. */
+  /** Moves data dirs and then xl.meta into the object's directory. Skips steps that an earlier attempt completed. */
   putIn(transaction: string, state: StagedState): void {
     const { area, root } = this.tools;
     const volumeFolder = root.folderOf(state.volume);
@@ -70,7 +70,7 @@ export class ObjectMoves {
     if (root.holdsOldObjects) this.#takeOver(state);
   }
 
-  /** The object has an xl.meta now: what is left of its xl.json goes, and its part files to where the legacy version has them. */
+  /** Once the object has an xl.meta, removes its xl.json and moves its part files to the legacy version. */
   #takeOver({ objectFolder, dataDirs }: StagedState): void {
     if (dataDirs.has(LEGACY_DATA_DIR)) removeBesideParts(objectFolder);
     else if (usedDataDirs(this.tools.root, objectFolder)?.has(LEGACY_DATA_DIR) === true)
@@ -78,11 +78,11 @@ export class ObjectMoves {
     unlinkIfThere(`${objectFolder}/xl.json`);
   }
 
-  /** Takes an object's xl.meta away, into the work area. */
+  /** Moves an object's xl.meta into the work area. */
   takeAway(transaction: string, state: StagedState): void {
     const { root, area } = this.tools;
     const hasMeta = !root.holdsOldObjects || isThere(`${state.objectFolder}/xl.meta`);
-    // One that an xl.meta has taken over must not come to light by the removal.
+    // The removal must not expose an xl.json that the xl.meta superseded.
     if (root.holdsOldObjects && hasMeta) unlinkIfThere(`${state.objectFolder}/xl.json`);
     try {
       renameSync(`${state.objectFolder}/${hasMeta ? 'xl.meta' : 'xl.json'}`, area.path(transaction, 'removed'));
@@ -92,7 +92,7 @@ export class ObjectMoves {
     }
   }
 
-  /** Removes the empty folders of an object that went, and what told of its removal; gives the folder in which the object's was the last to go. */
+  /** Removes a deleted object's empty directories and its removal markers; returns the deepest remaining directory. */
   clearAway(transaction: string, state: StagedState): string {
     const folder = pruneFolders(state.objectFolder, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
@@ -106,7 +106,7 @@ export class ObjectMoves {
     );
   }
 
-  /** Makes a removal last by the folder it was made in or, where others have removed that since, by the one that held it. */
+  /** Makes a removal durable by syncing its directory or, if that was removed since, the nearest existing parent. */
   async syncRemoval(state: StagedState, folder: string): Promise<void> {
     const volumeFolder = this.tools.root.folderOf(state.volume);
     for (let path = folder; ; path = dirname(path)) {
@@ -131,7 +131,7 @@ export class ObjectMoves {
         renameSync(displaced, moved);
         continue;
       }
-      // What was to take the place of an old object's part files must not hide those.
+      // Uncommitted replacements for an old object's part files must not hide the originals.
       const isUsed = used.has(name) && !(name === LEGACY_DATA_DIR && hasBesideParts(state.objectFolder));
       if (isUsed || !isThere(moved) || isThere(source)) continue;
       if (source === area.path(transaction, name)) await removals.tree(moved);

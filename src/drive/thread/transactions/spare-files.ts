@@ -1,6 +1,6 @@
 /**
- * Some small files that a drive keeps in reserve, so that versions can still be removed where it has neither bytes nor inodes left: the
- * object's smaller xl.meta is written into one of them, and the old one gives back the room.
+ * Small preallocated files that let a drive delete versions when it has no space or inodes left: the object's smaller
+ * xl.meta is written into one of them, and removing the old one frees the space again.
  */
 import { closeSync, constants, ftruncateSync, openSync, renameSync, statSync, writeSync } from 'node:fs';
 
@@ -11,9 +11,9 @@ import { createFile } from '../files/file-steps.js';
 import { makeFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
 
-/** As many removals can be under way at once on a full drive. */
+/** The number of concurrent removals possible on a full drive. */
 const COUNT = 8;
-/** Not empty, and not zeros, so that the file system sets the room aside. */
+/** Not empty, and not zeros, so that the file system allocates the space. */
 const CONTENT = Buffer.alloc(4096, 'spare ');
 
 export class SpareFiles {
@@ -21,7 +21,7 @@ export class SpareFiles {
 
   constructor(private readonly root: DriveRoot) {}
 
-  /** Makes those that are missing, as far as there is room. Costs nothing when repeated, until one was taken. */
+  /** Creates the missing spare files as space allows. Further calls do nothing until one is taken. */
   fill(): void {
     if (this.#isTried) return;
     this.#isTried = true;
@@ -34,7 +34,7 @@ export class SpareFiles {
     }
   }
 
-  /** Makes one of them the file `path` with these bytes; gives it open, for a sync, or undefined where none is left. */
+  /** Renames a spare file to `path` and writes `bytes`; returns it open, for a sync, or undefined if none is left. */
   take(path: string, bytes: Uint8Array): number | undefined {
     const isTaken = this.#files().some((file) => renameIfThere(file, path));
     if (!isTaken) return undefined;

@@ -12,7 +12,7 @@ import type { SpareFiles } from './spare-files.js';
 import { namedMeta, namedRemoval, type StagedState } from './staged-state.js';
 import type { ChangePlan } from './version-change.js';
 
-/** The members that make a transaction a staged one first, so that a crash leaves no half of one. */
+/** In removal order: the members that mark a transaction as staged go first, so a crash leaves no partial one. */
 export const STAGED = ['target', 'removal', 'replaced', 'xl.meta'];
 
 export class StagedFiles {
@@ -22,8 +22,8 @@ export class StagedFiles {
   ) {}
 
   /**
-   * Writes the object's next xl.meta. A removal on a full drive makes do with a spare file: what it replaces is known in memory only then, and
-   * a crash right after the commit leaves that as litter.
+   * Writes the object's next xl.meta. A removal on a full drive uses a spare file: the replaced data dir is then
+   * recorded only in memory, and a crash right after the commit orphans it.
    */
   writeMeta(
     transaction: string,
@@ -49,7 +49,7 @@ export class StagedFiles {
     }
   }
 
-  /** Writes what a crash must find; `target` last, because it makes the transaction a staged one. Gives the open xl.meta. */
+  /** Writes the files that recovery needs, `target` last because it marks them as staged. Returns the open xl.meta. */
   #writeLinked(transaction: string, target: string, plan: ChangePlan, change: VersionChange): number {
     const link = (member: string, content: string): void => symlinkSync(content, this.area.path(transaction, member));
     const file = createFile(this.area.path(transaction, 'xl.meta'), plan.bytes);
@@ -66,9 +66,10 @@ export class StagedFiles {
   }
 
   /**
-   * Gives the member that tells of the removal. Nothing of it needs a sync: only the commit's rename must last, and without that whatever
-   * is left of the staged change is dropped. A hard link makes no inode, of which a drive that deletes much has few at hand. On a full drive
-   * nothing tells of the removal until its commit: to free room must not take any.
+   * Returns the member that records the removal. It needs no sync: only the commit's rename must be durable, and
+   * without that the staged change is dropped. A hard link needs no inode, and a drive that deletes a lot has few
+   * readily available. On a full drive nothing records the removal until its commit: freeing space must not require
+   * space.
    */
   writeRemoval(transaction: string, target: string, objectFolder: string, replaced: string | undefined): string {
     const { area } = this;

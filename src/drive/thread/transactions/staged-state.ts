@@ -12,14 +12,14 @@ import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import type { WorkArea } from '../files/work-area.js';
 import { dataDirsOf } from './version-change.js';
 
-/** Start of the name of a staged xl.meta that tells for which object it is. */
+/** Name prefix of a staged xl.meta whose name identifies its object. */
 const NAMED_META = 'put.';
-/** The same for the xl.meta of an object that is to go away. */
+/** The same for the xl.meta of an object to be deleted. */
 const NAMED_REMOVAL = 'removal.';
 /** A file's name has 255 bytes, of which the transaction's UUID and a dot take 37. */
 const NAME_LENGTH_MAX = 200;
 
-/** The name of a staged xl.meta which makes a link to the object's folder unnecessary; undefined where that would be too long. */
+/** A name for a staged xl.meta that replaces the link to the object's directory; undefined if it would be too long. */
 export function namedMeta(link: string): string | undefined {
   return named(NAMED_META, link);
 }
@@ -42,7 +42,7 @@ function linkIn(start: string, name: string): string | undefined {
   }
 }
 
-/** Start of the members that make room in an object's folder. */
+/** Name prefix of the members that were moved out of the way from an object's directory. */
 export const DISPLACED = 'displaced-';
 
 /** A staged change; `isVisible` and `isDurable` follow its commit. */
@@ -50,20 +50,20 @@ export interface StagedState {
   readonly volume: string;
   readonly path: string;
   readonly objectFolder: string;
-  /** The staged xl.meta, or what tells of a removal, as a member of the transaction. */
+  /** The transaction's member that is the staged xl.meta or the removal marker. */
   readonly metaMember: string;
   /** Data dirs to move into the object's folder: name -> where they are until then. */
   readonly dataDirs: ReadonlyMap<string, string>;
   readonly removesObject: boolean;
   /** Data dir that nothing uses after the commit. */
   readonly replaced: string | undefined;
-  /** Members that stood in the object's folder under a data dir's name; they go with the settling. */
+  /** Members that were in the object's directory under a data dir's name; removed on settle. */
   readonly displaced: Set<string>;
   /** `target` is there. */
   hasLink: boolean;
-  /** The drive has no room for anything that tells more of it. */
+  /** The drive is too full for the transaction's other files. */
   readonly isTight?: boolean;
-  /** There was no object before, so most likely no folder of it either. */
+  /** The object did not exist, so its directory probably does not either. */
   readonly isNew: boolean;
   isVisible: boolean;
   isDurable: boolean;
@@ -80,7 +80,7 @@ export function linkedDataDirs(area: WorkArea, transaction: string, state: Stage
   return [...state.dataDirs].flatMap(([name, source]) => (source === area.path(transaction, name) ? [] : [name]));
 }
 
-/** The state a transaction with these members is in; undefined where nothing (whole) was staged in it. */
+/** The state of a transaction with these members; undefined if it has no completely staged change. */
 export function readStagedState(
   root: DriveRoot,
   area: WorkArea,
@@ -121,19 +121,19 @@ export function readStagedState(
   if (!members.has(metaMember)) return { ...common, dataDirs, isVisible: true };
   const meta = readMeta(root, path(metaMember));
   if (meta === undefined || isOutdated(path(metaMember), objectFolder)) return undefined;
-  // Those that a commit cut short had moved already are in the object's folder.
+  // Data dirs that an interrupted commit had already moved are in the object's directory.
   for (const name of dataDirsOf(meta))
     if (!dataDirs.has(name) && isThere(`${objectFolder}/${name}`)) dataDirs.set(name, path(name));
   return { ...common, dataDirs, isVisible: false };
 }
 
-/** The link to the object's folder that a transaction has in the name of a member, or as one. */
+/** The link to the object's directory, from a member's name or from a symlink member. */
 function linkOf(path: (member: string) => string, metaMember: string): string | undefined {
   for (const start of [NAMED_META, NAMED_REMOVAL]) if (metaMember.startsWith(start)) return linkIn(start, metaMember);
   return readLink(path(metaMember === 'removal' ? 'removal' : 'target'));
 }
 
-/** What `Drive.listStaged` answers. Whatever else is in the work area, MinIO's own leftovers among it, is removed in the background. */
+/** Implements `Drive.listStaged`. Removes the work area's other files, including MinIO's, in the background. */
 export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals): StagedTransaction[] {
   const staged: StagedTransaction[] = [];
   for (const [id, members] of root.inVolume(SYSTEM_VOLUME, 'list transactions', () =>
@@ -166,7 +166,7 @@ export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals):
   return staged;
 }
 
-/** What an earlier process staged and did not commit: object's folder -> transactions. Those that cannot be read are left to `listStaged`. */
+/** Uncommitted transactions of an earlier process, by object directory. Unreadable ones are left to `listStaged`. */
 export function stagedBefore(root: DriveRoot, area: WorkArea): Map<string, string[]> {
   const staged = new Map<string, string[]>();
   for (const [id, members] of byTransaction(namesIn(root.tmp))) {
@@ -178,7 +178,7 @@ export function stagedBefore(root: DriveRoot, area: WorkArea): Map<string, strin
   return staged;
 }
 
-/** Members by transaction; names that are of none are under the empty one. */
+/** Members by transaction; names without a transaction are under the empty key. */
 function byTransaction(names: readonly string[]): Map<string, Set<string>> {
   const transactions = new Map<string, Set<string>>();
   for (const name of names) {
@@ -207,7 +207,7 @@ function heldDataDirs(
   return dataDirs;
 }
 
-/** A staged xl.meta that a crash cut short was never promised to anybody. */
+/** A staged xl.meta that a crash truncated was never acknowledged. */
 function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
   try {
     return parseXlMeta(root.read(file, WHOLE_FILE_BYTES));
@@ -217,14 +217,14 @@ function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
   }
 }
 
-/** True where the object was changed after this transaction was staged, which the file tells: carrying it out would undo that change. */
+/** True if the object's xl.meta is newer than the staged file: committing would undo that later change. */
 function isOutdated(file: string, objectFolder: string): boolean {
   const staged = lstatSync(file, { bigint: true });
   const current = statSync(`${objectFolder}/xl.meta`, { bigint: true, throwIfNoEntry: false });
   return current !== undefined && current.mtimeNs > staged.mtimeNs;
 }
 
-/** True where the object's xl.meta is not the one that was to be taken away. */
+/** True if the object's xl.meta is not the one that was staged for removal. */
 function isAnotherFile(file: string, objectFolder: string): boolean {
   const current = statSync(`${objectFolder}/xl.meta`, { bigint: true, throwIfNoEntry: false });
   return current !== undefined && current.ino !== lstatSync(file, { bigint: true }).ino;

@@ -1,16 +1,16 @@
 /**
- * Changes of objects on their way to being visible. A transaction T has these files in `.minio.sys/tmp`, and a crash leaves them:
+ * Stages and commits object changes. A transaction T has these files in `.minio.sys/tmp`, which survive a crash:
  *
- *   T.<dataDir>            folder of part files, until the commit renames it into the object's; a link where the part files lie in
- *                          an upload's folder, to be renamed from there
- *   T.put.<object>         the object's next xl.meta, until the commit renames it, where nothing is left to do after that
- *   T.xl.meta              the same where something is; then the object is found by the link T.target
+ *   T.<dataDir>            directory of part files, until the commit renames it into the object's; a link if the part
+ *                          files are in an upload's directory, to be renamed from there
+ *   T.put.<object>         the object's next xl.meta, until the commit renames it, if nothing is left to do after that
+ *   T.xl.meta              the same if work remains; the link T.target then identifies the object
  *   T.replaced             link naming the data dir that nothing uses after the commit
- *   T.target               link to the object's folder, written last: with it the transaction is staged
- *   T.removal.<object>     another name of the xl.meta of an object that is to go away
- *   T.removal              link to the object's folder in its stead, where the name would be too long or the file system has no hard links
- *   T.removed              the xl.meta of an object that went; its presence says that the removal is committed
- *   T.displaced-<dataDir>  what stood in the object's folder under the data dir's name
+ *   T.target               link to the object's directory, written last: it marks the transaction as staged
+ *   T.removal.<object>     hard link to the xl.meta of an object to be deleted
+ *   T.removal              link to the object's directory instead, if that name is too long or hard links are missing
+ *   T.removed              the xl.meta of a deleted object; its presence means that the removal is committed
+ *   T.displaced-<dataDir>  what was in the object's directory under the data dir's name
  *
  * The one rename that makes a change visible also records that it did, so whatever a crash leaves is either staged or committed.
  */
@@ -51,7 +51,7 @@ export class Transactions {
   readonly #files: StagedFiles;
   readonly #moves: ObjectMoves;
   readonly #states = new Map<string, StagedState>();
-  /** What an earlier process staged and did not commit, by the object's folder; read by the next `stage` where it is undefined. */
+  /** Uncommitted transactions of an earlier process, by object directory; if undefined, the next `stage` reads them. */
   #before: Map<string, string[]> | undefined;
 
   constructor(private readonly tools: TransactionTools) {
@@ -107,9 +107,9 @@ export class Transactions {
   }
 
   /**
-   * Whatever others staged for the object before must not become visible any more: not after a crash either, which forgets the order in
-   * which changes were staged. Seldom is there anything: its server died, or lost the object's lock. What an earlier process of this
-   * drive left counts too: other servers make changes before that has been looked after.
+   * Drops changes staged earlier for the object. They must never become visible, even after a crash, which loses the
+   * staging order. They are rare: their server died or lost the object's lock. Those of an earlier process count too,
+   * because other servers write before recovery has handled them.
    */
   async #dropEarlier(transaction: string, objectFolder: string): Promise<void> {
     this.#before ??= stagedBefore(this.tools.root, this.tools.area);
@@ -126,7 +126,7 @@ export class Transactions {
     await this.tools.syncs.folder(this.tools.root.tmp);
   }
 
-  /** Makes room for another change in the same transaction. */
+  /** Discards the staged change so that the transaction can stage another. */
   #unstage(transaction: string): void {
     const state = this.#states.get(transaction);
     if (state === undefined) return;
@@ -136,7 +136,7 @@ export class Transactions {
     this.#states.delete(transaction);
   }
 
-  /** True where nothing is left to settle. */
+  /** True if nothing is left to settle. */
   async commit(transaction: string, leavesTrace: boolean): Promise<boolean> {
     const { root, syncs, area } = this.tools;
     root.check();
@@ -156,7 +156,7 @@ export class Transactions {
       }
       state.isDurable = true;
     }).catch((error: unknown) => {
-      // From here on it is what a crash would have left: listStaged tells of it.
+      // From now on it is treated like a crash leftover: listStaged reports it.
       area.forget(transaction);
       throw error;
     });
@@ -177,7 +177,7 @@ export class Transactions {
           await this.#drop(transaction, state);
         }
       } catch (error) {
-        // What it left counts as an earlier process's from now on.
+        // From now on its files are treated like those of an earlier process.
         this.#forget(transaction);
         this.#before = undefined;
         throw error;
@@ -185,31 +185,31 @@ export class Transactions {
     });
   }
 
-  /** Removes what a visible change replaced; where that is being read, at the end of the reading. */
+  /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
   async #settleVisible(transaction: string, state: StagedState): Promise<void> {
     const { root, area, readers, removals } = this.tools;
     const replaced = state.replaced === undefined ? undefined : `${state.objectFolder}/${checkName(state.replaced)}`;
     const finish = async (): Promise<void> => {
-      // Looked at again: an undo may have put a version back that uses it.
+      // Check again: an undo may have restored a version that uses it.
       if (replaced !== undefined && usedDataDirs(root, state.objectFolder)?.has(state.replaced ?? '') === false) {
         if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectFolder);
         else await removals.tree(replaced);
       }
       for (const member of state.displaced) await removals.tree(area.path(transaction, member));
-      // What tells of the transaction goes last.
+      // The transaction's marker files are removed last.
       if (state.replaced !== undefined) area.unlink(transaction, ['replaced']);
       if (state.removesObject) this.#moves.clearAway(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
       this.#forget(transaction);
     };
     const later = (): void => {
-      // Nobody waits any more, and whatever fails here is found again by listStaged.
+      // No caller is waiting; after a failure, listStaged finds the transaction again.
       finish().catch(() => this.#forget(transaction));
     };
     if (replaced === undefined || !readers.isOpen(replaced, later)) await finish();
   }
 
-  /** Removes all that a transaction which is not going to be has in the work area. */
+  /** Removes all files of an aborted transaction from the work area. */
   async #drop(transaction: string, state: StagedState | undefined): Promise<void> {
     const { area, writers, removals, root } = this.tools;
     writers.drop(transaction);
@@ -224,7 +224,7 @@ export class Transactions {
 
   #leaveTrace(transaction: string, state: StagedState): void {
     if (state.hasLink || state.removesObject || state.isTight === true) return;
-    // Beside what was staged, perhaps by an earlier process: it stays a transaction of that, and is told of by listStaged.
+    // Not through `area.create`: an earlier process's transaction must remain one, so that listStaged reports it.
     symlinkSync(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
     state.hasLink = true;
   }
@@ -260,7 +260,7 @@ export class Transactions {
       const { root } = this.tools;
       const failure = root.failureIn(volume, action, error);
       if (!(failure instanceof StorageError) || failure.code !== 'file-not-found') throw failure;
-      // Not the object is missing but what was staged for it: somebody emptied the work area.
+      // The staged files are missing, not the object: something emptied the work area.
       throw new StorageError(
         'drive-faulty',
         `cannot ${action} on drive ${root.path}: its files in ${root.tmp} no longer exist`,

@@ -1,4 +1,4 @@
-/** What a change makes of an object's xl.meta: computed in memory, before anything is written. */
+/** Applies a change to an object's xl.meta in memory, before anything is written. */
 import { StorageError } from '../../../base/index.js';
 import {
   entryDataDir,
@@ -17,7 +17,7 @@ import {
 import type { VersionChange } from '../../drive.js';
 
 export interface ChangePlan {
-  /** The xl.meta as it will be; empty where the object goes away. */
+  /** The xl.meta as it will be; empty if the object is deleted. */
   readonly bytes: Uint8Array;
   readonly removesObject: boolean;
   /** Data dir that nothing uses after the change. */
@@ -27,16 +27,16 @@ export interface ChangePlan {
 const EMPTY: XlMeta = { versions: [], inline: new Map() };
 const NO_BYTES = new Uint8Array(0);
 
-/** What a change finds, and makes of it. */
+/** The object's state before a change, and the plan for the change. */
 export interface PlannedChange {
   readonly isNew: boolean;
   /** The newest version that was there. */
   readonly newest: XlVersionEntry['header'] | undefined;
-  /** undefined where a `remove` finds nothing to remove. */
+  /** undefined if a `remove` finds nothing to remove. */
   readonly plan: ChangePlan | undefined;
 }
 
-/** What to write for a change of an object's xl.meta. A `put` makes a new one where there is none, or a damaged one. */
+/** Plans a change of an object's xl.meta. A `put` starts a new xl.meta if it is missing or corrupted. */
 export function planChange(bytes: Uint8Array | undefined, change: VersionChange): PlannedChange {
   const spliced = bytes && planSplice(bytes, change);
   if (spliced !== undefined) return spliced;
@@ -48,7 +48,7 @@ export function planChange(bytes: Uint8Array | undefined, change: VersionChange)
   };
 }
 
-/** The way of nearly all changes; undefined where other versions must be looked into. */
+/** The fast path for nearly all changes; undefined if other versions must be parsed. */
 function planSplice(bytes: Uint8Array, change: VersionChange): PlannedChange | undefined {
   const meta = SpliceableMeta.open(bytes);
   const next = change.kind === 'put' ? change : undefined;
@@ -118,13 +118,13 @@ export function dataDirsOf(meta: XlMeta): Set<string> {
   return names;
 }
 
-/** A record's own word for inline data does not count: copies that MinIO made of small objects say so and have part files. */
+/** Ignores the record's inline flag: MinIO's copies of small objects set it but have part files. */
 function partFilesOf(entry: XlVersionEntry, hasInline: boolean): string | undefined {
   if (entry.header.type === 'legacy') return LEGACY_DATA_DIR;
   return entry.header.usesDataDir && !hasInline ? entryDataDir(entry) : undefined;
 }
 
-/** The data dir of a version that went, unless another version (a metadata copy) shares it. */
+/** The data dir of a removed version, unless another version (a metadata copy) shares it. */
 function unusedDataDir(gone: XlVersionEntry | undefined, before: XlMeta, next: XlMeta): string | undefined {
   const name = gone === undefined ? undefined : partFilesOf(gone, before.inline.has(gone.header.versionId));
   return name === undefined || dataDirsOf(next).has(name) ? undefined : name;

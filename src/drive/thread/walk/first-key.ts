@@ -5,8 +5,8 @@ import { entriesIn } from '../files/entries.js';
 const DEPTH_MAX = 16;
 
 /**
- * Follows the first subdirectory of each level, in the file system's order. True where that leads to a key; false
- * proves nothing. Throws what the file system throws.
+ * Follows the first subdirectory of each level, in the file system's order. True if that leads to a key; false proves
+ * nothing. Throws what the file system throws.
  */
 export function leadsToKey(folder: string, isKey: (folder: string) => boolean): boolean {
   let path = folder;

@@ -1,6 +1,6 @@
 /**
- * A walk over the keys of a volume, in order, in the drive's thread. It goes no further than it is asked, and it opens
- * nothing for keys that come before `from` or outside `prefix`.
+ * A walk over the keys of a volume, in order, in the drive's thread. It advances only on demand, and it opens nothing
+ * for keys that come before `from` or outside `prefix`.
  */
 import { readdirSync, statSync } from 'node:fs';
 
@@ -27,7 +27,7 @@ import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type Dir
 import { isLarge } from './large-directory.js';
 import type { ObjectCache } from './object-notes.js';
 
-/** Holds the index of nearly every object; the rest is read when it says so. */
+/** Holds the index of nearly every object; a longer index takes further reads. */
 export const INDEX_PIECE_BYTES = 4096;
 const UNREADABLE = new Uint8Array(0);
 /** Sorting this many names takes no longer than an ordinary step. */
@@ -37,17 +37,17 @@ const NAME_LENGTH_MAX = 255;
 
 interface WalkStep {
   readonly key: string;
-  /** undefined: a prefix. Otherwise a view of scratch memory, valid until the next step; empty where unreadable. */
+  /** undefined: a prefix. Otherwise a view of scratch memory, valid until the next step; empty if unreadable. */
   readonly meta: Uint8Array | undefined;
 }
 
 interface Below {
   readonly name: string;
-  /** Its folders, where they had to be looked at already. */
+  /** Its subdirectories, if they were already read. */
   readonly names?: readonly string[];
 }
 
-/** One folder under way. */
+/** A directory being traversed. */
 interface Frame {
   readonly folder: string;
   readonly keyPrefix: string;
@@ -175,7 +175,7 @@ export class Walk {
     return meta === undefined ? 'nothing' : { key, meta: this.#detail(meta) };
   }
 
-  /** Goes into a folder, or (in a walk that is not recursive) gives it as a prefix if a key lies below it. */
+  /** Enters a directory, or (in a non-recursive walk) returns it as a prefix if it has a key below it. */
   #goBelow(frame: Frame, below: Below): WalkStep | 'nothing' {
     const folder = `${frame.folder}/${below.name}`;
     const keyPrefix = `${frame.keyPrefix}${below.name}/`;
@@ -275,14 +275,14 @@ export class Walk {
     }
   }
 
-  /** Tells the entries of an object's folder that may be keys, or hold some, from its xl.meta and data dirs. */
+  /** Returns a test for the entries of an object's directory that may be or hold keys: not its xl.meta or data dirs. */
   #childTest(folder: string, meta: Uint8Array): (name: string) => boolean {
     const kept = Uint8Array.from(meta);
     const dataDirs = namedDataDirs(kept);
     return (name) => !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isLeftover(folder, name, kept);
   }
 
-  /** What is in an object's folder beside its xl.meta, which was read, and the data dirs that this names. */
+  /** The entries of an object's directory other than its xl.meta and the data dirs that `meta` names. */
   #foldersIn(folder: string, meta: Uint8Array): string[] {
     const others = this.#reading(folder, [], () => readdirSync(folder)).filter((name) => !this.#isMeta(name));
     if (!others.some(isUuid)) return others;
@@ -303,7 +303,7 @@ export class Walk {
     return stats.nlink > 2 || this.#reading(folder, false, () => hasEntry(folder, (entry) => entry.isDirectory()));
   }
 
-  /** Reads a folder; nothing is in it where it vanished meanwhile, unless the whole volume or drive did. */
+  /** Reads a directory. One that has vanished counts as empty, unless the whole volume or drive is gone. */
   #reading<T>(folder: string, nothing: T, read: () => T): T {
     try {
       return read();
@@ -317,7 +317,7 @@ export class Walk {
     }
   }
 
-  /** A folder's xl.meta, as much of it as is wanted: empty where it cannot be read, undefined where there is none. */
+  /** The needed part of a directory's xl.meta: empty if it is unreadable, undefined if there is none. */
   #readMeta(folder: string): Uint8Array | 'no folder' | undefined {
     try {
       return this.options.detail === 'whole'
@@ -349,7 +349,7 @@ export class Walk {
   }
 }
 
-/** Bytes of an xl.meta up to its inline data; what is there already where it is damaged. */
+/** Length of an xl.meta up to its inline data; the length read so far if it is corrupted. */
 export function indexLength(bytes: Uint8Array): number {
   try {
     return xlMetaIndexLength(bytes);

@@ -1,4 +1,4 @@
-/** Walks under way in the drive's thread, batch by batch, each made only when it is asked for. */
+/** The open walks of a drive's thread. Each batch is produced on demand. */
 import { assert } from '../../../base/index.js';
 import type { WalkOptions } from '../../drive.js';
 import { guarded } from '../../failures.js';
@@ -12,7 +12,7 @@ import { Walk } from './walk.js';
 const BATCH_ENTRIES_MAX = 1024;
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_MS = 5;
-/** Steps between two looks at the clock. */
+/** Steps between two clock checks. */
 const STEPS_PER_LOOK = 16;
 
 export class Walks {
@@ -24,7 +24,7 @@ export class Walks {
     this.#folders = new FolderNames(root);
   }
 
-  /** Gives the first batch. The walk finds every key that was on the drive before this call. */
+  /** Returns the first batch. The walk finds every key that was on the drive before this call. */
   async open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): Promise<WalkBatch> {
     const walk = guarded(`walk ${volume}`, this.root.path, () => new Walk(this.root, this.#folders, volume, options));
     this.#walks.set(id, { walk, expected: options.expected ?? Infinity });
