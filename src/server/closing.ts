@@ -1,4 +1,4 @@
-/** What was opened, to be closed in reverse: an AsyncDisposableStack, which Node 20 lacks. */
+/** Closes resources in reverse order, like AsyncDisposableStack, which Node 20 lacks. */
 export class Closing {
   readonly #closers: (() => Promise<unknown>)[] = [];
 
@@ -6,7 +6,7 @@ export class Closing {
     this.#closers.push(close);
   }
 
-  /** Closes all, though one should fail. */
+  /** Closes all resources, even if one fails. */
   async close(): Promise<void> {
     const close = this.#closers.pop();
     if (close === undefined) return;

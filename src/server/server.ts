@@ -1,6 +1,6 @@
 /**
- * The composition root: each service is opened with those that it needs, in this order, and they are closed in reverse. Several servers
- * can live in one process; nothing here is global.
+ * The composition root: opens each service after its dependencies, and closes them in reverse order. Several servers
+ * can run in one process; nothing here is global.
  */
 import { RecentLog } from '../admin/index.js';
 import { SystemClock, Tracer, systemRandom, type Log } from '../base/index.js';
@@ -81,51 +81,51 @@ import type { RequestWorkers } from './workers/request-workers.js';
 import { startListening } from './workers/start-listening.js';
 
 interface ServerConfig extends DeploymentSettings {
-  /** Drive arguments as typed: folders, ranges. */
+  /** Drive arguments as typed: directories, ranges. */
   readonly drives: readonly string[];
   /** `:9000`, `127.0.0.1:0`. */
   readonly address: string;
   readonly accessKey: string;
   readonly secretKey: string;
   readonly certificate?: Certificate | undefined;
-  /** PEM: who stands behind the certificates of other servers, beside the usual ones. */
+  /** Additional CA certificates for verifying other servers, PEM. */
   readonly authorities?: readonly string[];
   /** MINIO_ERASURE_SET_DRIVE_COUNT. */
   readonly setDriveCount?: string | undefined;
   readonly log: Log;
-  /** Shown by `admin info` as far as the names begin with MINIO_; what else the server does by them is read here. */
+  /** `admin info` shows the MINIO_ variables; the server also reads its remaining settings from here. */
   readonly environment?: Environment | undefined;
-  /** What the settings on the drives begin with where there are none. */
+  /** The initial stored settings if the drives have none. */
   readonly oldConfig?: OldConfig | undefined;
   /** Processes that serve requests. Default 1: this process. `auto` follows the available cores and memory. */
   readonly requestWorkers?: number | 'auto';
 }
 
 export interface OpenServer {
-  /** Resolves when an operator asks over the admin API that the server be restarted or stopped. */
+  /** Resolves when an operator requests a restart or stop through the admin API. */
   readonly asked: Promise<'restart' | 'stop'>;
   readonly address: ListenAddress;
   readonly scheme: 'http' | 'https';
   readonly port: number;
-  /** undefined where browsers get no console. */
+  /** undefined if the console is disabled. */
   readonly consolePort: number | undefined;
   drives(): DriveStatus[];
-  /** What its operator must know of what is served; undefined where nothing is unusual. */
+  /** A notice for the operator about what is served; undefined if nothing is unusual. */
   readonly notice: string | undefined;
   setCertificate(certificate: Certificate): void;
-  /** Says in the log what the drives ask for and this server does not do, for a few buckets or for all. Never rejects. */
+  /** Logs unsupported features that are configured on the drives, naming a few buckets or all. Never rejects. */
   logUnsupportedRules(options: { readonly isWhole: boolean }): Promise<void>;
-  /** Finishes requests in flight, for at most `limitMs`, then closes the drives. A repeated call with less time hurries it. */
+  /** Waits up to `limitMs` for requests in flight, then closes the drives. Call it again to shorten the wait. */
   close(limitMs: number): Promise<void>;
 }
 
-/** Opens a server. Throws a UsageError, with nothing written and nothing left open, where it cannot start. */
+/** Opens a server. If it cannot start, throws a UsageError with nothing written and nothing left open. */
 export async function openServer(config: ServerConfig): Promise<OpenServer> {
   const front = new RequestRouter();
   const services = new Closing();
   let closed: Promise<void> | undefined;
   const close = (limitMs: number): Promise<void> => {
-    // Requests end before what answers them.
+    // Requests finish before the services that handle them close.
     const ended = front.close(limitMs);
     return (closed ??= ended.then(() => services.close()));
   };
@@ -184,7 +184,7 @@ async function openServices(
   services.defer(leave);
   const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });
 
-  // A server that changes nothing needs no order of changes between processes, and has just this one.
+  // A read-only server runs as one process, so it needs no coordination of changes between processes.
   const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);
   const { workers, listener } = await startListening(count, listening, { ...tools, layout, front, peers });
 
@@ -198,7 +198,7 @@ async function openServices(
   const served = new ServedSettings(s3.environment, log);
   followClasses(served, opened, log);
   const locker = new ListedLocker(peers?.lockGroup(deployment) ?? new LocalLocker(), tools.clock);
-  /** Open before anything expires. */
+  /** Filled in before anything expires. */
   const later: { events?: EventDispatcher; replication?: Replication; sites?: Sites } = {};
   const dayMs = lifecycleDayMs(environment, log);
   const node = { layout, peers, workers, locker, isReadOnly };
@@ -309,7 +309,7 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
   readonly store: Store;
   readonly tiers: RemoteTiers;
   readonly pools: NodePools;
-  /** Resolves when all other processes that answer know that a bucket changed. */
+  /** Resolves when all other reachable processes know that a bucket changed. */
   readonly announceBucket: (bucket: string) => Promise<void>;
 }> {
   const announceBucket = async (bucket: string): Promise<void> => {
@@ -331,7 +331,7 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
   peers?.server.handle('scanner.changed', () => store.healing.wakeScanner());
   services.defer(async () => {
     await store.healing.close();
-    // Answered changes are still being tidied up on the drives.
+    // Cleanup after acknowledged changes may still be running on the drives.
     await store.idle();
   });
   await peers?.join(opened, async (bucket) => {
@@ -360,7 +360,7 @@ interface Doors extends Omit<
   readonly listener: Listener;
 }
 
-/** Requests go to their endpoints from here on. */
+/** Starts routing requests to their endpoints. */
 async function letIn(
   front: RequestRouter,
   endpoints: Doors,

@@ -1,4 +1,4 @@
-/** A server for other people's tests: free port, drives that vanish with it, one call to start and one to close. */
+/** An embedded server for tests: a free port, temporary drives, one call to start and one to close. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,9 +10,9 @@ import { openServer } from './server.js';
 import { checkKeys, DEFAULT_ACCESS_KEY, DEFAULT_SECRET_KEY } from './settings/index.js';
 
 export interface StartServerOptions {
-  /** Drive arguments as `mts server` takes them, which stay when the server is closed; or how many temporary drives to make. Default 1. */
+  /** Drive arguments as for `mts server`, which are kept after closing; or a number of temporary drives. Default 1. */
   readonly drives?: readonly string[] | number;
-  /** Default 0: a free one. */
+  /** Default 0: a free port. */
   readonly port?: number;
   /** Host to listen on. Default `127.0.0.1`. */
   readonly address?: string;
@@ -20,32 +20,32 @@ export interface StartServerOptions {
   readonly accessKey?: string;
   /** At least 8 characters. Default `minioadmin`. */
   readonly secretKey?: string;
-  /** Demanded in signatures and answered as the buckets' location. Default: any is accepted. */
+  /** Required in signatures and reported as the bucket location. Default: any region is accepted. */
   readonly region?: string;
-  /** Folder with `public.crt` and `private.key`. Default: plain http. */
+  /** Directory with `public.crt` and `private.key`. Default: plain HTTP. */
   readonly certsDir?: string;
-  /** Changes not a byte of the drives and refuses every change. Default: false. */
+  /** Leaves the drives unmodified and rejects every write. Default: false. */
   readonly readOnly?: boolean;
-  /** Gets what the server has to say. Default: nobody. */
+  /** Receives the server's log. Default: no logging. */
   readonly log?: Log;
 }
 
 export interface RunningServer extends AsyncDisposable {
   /** For instance `http://127.0.0.1:40123`. */
   readonly url: string;
-  /** The same, as S3 clients call it. */
+  /** The same as `url`, under the name that S3 clients use. */
   readonly endpoint: string;
   readonly host: string;
   readonly port: number;
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Finishes what is in flight, closes, and removes temporary drives. Harmless when repeated. */
+  /** Finishes requests in flight, closes the server and removes temporary drives. Idempotent. */
   close(): Promise<void>;
 }
 
 const CLOSE_LIMIT_MS = 5000;
 
-/** Starts a server in this process. Throws a UsageError where it cannot start. */
+/** Starts a server in this process. Throws a UsageError if it cannot start. */
 export async function startServer(options: StartServerOptions = {}): Promise<RunningServer> {
   requirePosix('run the server');
   const { accessKey = DEFAULT_ACCESS_KEY, secretKey = DEFAULT_SECRET_KEY, port = 0, address = '127.0.0.1' } = options;

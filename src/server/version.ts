@@ -1,4 +1,4 @@
-/** What the server calls itself. */
+/** The server's name and version. */
 import { createRequire } from 'node:module';
 
 /** The version in package.json, the same from sources and from dist/. */

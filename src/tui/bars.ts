@@ -1,10 +1,7 @@
-/** Small pictures of numbers. */
+/** Sparklines and bars. */
 const LEVELS = '▁▂▃▄▅▆▇█';
 
-/**
- * The last `width` values as heights, the largest of them at the top; a blank where there is no value. All values are
- * taken to be at least 0.
- */
+/** The last `width` values as heights, scaled to the largest; a space for a missing value. Values must be >= 0. */
 export function sparkline(values: readonly (number | undefined)[], width: number): string {
   const shown = values.slice(-Math.max(0, width));
   const top = Math.max(0, ...shown.map((value) => value ?? 0));
@@ -16,7 +13,7 @@ export function sparkline(values: readonly (number | undefined)[], width: number
     .padStart(width);
 }
 
-/** `█████░░░`: how much of a whole. */
+/** A fraction as a bar: `█████░░░`. */
 export function bar(fraction: number, width: number): string {
   const full = Math.round(Math.min(1, Math.max(0, fraction)) * width);
   return '█'.repeat(full) + '░'.repeat(Math.max(0, width - full));

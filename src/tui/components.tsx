@@ -37,7 +37,7 @@ function Panel({ pane, hasColour }: { readonly pane: Pane; readonly hasColour: b
   );
 }
 
-/** Keys that come together with others are not taken apart by Ink. */
+/** Ink does not parse control characters that arrive together with other input. */
 const CONTROL_NAMES: Readonly<Record<string, string>> = {
   '\r': 'enter',
   '\n': 'enter',
@@ -49,7 +49,7 @@ const CONTROL_NAMES: Readonly<Record<string, string>> = {
   '\u0015': 'ctrl-u',
 };
 
-/** Names of keys as the reducer knows them. Several characters come at once where they are typed fast or pasted. */
+/** Key names for the reducer. Several characters arrive at once if they are typed fast or pasted. */
 export function keyNames(input: string, key: Partial<Key>): string[] {
   const named: readonly (readonly [boolean | undefined, string])[] = [
     [key.upArrow, 'up'],

@@ -1,4 +1,4 @@
-/** Runs the dashboard: the state, what changes it, what it causes, and the terminal it is drawn on. */
+/** Runs the dashboard: its state, actions, effects and terminal. */
 import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -13,7 +13,7 @@ import { initialState, type State } from './state.js';
 
 /** As often as `cluster status --watch`. */
 const POLL_MS = 2000;
-/** A server that does not stop a heal within this time is left alone. */
+/** The timeout for stopping heals on the server. */
 const STOP_HEALS_LIMIT_MS = 5000;
 
 export interface DashboardOptions {
@@ -22,14 +22,14 @@ export interface DashboardOptions {
   readonly hasColour: boolean;
   /** Closes it. */
   readonly signal: AbortSignal;
-  /** Registers what must be done when the process is told to end; gives what takes it back. */
+  /** Registers a cleanup for termination signals; returns the function that unregisters it. */
   readonly onInterrupt: (cleanup: () => Promise<void>) => () => void;
 }
 
 /** How it ended: by `q`, by Ctrl-C, or by the loss of the terminal. */
 export type DashboardEnd = 'quit' | 'interrupted' | 'hung-up';
 
-/** Takes the terminal of this process until the user quits. The terminal is as before on every way out. */
+/** Takes over the terminal until the user quits, and restores it on every exit path. */
 export async function runDashboard(options: DashboardOptions): Promise<DashboardEnd> {
   const { DashboardFeed } = await loadCluster();
   const feed = new DashboardFeed(options.admin);
@@ -39,7 +39,7 @@ export async function runDashboard(options: DashboardOptions): Promise<Dashboard
   const hangup = (): void => run.end('hung-up');
   const resize = (): void => run.resized();
   options.signal.addEventListener('abort', interrupt, { once: true });
-  // Ink ends the process at once where nobody else listens; the command's own listeners, which clean up, listen only once.
+  // Ink exits at once if a signal has no other listener, and the command's cleanup listeners fire only once.
   process.on('SIGHUP', hangup).on('SIGINT', ignore).on('SIGTERM', ignore);
   process.stdout.on('resize', resize);
   // A terminal that is gone may fail before the signal comes.
@@ -97,7 +97,7 @@ class DashboardRun {
   }
 
   async open(): Promise<void> {
-    // Left to itself the heap grows by half before it is looked at for what nobody needs any more.
+    // By default, the heap grows by half before it is garbage-collected.
     for (const flag of ['--optimize-for-size', '--semi-space-growth-factor=1']) setFlagsFromString(flag);
     const [{ createElement }, { render }, { Dashboard }] = await Promise.all([
       import('react'),
@@ -112,7 +112,7 @@ class DashboardRun {
         onKey: (key: string) => this.dispatch({ kind: 'key', key }),
       });
     this.#screen.open();
-    // `debug` makes Ink give each frame as a whole; the screen finds what changed, cell by cell, where Ink would write whole lines.
+    // `debug` makes Ink emit whole frames. The screen diffs them by cell, whereas Ink would rewrite whole lines.
     const app = render(element(), {
       stdout: frameStream(this.#screen),
       stdin: process.stdin,
@@ -182,7 +182,7 @@ function sizeOf({ columns, rows }: { readonly columns: number; readonly rows: nu
   return { columns: columns || 80, rows: rows || 24 };
 }
 
-/** What Ink takes for its terminal. */
+/** The stream that Ink uses as its terminal. */
 function frameStream(screen: Screen): NodeJS.WriteStream {
   const stream = new Writable({
     decodeStrings: false,

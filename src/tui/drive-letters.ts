@@ -1,4 +1,4 @@
-/** How states look: a letter and a tone each, so that a screen without colours says the same. */
+/** A letter and a tone for each state, so that states are distinguishable without colours. */
 import type { DriveState, NodeView, SetHealth } from '../operations/index.js';
 import type { Tone } from './line.js';
 

@@ -1,6 +1,6 @@
 /**
- * How the drives of a cluster are arranged: a line for each drive where there is room for all, else a map with many drives
- * in a line. Keys move in the arrangement that is shown.
+ * Arranges a cluster's drives: one line per drive if all fit, otherwise a map with several drives per line. Keyboard
+ * navigation follows the displayed arrangement.
  */
 import { driveGroups, type DriveGroup, type DriveItem } from './lists.js';
 import { placeOf } from './layout.js';

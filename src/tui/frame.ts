@@ -1,4 +1,4 @@
-/** The whole screen as lines, from the state: what the components put onto the terminal. */
+/** Renders the state as the lines that the components display. */
 import { drivesSentence, formatRoughDuration, replicationSentence, usageSentence, verdict } from '../view/index.js';
 import { HEALTH_TONES, HEALTH_LABELS } from './drive-letters.js';
 import { helpLines } from './help.js';
@@ -70,7 +70,7 @@ function bodyOf(state: State): Pane[][] {
   );
 }
 
-/** The title is a rule, which keeps panels apart without a frame around each; the active one is told by its mark. */
+/** The title is a horizontal rule, which separates panels without borders; a marker shows the active one. */
 function titled(
   key: string,
   { width, height }: Pick<Place, 'width' | 'height'>,
@@ -116,7 +116,7 @@ function headerLines(state: State): Line[] {
   ];
 }
 
-/** `Get "http://host:9000/minio/...": connection refused` without what the user did not ask for. */
+/** Shortens `Get "http://host:9000/minio/...": connection refused` to the origin and the reason. */
 function shortFailure(failure: string): string {
   return failure.replace(/^\w+ "(\w+:\/\/[^/"]+)[^"]*": /, '$1: ');
 }
@@ -150,7 +150,7 @@ function footerLines(state: State): Line[] {
   return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];
 }
 
-/** All that is known of what is chosen: lists have room for a part of it only. */
+/** The full details of the selected item; a list row has space for only some of them. */
 function detailOf(state: State): string {
   const list = state.view === 'help' ? undefined : listOf(state);
   switch (list) {

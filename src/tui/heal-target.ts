@@ -3,7 +3,7 @@ import type { DriveView, SetView } from '../operations/index.js';
 import { bucketItems, chosenId, driveGroups } from './lists.js';
 import type { HealTarget, State } from './state.js';
 
-/** undefined where nothing that can be healed is chosen. */
+/** Returns undefined if nothing healable is selected. */
 export function healTarget(state: State): HealTarget | undefined {
   if (state.view !== 'panels') return undefined;
   if (state.panel === 'buckets') return bucketTarget(state);
@@ -36,7 +36,7 @@ function setTarget({ pool, set }: SetView, { value }: State, drive?: DriveView):
     path: '',
     pool,
     set,
-    // Nobody counts objects by set.
+    // Object counts per set are not available.
     objectsTotal: isWhole ? value.cluster.objects : undefined,
   };
 }

@@ -1,4 +1,4 @@
-/** Heals that were started from the dashboard: followed to their end, stopped when it is closed. */
+/** Heals started from the dashboard: tracked until they finish, and stopped when the dashboard closes. */
 import type { Admin } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
 import { loadHealView } from '../view/index.js';
@@ -10,11 +10,11 @@ export class Heals {
 
   constructor(
     private readonly admin: Admin,
-    /** Told of each step of each heal. */
+    /** Called on every progress update of a heal. */
     private readonly onChange: (job: HealJob) => void,
   ) {}
 
-  /** Starts one and follows it. Never rejects: a failure is how a job can end. */
+  /** Starts a heal and tracks it. Never rejects: a failure is reported as the job's end. */
   async run(target: HealTarget): Promise<void> {
     const [{ runHeal }, { HealTally }] = await Promise.all([loadCluster(), loadHealView()]);
     const tally = new HealTally();
@@ -49,7 +49,7 @@ export class Heals {
     }
   }
 
-  /** Stops those that run: nobody would fetch their results, for which they would wait. */
+  /** Stops running heals, which would otherwise wait for a client to fetch their results. */
   async close(): Promise<void> {
     this.#closed.abort(new Error('closed'));
     await Promise.allSettled([...this.#running].map((path) => this.admin.stopHeal(path)));

@@ -1,4 +1,4 @@
-/** What keys do and what letters mean. */
+/** The help screen: key bindings and drive state letters. */
 import type { DriveState } from '../operations/index.js';
 import { DRIVE_MARKS } from './drive-letters.js';
 import { line, span, type Line } from './line.js';

@@ -1,4 +1,4 @@
-/** Where the panels are: two columns between two lines at the top and two at the bottom. */
+/** The panel layout: two columns between a two-line header and a two-line footer. */
 import { driveGroups } from './lists.js';
 import { PANELS, type Panel, type State } from './state.js';
 
@@ -16,10 +16,10 @@ export interface Place {
   readonly height: number;
 }
 
-/** Panels from top to bottom; one column where a panel has the whole screen. */
+/** Panels from top to bottom; a single column if a panel is zoomed. */
 export type Layout = readonly (readonly Place[])[];
 
-/** Lines of a panel, its title included: never fewer than `least`, more than `wanted` only where nobody else wants them. */
+/** A panel's height, including its title: at least `least`; above `wanted` only if no other panel wants the lines. */
 interface PaneRequest {
   readonly panel: Panel;
   readonly least: number;
@@ -65,7 +65,7 @@ export function layoutOf(state: State): Layout {
   ];
 }
 
-/** Gives what is left over the least line by line, to each that still wants one, then to the last. */
+/** Distributes spare lines round-robin to the panels that want more, and gives the rest to the last one. */
 function share(height: number, width: number, requests: readonly PaneRequest[]): Place[] {
   const heights = requests.map(({ least }) => least);
   let left = height - heights.reduce((sum, lines) => sum + lines, 0);
@@ -93,7 +93,7 @@ export function nextPanel({ panel, value }: State, step: 1 | -1): Panel {
   return shown[(shown.indexOf(panel) + step + shown.length) % shown.length] ?? panel;
 }
 
-/** The first line shown of `count`, so that line `chosen` is among the `height` that are. */
+/** The first visible line of `count`, so that line `chosen` is among the `height` visible ones. */
 export function firstShown(count: number, chosen: number, height: number): number {
   return Math.max(0, Math.min(chosen - Math.floor(height / 2), count - height));
 }

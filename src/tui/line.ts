@@ -1,4 +1,6 @@
-/** Lines of a screen: pieces of text with a tone each, cut and padded to columns. What has no colour is told by its words. */
+/**
+ * Screen lines: text spans with a tone each, truncated and padded to a width. The text must be clear without colour.
+ */
 import stringWidth from 'string-width';
 
 export type Tone = 'plain' | 'good' | 'warn' | 'bad' | 'accent' | 'strong' | 'dim' | 'chosen';
@@ -10,7 +12,7 @@ export interface Span {
 
 export type Line = readonly Span[];
 
-/** Names come from clients: what would move the cursor or change colours is shown as a dot. */
+/** Names come from clients, so characters that could move the cursor or change colours are shown as a dot. */
 
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
@@ -31,7 +33,7 @@ export function lineWidth(spans: Line): number {
   return spans.reduce((sum, { text }) => sum + widthOf(text), 0);
 }
 
-/** The line in exactly `width` columns: cut with `…`, or padded with blanks. */
+/** The line in exactly `width` columns: truncated with `…`, or padded with spaces. */
 export function fit(spans: Line, width: number): Line {
   if (width <= 0) return [];
   const total = lineWidth(spans);
@@ -61,13 +63,13 @@ function cutText(text: string, width: number): string {
   return cut;
 }
 
-/** A text cut in front, where its end is what tells it apart: `…/export1`. */
+/** Truncates the start of a text whose end is the distinctive part: `…/export1`. */
 export function endOf(text: string, width: number): string {
   const characters = [...text];
   return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }
 
-/** Left part, and right part at the end of the line where there is room for both. */
+/** The left part, and the right part at the end of the line if both fit. */
 export function spread(left: Line, right: Line, width: number): Line {
   const room = width - lineWidth(right);
   return room <= 0 ? fit(left, width) : [...fit(left, room), ...right];
@@ -77,7 +79,7 @@ export function spread(left: Line, right: Line, width: number): Line {
 const COLOURS: Readonly<Partial<Record<Tone, string>>> = { good: '32', warn: '33', bad: '31', accent: '36' };
 const ATTRIBUTES: Readonly<Partial<Record<Tone, string>>> = { strong: '1', dim: '2', chosen: '7' };
 
-/** The line as a terminal takes it. */
+/** The line with terminal escape codes. */
 export function paintLine(spans: Line, hasColour: boolean): string {
   return spans
     .map(({ text, tone }) => {

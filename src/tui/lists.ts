@@ -1,4 +1,4 @@
-/** The lists of the dashboard: what of a value is in them, filtered, and which of it is chosen. */
+/** The dashboard's lists: their filtered items and selection. */
 import type { BucketSize, DashboardValue, DriveView, NodeView, SeenRequest, SetView } from '../operations/index.js';
 import type { ListName, State } from './state.js';
 
@@ -14,7 +14,7 @@ export interface DriveItem {
   readonly drive: DriveView;
 }
 
-/** True where all words of the filter are in the text, whatever their case. */
+/** True if the text contains all words of the filter, ignoring case. */
 export function matches(text: string, filter: string): boolean {
   const lower = text.toLowerCase();
   return filter
@@ -64,7 +64,7 @@ export interface RequestItem {
   readonly isSlow: boolean;
 }
 
-/** Errors and slow requests, newest first; one that is both stands there once. */
+/** Errors and slow requests, newest first; a request that is both appears once. */
 export function requestItems({
   value,
   filters,
@@ -108,7 +108,7 @@ export function idsOf(list: ListName, state: State): string[] {
   }
 }
 
-/** What is chosen in a list; undefined in an empty one. */
+/** The selected id of a list; undefined if the list is empty. */
 export function chosenId(list: ListName, state: State): string | undefined {
   const ids = idsOf(list, state);
   const chosen = state.chosen[list];

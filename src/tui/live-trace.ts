@@ -1,10 +1,10 @@
-/** The S3 requests of a cluster as they come, in batches: a screen need not be drawn for each of a thousand a second. */
+/** Streams a cluster's S3 requests in batches, to avoid a redraw for each of a thousand requests a second. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Admin, TraceLine } from '../client/index.js';
 import { loadCluster, type SeenRequest } from '../operations/index.js';
 
 const BATCH_MS = 1000;
-/** Of more than these in a batch the oldest are left out; a person cannot read them. */
+/** A larger batch drops its oldest entries, which would be too many to read. */
 const BATCH_MAX = 200;
 const RECONNECT_MS = 2000;
 
@@ -14,7 +14,7 @@ interface TraceListener {
   readonly failed: (failure: string) => void;
 }
 
-/** Goes on until the signal aborts, again and again where the server goes away. */
+/** Runs until the signal is aborted, and reconnects if the stream ends. */
 export async function followTrace(admin: Admin, listener: TraceListener, signal: AbortSignal): Promise<void> {
   const { seenRequest } = await loadCluster();
   let batch: TraceLine[] = [];

@@ -1,4 +1,4 @@
-/** What keys and news make of the state, and what is to be done about them: a pure function. */
+/** A pure function from the state and a key press or update to the next state and its effects. */
 import type { DashboardValue, SeenRequest } from '../operations/index.js';
 import { driveIdLines } from './drive-map.js';
 import { healTarget } from './heal-target.js';
@@ -16,7 +16,7 @@ export type Action =
   /** A heal that was started here, as it is now. */
   | { readonly kind: 'heal'; readonly job: HealJob };
 
-/** What the state alone cannot do. */
+/** A side effect that the reducer requests. */
 export type Effect =
   | { readonly kind: 'quit'; readonly isInterrupted: boolean }
   | { readonly kind: 'heal'; readonly target: HealTarget }
@@ -123,7 +123,7 @@ function toggleTrace(state: State): Step {
   };
 }
 
-/** A trace costs the server: it ends with the view that shows it. */
+/** A trace loads the server, so it stops when its view closes. */
 function traceEffect({ view }: State, next: State['view']): Effect[] {
   return view === 'trace' && next !== 'trace' ? [{ kind: 'trace', isOn: false }] : [];
 }
@@ -154,7 +154,7 @@ function withFilter(state: State, list: ListName, filter: string): State {
   return { ...state, filters: { ...state.filters, [list]: filter } };
 }
 
-/** Where keys lead from the chosen line and column. */
+/** How each key moves the selection. */
 const MOVES: Readonly<Record<string, (page: number) => { readonly lines?: number; readonly cells?: number }>> = {
   down: () => ({ lines: 1 }),
   j: () => ({ lines: 1 }),

@@ -1,6 +1,6 @@
 /**
- * The terminal: an alternate screen onto which frames are put by writing only the cells that changed since the last one.
- * It is given back on every way out of the process that lets code run.
+ * Draws frames on the terminal's alternate screen, writing only the cells that changed since the last frame. The
+ * terminal is restored on every exit path that lets code run.
  */
 import { widthOf } from './line.js';
 
@@ -19,7 +19,7 @@ interface Cell {
 // Alternate screen, no cursor, no line wrapping; the same in reverse.
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l\u001b[2J';
 const LEAVE = '\u001b[0m\u001b[?7h\u001b[?25h\u001b[?1049l';
-/** Cells in between that did not change are written again where that is shorter than to jump over them. */
+/** Short runs of unchanged cells are rewritten, because that takes fewer bytes than moving the cursor. */
 const JUMP_COLUMNS = 6;
 
 export class Screen {
@@ -51,7 +51,7 @@ export class Screen {
     if (changes !== '' || rest !== '') this.#stream.write(changes + rest);
   }
 
-  /** After the terminal changed its size nobody knows what is on it. */
+  /** Call after a resize, which leaves the terminal's content undefined. */
   forget(): void {
     this.#lines = [];
     if (this.#isOpen) this.#stream.write('\u001b[2J');
@@ -65,7 +65,7 @@ export class Screen {
   }
 }
 
-/** What turns a line into another: jumps to each run of cells that differ, and the cells. */
+/** The output that turns one line into another: a cursor move to each run of changed cells, then the cells. */
 export function changedCells(from: string, to: string, row: number): string {
   const [before, after] = [cellsOf(from), cellsOf(to)];
   const isSame = (column: number): boolean =>

@@ -1,4 +1,4 @@
-/** What the dashboard knows and what its user chose, as one value. */
+/** The dashboard's data and UI state, as one value. */
 import type { DashboardValue, SeenRequest } from '../operations/index.js';
 
 export const PANELS = ['drives', 'nodes', 'buckets', 'traffic', 'healing', 'jobs', 'requests'] as const;
@@ -8,14 +8,14 @@ export type Panel = (typeof PANELS)[number];
 export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace';
 
 export interface HealTarget {
-  /** As people say it: `bucket photos`, `pool 1 set 2`. */
+  /** For display: `bucket photos`, `pool 1 set 2`. */
   readonly label: string;
   /** As the admin API takes it: a bucket; empty for everything of the pool and set. */
   readonly path: string;
   /** From 0. */
   readonly pool?: number;
   readonly set?: number;
-  /** Objects there are, where somebody counted them. */
+  /** The number of objects, if known. */
   readonly objectsTotal: number | undefined;
 }
 
@@ -27,9 +27,9 @@ export interface HealJob {
   readonly healed: number;
   readonly failed: number;
   readonly bytes: number;
-  /** What was looked at last. */
+  /** The item that was checked last. */
   readonly current: string;
-  /** undefined while it runs. `failure` is empty where it came to its end. */
+  /** undefined while it runs. `failure` is empty if it completed. */
   readonly end: { readonly atMs: number; readonly failure: string } | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface State {
   readonly panel: Panel;
   /** The panel has the whole screen. */
   readonly isZoomed: boolean;
-  /** What is chosen in each list, by id; the first where that is not there. */
+  /** The selected id of each list; the first item is selected if the id is not in the list. */
   readonly chosen: Readonly<Record<ListName, string>>;
   readonly filters: Readonly<Record<ListName, string>>;
   /** The list whose filter is being typed. */
@@ -55,9 +55,9 @@ export interface State {
   readonly heals: readonly HealJob[];
   /** Newest first. */
   readonly trace: readonly SeenRequest[];
-  /** Why there are no new lines; empty where they come. */
+  /** Why the trace is interrupted; empty while it works. */
   readonly traceFailure: string;
-  /** A sentence about the last key; gone with the next one. */
+  /** A message about the last key press; cleared by the next one. */
   readonly notice: string;
 }
 
@@ -86,7 +86,7 @@ export function initialState(
   };
 }
 
-/** The list that keys move in; undefined in panels that are none. */
+/** The list that has the keyboard focus; undefined for panels that are not lists. */
 export function listOf({ view, panel }: State): ListName | undefined {
   if (view === 'trace') return 'trace';
   return panel === 'traffic' || panel === 'healing' || panel === 'jobs' ? undefined : panel;

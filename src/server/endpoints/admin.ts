@@ -58,7 +58,7 @@ interface AdminOptions {
   readonly traffic: Traffic;
   readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles'> | undefined;
   readonly gate: FreezeGate;
-  /** undefined where this server is alone. */
+  /** undefined for a single-node server. */
   readonly cluster?:
     | {
         readonly peers: readonly Peer[];
@@ -114,7 +114,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   };
   const report = (): Promise<NodeReport> => localReport(facts);
   const { healing } = store;
-  // A drive that is alone has no others that it could be healed from.
+  // A single drive has no other drives to heal from.
   const sequences = allSets(opened.deployment).some((set) => set.size > 1)
     ? new HealSequences({ healing, clock, random, log })
     : undefined;

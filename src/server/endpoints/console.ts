@@ -1,4 +1,4 @@
-/** The web console: at the server's own address, or at one that it has for itself. */
+/** The web console, served at the server's address or at a separate one. */
 import type { Clock, Log, Random } from '../../base/index.js';
 import type { Authority, Changes } from '../../iam/index.js';
 import { listen, parseListenAddress, type Certificate, type RequestHandler } from '../../net/index.js';
@@ -8,7 +8,7 @@ import { VERSION } from '../version.js';
 import type { OpenAdmin } from './admin.js';
 
 export interface ConsoleSettings extends PublicUrls {
-  /** MINIO_CONSOLE_ADDRESS; empty where it is that of the server. */
+  /** MINIO_CONSOLE_ADDRESS; empty if the console shares the server's address. */
   readonly address: string;
   readonly certificate: Certificate | undefined;
   readonly trustedProxies: readonly string[] | undefined;
@@ -24,7 +24,7 @@ export interface ConsoleSettings extends PublicUrls {
 }
 
 interface OpenConsole {
-  /** What browsers get at the server's own address. */
+  /** Handles browser requests to the server's own address. */
   readonly answer: RequestHandler;
   readonly port: number;
   setCertificate(certificate: Certificate): void;
@@ -33,7 +33,7 @@ interface OpenConsole {
 /** How long requests in flight may take when the server closes. */
 const CLOSE_MS = 1000;
 
-/** Throws a UsageError where its address cannot be had. */
+/** Throws a UsageError if it cannot listen on its address. */
 export async function openConsole(settings: ConsoleSettings, services: Closing): Promise<OpenConsole> {
   const { address, certificate, trustedProxies, admin, s3Port } = settings;
   const isSecure = certificate !== undefined;

@@ -1,4 +1,4 @@
-/** Where the request handlers of a process publish their events. */
+/** Creates the dispatcher through which a process's request handlers publish events. */
 import { isStorageError, type Clock, type Tracer } from '../../base/index.js';
 import { notificationRules, removalEvent } from '../../bucket/index.js';
 import { clientEtag, clientSize, type Kms } from '../../content/index.js';
@@ -14,7 +14,7 @@ interface Options {
   readonly endpoint: string;
   readonly region: string;
   readonly deploymentId: string;
-  /** undefined in a request worker: who listens is passed on to its node. */
+  /** undefined in a request worker, which forwards listeners to the node's main process. */
   readonly admin: Pick<OpenAdmin, 'nodes' | 'closing'> | undefined;
   readonly tracer: Tracer;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export function openEventDispatcher({
       try {
         return notificationRules(await store.bucketSettings(bucket));
       } catch (error) {
-        // What was done is done: it is answered, though its bucket is gone, or its rules cannot be read.
+        // The operation is complete, so it must succeed even if the bucket is gone or its rules are unreadable.
         if (isStorageError(error)) return [];
         throw error;
       }
@@ -67,7 +67,7 @@ export function lifecycleListeners(
   };
 }
 
-/** What went by the rules of its bucket: nobody asked for it. */
+/** Publishes a lifecycle expiration, which has no requester. */
 const publishExpiration = (dispatcher: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
   dispatcher.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
 

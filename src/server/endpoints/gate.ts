@@ -1,4 +1,4 @@
-/** Where S3 requests wait while the service is frozen. */
+/** Holds S3 requests while the service is frozen. */
 export class FreezeGate {
   #waiting: (() => void)[] | undefined;
   #tell: (isShut: boolean) => void = () => undefined;
@@ -12,7 +12,7 @@ export class FreezeGate {
     return this.#waiting?.length ?? 0;
   }
 
-  /** Tells somebody whenever it is shut or opened. */
+  /** Sets the callback for whenever the gate is shut or opened. */
   onChange(tell: (isShut: boolean) => void): void {
     this.#tell = tell;
   }

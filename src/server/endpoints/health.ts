@@ -1,6 +1,6 @@
 /**
- * `/minio/health/...`: what load balancers, orchestrators and `mc ready` ask. Without a signature, without a body. OPTIONS, which some
- * balancers send, asks the same as GET.
+ * `/minio/health/...`: the probes for load balancers, orchestrators and `mc ready`. They are unsigned and have no body.
+ * OPTIONS, which some load balancers send, is treated like GET.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
@@ -12,11 +12,11 @@ import { corsHeaders, isPreflight } from '../../s3/index.js';
 export interface HealthOptions {
   /** undefined while the server starts. */
   readonly deployment: Deployment | undefined;
-  /** True while nobody has chosen a storage class. */
+  /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
 }
 
-/** A drive that does not say within this time how it is counts as it did before. */
+/** A drive that does not respond within this time keeps its previous state. */
 const DRIVE_ANSWER_MS = 1000;
 const PREFIX = '/minio/health/';
 
@@ -24,7 +24,7 @@ export function isHealthPath(url: string): boolean {
   return url.startsWith(PREFIX);
 }
 
-/** Answers a health request; false where it is none, or a page asks whether it may send one. */
+/** Handles a health probe. Returns false for any other request, including a CORS preflight. */
 export function handleHealth(request: IncomingMessage, response: ServerResponse, options: HealthOptions): boolean {
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (!isHealthPath(path) || isPreflight(request)) return false;
@@ -52,7 +52,7 @@ async function answer(
     case 'cluster/read': {
       if (deployment === undefined) return end(response, 503, { 'x-minio-server-status': 'offline' });
       await lookAtDrives(deployment);
-      // Before maintenance it is asked whether the others can do without this server.
+      // A maintenance probe checks whether the cluster keeps quorum without this server.
       const isMaintenance = query.get('maintenance') === 'true';
       const healthOf = probe === 'cluster' ? writeHealth : readHealth;
       const health = healthOf(deployment, isOnline);
@@ -77,7 +77,7 @@ function isOnline(drive: Drive | undefined): boolean {
   return drive?.state === 'online';
 }
 
-/** Every set can take writes, with those of its drives that count. */
+/** Healthy if every set has write quorum among the drives that `counts` accepts. */
 function writeHealth(deployment: Deployment, counts: Counts): Health {
   const sets = allSets(deployment);
   const quorumOf = (set: ErasureSet): number => writeQuorum(set.size - set.defaultParity, set.defaultParity);
@@ -94,7 +94,7 @@ function writeHealth(deployment: Deployment, counts: Counts): Health {
   };
 }
 
-/** Every set can be read, with those of its drives that count. */
+/** Healthy if every set has read quorum among the drives that `counts` accepts. */
 function readHealth(deployment: Deployment, counts: Counts): Health {
   const sets = allSets(deployment);
   const quorumOf = (set: ErasureSet): number => readQuorum(set.size - set.defaultParity);
@@ -104,7 +104,7 @@ function readHealth(deployment: Deployment, counts: Counts): Health {
   };
 }
 
-/** A call makes each drive look at itself (at most once a second); its state is then of now. */
+/** Refreshes drive states: a call makes each drive run its self-check, at most once a second. */
 async function lookAtDrives(deployment: Deployment): Promise<void> {
   const drives = allSets(deployment).flatMap((set) => set.drives.flatMap((drive) => drive ?? []));
   await withLimit(Promise.allSettled(drives.map((drive) => drive.info())), DRIVE_ANSWER_MS);

@@ -1,4 +1,4 @@
-/** Who answers a request that comes to the node's own process: health probes at once, the others when the server has started. */
+/** Routes requests in the node's main process: health probes immediately, all others once the server has started. */
 import { isAdminPath } from '../../admin/index.js';
 import type { Deployment } from '../../cluster/index.js';
 import type { Listener, RequestHandler } from '../../net/index.js';
@@ -9,13 +9,13 @@ import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
 interface Doors {
-  /** What health probes ask about. */
+  /** The deployment that health probes check. */
   readonly deployment: Deployment;
-  /** True while nobody has chosen a storage class. */
+  /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
   readonly s3: RequestHandler;
   readonly admin: OpenAdmin;
-  /** undefined where browsers get none. */
+  /** undefined if the console is disabled. */
   readonly web: RequestHandler | undefined;
 }
 
@@ -43,12 +43,12 @@ export class RequestRouter {
     });
   }
 
-  /** Where its requests come from. */
+  /** Sets the listener that its requests come from. */
   follow(listener: Listener): void {
     this.#listener = listener;
   }
 
-  /** Finishes requests in flight, for at most `limitMs`. Repeating it with a shorter limit hurries it. */
+  /** Waits up to `limitMs` for requests in flight. Calling it again with a lower limit shortens the wait. */
   async close(limitMs: number): Promise<void> {
     this.#starting.giveUp();
     this.#admin?.endStreams();

@@ -14,7 +14,7 @@ import { compressionIn, originsIn, regionIn } from '../settings/index.js';
 import { SERVER_NAME } from '../version.js';
 
 export interface S3Settings extends IdentitySettings {
-  /** New objects, also where nobody asks for it. */
+  /** Encrypts all new objects, even if the client does not request it. */
   readonly encryptsAll: boolean;
   /** Their subdomains are buckets. */
   readonly domains: readonly string[];

@@ -1,16 +1,16 @@
-/** Requests that come before anybody can answer them: a balancer sends them as soon as somebody listens. */
+/** Handles requests that arrive during startup: a load balancer sends them as soon as the port is open. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { pause } from '../../base/index.js';
 import type { RequestHandler } from '../../net/index.js';
 
-/** How long a request waits for a server that starts: a node is seldom longer about it, and a clear refusal is owed within ten seconds. */
+/** How long a request waits for startup. Nodes rarely take longer, and a clear error is due within ten seconds. */
 const START_WAIT_MS = 5000;
 
 const NOT_READY =
   '<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>XMinioServerNotInitialized</Code><Message>Server not initialized yet, please try again.</Message></Error>';
 
-/** Has requests wait until the server can answer them. Their bodies stay with the clients meanwhile. */
+/** Holds requests until the server can handle them. Their bodies are not read meanwhile. */
 export class StartupHandler {
   #handler: RequestHandler | undefined;
   /** Aborted when requests are served, or never will be. */
@@ -21,13 +21,13 @@ export class StartupHandler {
     else this.#handler(request, response);
   };
 
-  /** Requests go to this one from here on, those that wait included. */
+  /** Passes waiting and future requests to this handler. */
   open(handler: RequestHandler): void {
     this.#handler = handler;
     this.#started.abort();
   }
 
-  /** Refuses who waits, and all who come, unless it was opened before. */
+  /** Rejects waiting and future requests, unless `open` was called before. */
   giveUp(): void {
     this.#started.abort();
   }

@@ -1,9 +1,9 @@
-/** Settings of a `config.json` go over to the drives once, as servers of 2019 did it. */
+/** Migrates the settings of a `config.json` to the drives once, as MinIO did in 2019. */
 import type { Log } from '../../base/index.js';
 import type { OldConfig } from '../settings/index.js';
 import type { SettingsDocument } from './settings-document.js';
 
-/** Never rejects: a server that ran before starts whatever is in the file. */
+/** Never rejects: a server that ran before must start regardless of the file's content. */
 export async function adoptOldConfig(
   { file, stored, faults, dropped }: OldConfig,
   settings: SettingsDocument,

@@ -4,8 +4,9 @@ import { externalAuthorizer } from '../../iam/index.js';
 import type { ServedSettings } from './served-settings.js';
 
 /**
- * Gives a check that throws while local policies must not decide: before the stored settings have been read, and while they
- * name an authorization plugin. It is not applied to the root credentials, so an operator can remove the setting.
+ * Returns a check that throws while local policies must not decide: before the stored settings have been read, and
+ * while they name an authorization plugin. It is not applied to the root credentials, so an operator can remove the
+ * setting.
  */
 export function guardLocalPolicies(served: ServedSettings, log: Log): () => void {
   let reason: string | undefined;

@@ -1,4 +1,4 @@
-/** Opens the drives of a layout as a deployment, once enough of the other nodes have theirs. */
+/** Opens the drives of a layout as a deployment, once enough other nodes have opened theirs. */
 import type { Clock, Log, Random } from '../../base/index.js';
 import {
   NewDirectories,
@@ -20,30 +20,30 @@ export interface DeploymentSettings {
   /** MINIO_STORAGE_CLASS_STANDARD, MINIO_STORAGE_CLASS_RRS. */
   readonly standardClass?: string | undefined;
   readonly reducedClass?: string | undefined;
-  /** MINIO_CI_CD: drives may lie on the root device whatever the others do. */
+  /** MINIO_CI_CD: allows drives on the root device, wherever the other drives are. */
   readonly allowRootDrive: boolean;
-  /** Not a byte of any drive is changed: drives are opened as they are, and every change is refused. */
+  /** Opens the drives without modifying them and rejects every write. */
   readonly isReadOnly?: boolean | undefined;
-  /** Pools that are gone for good, as they were given last. */
+  /** Permanently removed pools, as they were last specified. */
   readonly withoutPools?: readonly string[] | undefined;
-  /** Resolves when the server is to stop, though it still waits for other nodes. */
+  /** Resolves when the server must stop, even if it is still waiting for other nodes. */
   readonly stopped?: Promise<unknown> | undefined;
 }
 
 interface Room {
   readonly layout: ClusterLayout;
   readonly drives: NodeDrives;
-  /** undefined where this node is alone. */
+  /** undefined for a single-node server. */
   readonly peers: Peers | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
 }
 
-/** How drives are looked at that nobody uses. */
+/** The schedule of the periodic drive checks, which also cover idle drives. */
 export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleOnce };
 
-/** Throws a UsageError, with nothing written, where the drives do not fit together, and a StoppedError. */
+/** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(
   { standardClass, reducedClass, allowRootDrive, isReadOnly = false, withoutPools, stopped }: DeploymentSettings,
   { layout, drives, peers, ...tools }: Room,

@@ -1,4 +1,4 @@
-/** The drives of a layout as this node opens them: its own in threads, and those of other nodes over the connections to them. */
+/** Opens the drives of a layout: local ones in threads, remote ones over the internode connections. */
 import { assert, type Tracer } from '../../base/index.js';
 import type { ClusterLayout, DriveEndpoint } from '../../cluster/index.js';
 import { LocalDrive, RemoteDrive, serveDrives, type DiskThreads, type Drive } from '../../drive/index.js';
@@ -7,14 +7,14 @@ import type { Peers } from './peers.js';
 interface NodeDrivesOptions {
   readonly layout: ClusterLayout;
   readonly threads: DiskThreads;
-  /** undefined where this node is alone. */
+  /** undefined for a single-node server. */
   readonly peers: Peers | undefined;
   readonly tracer: Tracer;
   readonly isReadOnly: boolean;
 }
 
 export class NodeDrives {
-  /** By folder: the drives that other nodes ask. */
+  /** The drives that are served to other nodes, by directory. */
   readonly #own = new Map<string, LocalDrive>();
 
   constructor(private readonly options: NodeDrivesOptions) {
@@ -25,7 +25,7 @@ export class NodeDrives {
       });
   }
 
-  /** @param isGuest only to look at what is mounted there: other nodes go on asking the drive that they know */
+  /** @param isGuest only inspects what is mounted there: other nodes keep using the previously opened drive */
   open({ path, name, node }: DriveEndpoint, { isGuest }: { readonly isGuest: boolean }): Drive {
     const { peers } = this.options;
     if (peers !== undefined && node?.isThisNode === false)
@@ -35,7 +35,7 @@ export class NodeDrives {
     return drive;
   }
 
-  /** Opens a drive anew, whatever it is called in the layout. */
+  /** Opens another instance of a drive, by its name in the layout. */
   openGuest(name: string): Drive {
     const drives = this.options.layout.pools.flatMap((pool) => pool.drives);
     const endpoint = drives.find((drive) => drive.name === name);

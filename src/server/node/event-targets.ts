@@ -30,7 +30,7 @@ export class NodeEventTargets {
     return targets;
   }
 
-  /** Workers may serve before that: they wait. */
+  /** Waits for `open`, because workers may start serving before it. */
   async tell(names: readonly string[], record: EventRecord): Promise<void> {
     await (await this.#opened).tell(names, record);
   }

@@ -1,4 +1,4 @@
-/** What lies on the drives under the root user's keys of before goes over to those of now, while the server serves. */
+/** Migrates stored data from the previous root credentials to the current ones while the server is running. */
 import { pause, type Log } from '../../base/index.js';
 import type { Kms } from '../../content/index.js';
 import { adoptRoot, type Changes, type RootUser } from '../../iam/index.js';
@@ -8,20 +8,20 @@ import { SystemDocuments } from './system-documents.js';
 
 const AGAIN_MS = 5000;
 
-/** Where the documents are, and what opens some of them. */
+/** The store that holds the documents, and the KMS that decrypts some of them. */
 interface Kept {
   readonly store: Store;
   readonly kms: Kms | undefined;
 }
 
-/** What went over. */
+/** Counts of migrated items. */
 export interface AdoptedRoot {
-  /** Documents that were sealed anew. */
+  /** Re-encrypted documents. */
   readonly documents: number;
   readonly accessKeys: number;
 }
 
-/** Harmless when repeated. Throws what the store does. */
+/** Idempotent. Throws store errors. */
 export async function adoptRootOnce(
   former: RootUser,
   settings: IdentitySettings,
@@ -37,7 +37,7 @@ export async function adoptRootOnce(
   };
 }
 
-/** Begins at once, and is tried again until it is done. Gives what ends it. */
+/** Starts immediately and retries until it succeeds. Returns the function that stops it. */
 export function adoptFormerRoot(
   former: RootUser,
   settings: IdentitySettings,

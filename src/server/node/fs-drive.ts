@@ -1,10 +1,10 @@
-/** How a server shows a drive without erasure coding (FS), and what it says of it. */
+/** Presents a drive without erasure coding (FS) as a deployment, and provides the messages about it. */
 import type { DriveStatus, ErasureSet, OpenedDeployment } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { generationName } from '../../format/index.js';
 import type { FsDrive } from '../../store/index.js';
 
-/** What to do about it, at the end of a sentence. */
+/** The remedy, for the end of a sentence. */
 export function convertHint(path: string): string {
   return `to make changes, stop this server and migrate the objects to new drives: mts convert ${path} /mnt/new{1...4}`;
 }
@@ -17,7 +17,7 @@ export function fsNotice({ path, format }: FsDrive): string {
   );
 }
 
-/** The drive as probes and operators see a deployment: one set of one. The store does not go this way. */
+/** Presents the drive to probes and operators as one set with one drive. The store does not use this. */
 export function fsDeployment({ path, format }: FsDrive, drive: Drive): OpenedDeployment {
   const set: ErasureSet = {
     poolIndex: 0,

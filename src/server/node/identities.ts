@@ -1,4 +1,4 @@
-/** Who may do what on this server: the identities on the drives, and the root user, whom only the server's settings know. */
+/** Sets up IAM from the identities on the drives and the root user, who exists only in the server's settings. */
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../content/index.js';
@@ -20,15 +20,15 @@ import { guardLocalPolicies } from './authorization-guard.js';
 import type { ServedSettings } from './served-settings.js';
 import type { SystemDocuments } from './system-documents.js';
 
-/** Folder of their documents. */
+/** The prefix of IAM documents. */
 export const IDENTITIES = 'config/iam/';
 
 export interface IdentitySettings extends RootUser {
-  /** The keys that the root user had before. */
+  /** The previous root credentials. */
   readonly former: RootUser | undefined;
-  /** Variables that say what else the drives would say. */
+  /** Variables that override stored settings. */
   readonly environment: Environment;
-  /** PEM, beside the usual ones: who stands behind the certificates of other servers, and of clients. */
+  /** Additional CA certificates for verifying other servers and clients, PEM. */
   readonly authorities: readonly string[];
   readonly kms: KmsSettings;
   /** undefined if MTS_TRUSTED_PROXIES is not set. */
@@ -43,7 +43,7 @@ interface Tools {
   readonly onPolicy?: PolicyListener | undefined;
   readonly locker: Locker;
   readonly deploymentId: string;
-  /** Has the node's main process send recorded changes to the peer sites. Never rejects. */
+  /** Makes the node's main process send recorded changes to the peer sites. Never rejects. */
   readonly deliverToSites: (newBucket?: string) => Promise<void>;
 }
 
@@ -102,7 +102,7 @@ export function openIdentities(
   };
 }
 
-/** What opens the documents of a server. */
+/** The keys that decrypt a server's documents. */
 export const keysOf = (
   { former, ...root }: Pick<IdentitySettings, 'former' | keyof RootUser>,
   kms: Kms | undefined,

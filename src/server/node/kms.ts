@@ -1,20 +1,20 @@
-/** The node's KMS. Whether the keys of one that is elsewhere can be had is found out before somebody needs them, and said when it changes. */
+/** The node's KMS. A remote KMS is checked before its keys are needed, and changes in availability are logged. */
 import { isStorageError, pause, type Log } from '../../base/index.js';
 import { openKms, type Kms, type KmsSettings } from '../../content/index.js';
 import type { Closing } from '../closing.js';
 
-/** A KES forgets keys that nobody uses for 30 s, and remembers those that it knows when its own store is away. */
+/** KES evicts keys that are unused for 30 s, and keeps its cached keys while its own key store is unreachable. */
 const AGAIN_MS = 10_000;
 
 interface Options {
-  /** The default key, where the KMS has none of its name. */
+  /** Creates the default key if the KMS lacks it. */
   readonly mayCreate: boolean;
   readonly log: Log;
   /** Closes it. */
   readonly services: Closing;
 }
 
-/** Throws a UsageError where the settings cannot be used; that nobody answers is no reason not to start. */
+/** Throws a UsageError if the settings are invalid. An unreachable KMS does not prevent startup. */
 export async function openNodeKms(settings: KmsSettings, options: Options): Promise<Kms | undefined> {
   const kms = await openKms(settings);
   const closing = new AbortController();

@@ -1,4 +1,4 @@
-/** Which drives this server is given, judged before anything of them is touched. */
+/** Parses and validates the drive arguments before any drive is touched. */
 import { UsageError, type Log } from '../../base/index.js';
 import {
   checkSubmounts,
@@ -51,18 +51,18 @@ async function parseWhenResolved(
   }
 }
 
-/** The folders of this node's drives. */
+/** The directories of this node's drives. */
 export function ownFolders({ pools }: ClusterLayout): string[] {
   const drives: DriveEndpoint[] = pools.flatMap((pool) => pool.drives);
   return drives.filter(({ node }) => node?.isThisNode !== false).map(({ path }) => path);
 }
 
-/** True for the node that does what is to be done once: it formats new pools. */
+/** True for the node that performs one-time tasks: it formats new pools. */
 export function isFirst({ nodes }: ClusterLayout): boolean {
   return nodes.length === 0 || nodes[0]?.isThisNode === true;
 }
 
-/** Drive URLs say how the nodes talk to each other, and so what this one must listen to. */
+/** The scheme of the drive URLs is used for internode traffic, so this node must serve it. */
 function checkScheme({ scheme, nodes }: ClusterLayout, served: 'http' | 'https'): void {
   if (nodes.length === 0 || scheme === served) return;
   throw new UsageError(

@@ -1,4 +1,4 @@
-/** The document of settings that administrators change: all nodes and their request workers hear of it. */
+/** Opens the settings document and propagates its changes to all nodes and their request workers. */
 import type { Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { OldConfig } from '../settings/index.js';
@@ -12,7 +12,7 @@ import type { SystemDocuments } from './system-documents.js';
 interface Options {
   readonly served: ServedSettings;
   readonly documents: SystemDocuments;
-  /** What the document begins with where there is none. */
+  /** The initial settings if there is no document yet. */
   readonly oldConfig: OldConfig | undefined;
   readonly isReadOnly: boolean;
   readonly peers: Peers | undefined;

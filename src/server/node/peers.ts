@@ -1,4 +1,4 @@
-/** This node among the others of its cluster: their connections, locks by quorum, and what nodes tell each other. */
+/** This node's view of its cluster: peer connections, quorum locks and internode notifications. */
 import { assert, type Clock, type Log, type Random } from '../../base/index.js';
 import {
   LockGroup,
@@ -20,16 +20,16 @@ interface PeersOptions {
   readonly layout: ClusterLayout;
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Credentials of before, which other nodes may still have. */
+  /** The previous root credentials, which other nodes may still use. */
   readonly former: RootUser | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
 }
 
-/** Who does not answer what is known by heart within this does not hold up a request. */
+/** The deadline for a notification, so that a slow node does not hold up a request. */
 const TELL_MS = 1000;
-/** How long a starting node waits to learn which of the others are there. */
+/** How long a starting node waits to learn which peers are reachable. */
 const SETTLE_MS = 5000;
 
 /** How a process of this node identifies itself to other nodes. */
@@ -54,7 +54,7 @@ export class Peers {
   readonly #peers = new Map<string, Peer>();
   readonly #table: LockTable;
   readonly #owner: { readonly node: string; readonly process: string };
-  /** Nodes that were found out to be there, or not to be, at least once. */
+  /** Nodes whose reachability has been determined at least once. */
   readonly #known = new Set<string>();
   #locks: LockGroup | undefined;
 
@@ -97,14 +97,14 @@ export class Peers {
     return this.peer(node).state.kind === 'connected';
   }
 
-  /** Nodes that do not answer, with the reasons; empty where all do. */
+  /** The unreachable nodes, with reasons; empty if all are connected. */
   missing(): string {
     return [...this.#peers.values()]
       .flatMap((peer) => (peer.state.kind === 'connected' ? [] : [`${peer.node}: ${peer.state.why}`]))
       .join('; ');
   }
 
-  /** Locks of the deployment's objects: those nodes answer for a name that have drives of the set its key hashes to. */
+  /** The deployment's object locks. A name's voters are the nodes with drives in the set that its key hashes to. */
   lockGroup(deployment: Deployment): LockGroup {
     const { layout, clock, random } = this.#options;
     const voters = new Map<string, LockVoter>([[this.#owner.node, this.#table]]);
@@ -125,8 +125,8 @@ export class Peers {
   }
 
   /**
-   * Hears from now on what other nodes tell: that a bucket's settings changed, or that it came or went; that drives are formatted or healed.
-   * Resolves when every node that answers has been looked at: a write must not pass over drives that are well.
+   * Subscribes to peer notifications: a bucket was created, deleted or reconfigured; drives were formatted or healed.
+   * Resolves when the drives of every reachable node have been checked: a write must not skip healthy drives.
    */
   async join(opened: OpenedDeployment, bucketChanged: (bucket: string) => Promise<void>): Promise<void> {
     this.server.handle('bucket.changed', ({ payload }) =>
@@ -141,8 +141,8 @@ export class Peers {
   }
 
   /**
-   * Hears which documents of identities another node changed. A node that was away may have changed some unheard, or this one may have
-   * been away itself: `onReturn` is called then.
+   * Subscribes to changes of IAM documents on other nodes. Calls `onReturn` when a peer connects, because changes may
+   * have been missed while either node was offline.
    */
   followIdentities(learn: (paths: readonly string[]) => Promise<void>, onReturn: () => void): void {
     this.server.handle('identities.changed', ({ payload }) => learn(payload as readonly string[]));
@@ -155,7 +155,7 @@ export class Peers {
     for (const peer of this.#peers.values()) peer.onChange((state) => state.kind === 'connected' && void refresh());
   }
 
-  /** Tells all nodes that answer; resolves when they know. */
+  /** Notifies all connected nodes; resolves when each has responded or timed out. */
   async tell(
     what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'scanner' | 'settings'}.changed`,
     payload: unknown,
@@ -166,7 +166,7 @@ export class Peers {
     );
   }
 
-  /** Tells all nodes. True if each of them is connected and responds with true. */
+  /** Notifies all nodes. True if each of them is connected and responds with true. */
   async confirm(what: 'pools.changed'): Promise<boolean> {
     const ask = async (peer: Peer): Promise<boolean> =>
       peer.state.kind === 'connected' &&
@@ -174,7 +174,7 @@ export class Peers {
     return (await Promise.all(this.all.map(ask))).every(Boolean);
   }
 
-  /** Gives up locks, then connections. */
+  /** Releases locks, then closes connections. */
   async close(): Promise<void> {
     this.#locks?.close();
     await Promise.all([...this.#peers.values()].map((peer) => peer.close()));
@@ -182,7 +182,7 @@ export class Peers {
     this.server.close();
   }
 
-  /** Resolves when each other node is connected or known not to answer, or when the time is over. */
+  /** Resolves when every peer is connected or known to be unreachable, or on timeout. */
   async #settled(): Promise<void> {
     const deadline = performance.now() + SETTLE_MS;
     while (this.#known.size < this.#peers.size && performance.now() < deadline)

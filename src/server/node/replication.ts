@@ -10,7 +10,7 @@ import { SystemDocuments } from './system-documents.js';
 interface Options extends Omit<ReplicationOptions, 'cluster' | 'documents' | 'onOutcome' | 'deploymentId'> {
   readonly deployment: { readonly id: string };
   readonly peers: Peers | undefined;
-  /** Has the dispatcher before anything is sent. */
+  /** Holds the dispatcher by the time anything is sent. */
   readonly later: { readonly events?: EventDispatcher };
 }
 

@@ -1,13 +1,13 @@
-/** The settings that a process serves by: those of the environment, and those on the drives as soon as they can be read. */
+/** A process's effective settings: the environment, plus the stored settings as soon as they can be read. */
 import { pause, type Log } from '../../base/index.js';
 import { openStored, Settings, type Environment } from '../../config/index.js';
 import { SETTINGS_PATH } from './settings-document.js';
 import type { SystemDocuments } from './system-documents.js';
 
 const AGAIN_MS = 1000;
-/** Requests are served meanwhile; after that the environment has to do. */
+/** Requests are served during these attempts; if all fail, only the environment applies. */
 const TRIES = 30;
-/** Of a deployment that is well, they are read within milliseconds. */
+/** In a healthy deployment, the settings are read within milliseconds. */
 const SOON_MS = 5000;
 
 export class ServedSettings {
@@ -27,12 +27,12 @@ export class ServedSettings {
     this.#latest = new Settings(environment, {});
   }
 
-  /** For settings that count at once. */
+  /** For settings that take effect immediately. */
   get latest(): Settings {
     return this.#latest;
   }
 
-  /** For settings that count when the server starts again. */
+  /** For settings that take effect after a restart. */
   get atStart(): Settings {
     return this.#atStart ?? this.#latest;
   }
@@ -42,7 +42,7 @@ export class ServedSettings {
     return this.#isRead;
   }
 
-  /** Hears of all settings from now on, each time that they may have changed. */
+  /** Calls the listener now and whenever the settings may have changed. */
   follow(listener: (settings: Settings) => void): void {
     this.#followers.push(listener);
     listener(this.#latest);
@@ -76,7 +76,7 @@ export class ServedSettings {
     for (const fault of this.#latest.faults()) this.log.warn(`ignoring an invalid setting: ${fault}`);
   }
 
-  /** What counts at once does so when the drives, or the KMS that sealed the settings, are there again. */
+  /** Keeps retrying, so that dynamic settings apply once the drives, or the KMS that encrypted them, are back. */
   async #insist(): Promise<void> {
     const { signal } = this.#closing;
     do await pause(AGAIN_MS, signal);
@@ -93,7 +93,7 @@ export class ServedSettings {
     this.#closing.abort();
   }
 
-  /** Why they could not be read; undefined where they were. */
+  /** Returns the reason for a failure, or undefined on success. */
   async #read(): Promise<string | undefined> {
     let document: Uint8Array | undefined;
     try {

@@ -1,4 +1,4 @@
-/** What `mc admin config` and `mc idp` set, in one document on the drives, and beside it each change as it was typed. */
+/** Stores the settings of `mc admin config` and `mc idp` in one document, with a history of the changes as typed. */
 import { randomUUID } from 'node:crypto';
 
 import { StorageError } from '../../base/index.js';
@@ -11,14 +11,14 @@ export const SETTINGS_PATH = 'config/config.json';
 const HISTORY = 'config/history/';
 const ENDING = '.kv';
 
-/** The document's own name is locked while it is written. */
+/** Differs from the document's own name, which is locked while it is written. */
 const LOCK = `${SYSTEM_VOLUME}/config`;
 const LOCK_TIMEOUT_MS = 10_000;
 
 export interface PastChange {
   readonly id: string;
   readonly madeMs: number;
-  /** undefined where another key sealed it. */
+  /** undefined if it was encrypted with another key. */
   readonly text: string | undefined;
 }
 
@@ -26,16 +26,16 @@ export class SettingsDocument {
   constructor(
     private readonly documents: Pick<SystemDocuments, 'list' | 'read' | 'write' | 'remove'>,
     private readonly locker: Locker,
-    /** Resolves when all processes that answer have read it again. */
+    /** Resolves when all reachable processes have reloaded the document. */
     private readonly announce: () => Promise<void>,
   ) {}
 
-  /** Throws key-wrong where another key sealed it: nobody must write over what he cannot read. */
+  /** Throws key-wrong if it was encrypted with another key: unreadable settings must not be overwritten. */
   async read(): Promise<StoredSettings> {
     return (await this.#find()) ?? {};
   }
 
-  /** Resolves when the change is durable and counts everywhere. Throws what `edit` does, with nothing written. */
+  /** Resolves when the change is durable and in effect everywhere. If `edit` throws, nothing is written. */
   async change(
     edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>,
     typed?: string,
@@ -54,7 +54,7 @@ export class SettingsDocument {
     return (await this.#find()) !== undefined;
   }
 
-  /** Where nothing was ever stored; false where another node was faster. */
+  /** Stores the initial settings. Returns false if another node did so first. */
   async begin(settings: StoredSettings): Promise<boolean> {
     const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
     try {
@@ -67,20 +67,20 @@ export class SettingsDocument {
     return true;
   }
 
-  /** The last ones, the oldest first. */
+  /** The most recent changes, oldest first. */
   async history(countMax: number): Promise<PastChange[]> {
     const all = await this.#past();
     const last = countMax <= 0 ? all : all.slice(-countMax);
     return Promise.all(last.map(async (change) => ({ ...change, text: await this.pastText(change.id) })));
   }
 
-  /** undefined where there is no such change, or no key for it. */
+  /** Returns undefined if the change or its key is missing. */
   async pastText(id: string): Promise<string | undefined> {
     const bytes = /^[\w-]+$/.test(id) ? await this.documents.read(HISTORY + id + ENDING) : undefined;
     return bytes && Buffer.from(bytes).toString('utf8');
   }
 
-  /** Harmless where there is no such change. */
+  /** Does nothing if the change does not exist. */
   async forget(id: string): Promise<void> {
     if (/^[\w-]+$/.test(id)) await this.documents.remove(HISTORY + id + ENDING);
   }

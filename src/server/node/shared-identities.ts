@@ -1,4 +1,4 @@
-/** Identities that several processes know: a change on one counts on all before it is answered. */
+/** Synchronizes identities across processes: a change takes effect in all of them before it is acknowledged. */
 import type { IdentitySync } from '../../admin/index.js';
 import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
@@ -9,7 +9,7 @@ import type { RequestWorkers } from '../workers/request-workers.js';
 import type { OpenIdentities } from './identities.js';
 import type { Peers } from './peers.js';
 
-/** Changes of which this node heard nothing are found out after this time. */
+/** The polling interval for changes whose notification this node missed. */
 const REFRESH_MS = 5 * 60_000;
 const LOCK = `${SYSTEM_VOLUME}/config/iam`;
 const LOCK_TIMEOUT_MS = 10_000;

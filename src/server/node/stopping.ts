@@ -1,6 +1,6 @@
 /** Waits during startup that a signal can interrupt. */
 
-/** Thrown where the server is stopped while it waits for other nodes. */
+/** Thrown if the server is stopped while it waits for other nodes. */
 export class StoppedError extends Error {}
 
 /** Throws a StoppedError. */

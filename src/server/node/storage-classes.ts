@@ -1,4 +1,4 @@
-/** Parities that administrators choose count for the next object. */
+/** Applies changes of storage class parity, which take effect for the next object. */
 import { UsageError, type Log } from '../../base/index.js';
 import type { OpenedDeployment } from '../../cluster/index.js';
 import type { ServedSettings } from './served-settings.js';

@@ -1,4 +1,4 @@
-/** The store of a server, as it may change its drives. */
+/** Opens a server's store, writable or read-only. */
 import type { Clock, Log, Random } from '../../base/index.js';
 import type { Deployment, Locker } from '../../cluster/index.js';
 import {
@@ -18,17 +18,17 @@ export interface StoreOptions extends Pick<
   Parameters<typeof createStore>[0],
   'announcePools' | 'cluster' | 'isBusy' | 'speeds'
 > {
-  /** undefined where the drives have erasure coding. */
+  /** undefined if the drives use erasure coding. */
   readonly fsDrive: FsDrive | undefined;
   readonly isReadOnly: boolean;
   readonly deployment: Deployment;
   readonly locker: Locker;
-  /** Where other processes serve the same drives: resolves when those that answer know that a bucket changed. */
+  /** Set if other processes serve the same drives. Resolves when the reachable ones know that a bucket changed. */
   readonly announceBucket: ((bucket: string) => Promise<void>) | undefined;
   /** The same for a drive that has been healed. */
   readonly announceDrives: (() => Promise<void>) | undefined;
   readonly onExpired: (expired: Expired) => Promise<void>;
-  /** Pause between walks over all objects. */
+  /** The pause between scan cycles. */
   readonly scannerCycleMs: () => number | undefined;
   readonly onRecorded: (change: RecordedChange) => Promise<void>;
   readonly lifecycleDayMs: number | undefined;
@@ -68,5 +68,5 @@ export function openStore(options: StoreOptions): Store {
     : store;
 }
 
-/** For work in the background that is not to be done at all. */
+/** A scheduler that disables background work. */
 const never = (): (() => void) => () => undefined;

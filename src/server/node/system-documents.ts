@@ -1,4 +1,4 @@
-/** What a server keeps beside buckets, below `.minio.sys/`: whole small documents, sealed where it has a key. */
+/** Small system documents below `.minio.sys/`, read and written whole, and encrypted if the server has a key. */
 import { isStorageError } from '../../base/index.js';
 import { openDocument, sealDocument, sealOf, type DocumentKeys } from '../../content/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -21,7 +21,7 @@ export class SystemDocuments {
     private readonly keys: DocumentKeys,
   ) {}
 
-  /** Those in a folder, with a tag that is another one after each change. */
+  /** Lists the documents under a prefix. The tag changes with every write. */
   async *list(prefix: string): AsyncGenerator<DocumentEntry, void> {
     let after = '';
     for (;;) {
@@ -34,13 +34,13 @@ export class SystemDocuments {
     }
   }
 
-  /** undefined where there is none, or no key for it. Throws what the store does. */
+  /** Returns undefined if the document or its key is missing. Throws store errors. */
   async read(path: string): Promise<Uint8Array | undefined> {
     const stored = await this.readStored(path);
     return stored && openDocument(stored, path, this.keys);
   }
 
-  /** Seals those of a folder anew that the root user's former keys sealed; gives their paths. */
+  /** Re-encrypts the documents under a prefix that use the previous root credentials. Returns their paths. */
   async reseal(prefix: string): Promise<readonly string[]> {
     const { rootCredential } = this.keys;
     const resealed: string[] = [];
@@ -62,7 +62,7 @@ export class SystemDocuments {
     await this.writePlain(path, await sealDocument(bytes, path, this.keys.kms));
   }
 
-  /** Without decrypting it; undefined where there is none. */
+  /** Reads without decrypting; undefined if the document does not exist. */
   async readStored(path: string): Promise<Uint8Array | undefined> {
     try {
       const chunks: Uint8Array[] = [];
@@ -75,7 +75,7 @@ export class SystemDocuments {
     }
   }
 
-  /** Stores the bytes as they are, also where there is a KMS. */
+  /** Stores the bytes as they are, even if there is a KMS. */
   async writePlain(path: string, bytes: Uint8Array): Promise<void> {
     const stream = (async function* () {
       await Promise.resolve();
@@ -92,7 +92,7 @@ export class SystemDocuments {
     );
   }
 
-  /** Harmless where there is none. */
+  /** Does nothing if the document does not exist. */
   async remove(path: string): Promise<void> {
     try {
       await this.store.delete(SYSTEM_VOLUME, path, {});

@@ -1,4 +1,4 @@
-/** What a server says when it is up: pure functions from facts to lines. */
+/** Pure functions that format the startup banner. */
 import type { DriveStatus } from '../../cluster/index.js';
 import { reachableHosts, urlOf, type ListenAddress } from '../../net/index.js';
 import type { RootKeys } from '../settings/index.js';
@@ -8,7 +8,7 @@ export interface BannerInfo {
   readonly address: ListenAddress;
   readonly scheme: 'http' | 'https';
   readonly port: number;
-  /** undefined where there is none. */
+  /** undefined if the console is disabled. */
   readonly consolePort?: number | undefined;
   readonly keys: RootKeys;
   readonly drives: readonly DriveStatus[];
@@ -27,12 +27,12 @@ function countDrives(drives: readonly DriveStatus[]): DriveCounts {
   return { online, offline: drives.length - online, healing: drives.filter((drive) => drive.isHealing).length };
 }
 
-/** URLs under which the server can be reached; the one of this machine is last. */
+/** The server's URLs; the local one is last. */
 function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 'scheme' | 'port'>): string[] {
   return reachableHosts(address.host).map((host) => urlOf(scheme, host, port));
 }
 
-/** Lines for people. Test suites that launch MinIO wait for the one that begins with `API: `. */
+/** The human-readable banner. Test suites that launch MinIO wait for the line that begins with `API: `. */
 export function bannerLines(facts: BannerInfo): string[] {
   const { version, keys, drives } = facts;
   const urls = endpointUrls(facts);
@@ -52,7 +52,7 @@ export function bannerLines(facts: BannerInfo): string[] {
   return lines;
 }
 
-/** The same as one log record; keys only where they are the defaults. */
+/** The same as one log record; it includes credentials only if they are the defaults. */
 export function bannerFields(facts: BannerInfo): Record<string, unknown> {
   const { version, keys, drives } = facts;
   const { online, offline, healing } = countDrives(drives);

@@ -1,22 +1,22 @@
-/** The certificate of a running server: taken again when its files change, as MinIO does, or at once at SIGHUP. */
+/** Reloads the server's certificate when its files change, as MinIO does, or immediately on SIGHUP. */
 import { UsageError, type Log } from '../../base/index.js';
 import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
 import { certificateFault, isSameCertificate, type Certificate } from '../../net/index.js';
 import type { OpenServer } from '../server.js';
 
-/** Renewed certificates are seen this soon. */
+/** The polling interval for renewed certificates. */
 const LOOK_MS = 10_000;
 
 interface CertificateOptions {
-  /** Where it lies. */
+  /** The certificate directory. */
   readonly folder: string;
-  /** What is served now. */
+  /** The certificate in use. */
   readonly certificate: Certificate;
   readonly load: () => Promise<Certificate | undefined>;
   readonly log: Log;
 }
 
-/** Begins to look; the result ends it. Connections that are open stay. */
+/** Starts watching and returns the function that stops it. Open connections are unaffected. */
 export function followCertificate(
   server: Pick<OpenServer, 'setCertificate'>,
   { folder, certificate, load, log }: CertificateOptions,
@@ -36,7 +36,7 @@ export function followCertificate(
       if (!(error instanceof UsageError)) throw error;
       const { message } = error;
       failure = { message, count: failure.message === message ? failure.count + 1 : 1 };
-      // Files that are just being replaced do not fit for a moment.
+      // The certificate and key mismatch briefly while their files are being replaced.
       if (isAsked || failure.count === 2) log.error(`the previous certificate remains in use: ${message}`);
     }
   };

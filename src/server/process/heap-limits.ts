@@ -1,7 +1,7 @@
 /**
- * How far V8 lets the heaps of a serving process grow. While the server starts, `--optimize-for-size` (bin/run.js) keeps them small; kept
- * on, it would compact all of the heap at each full collection and cost a third of the time of a listing. Node takes the limit of the main
- * thread's young heap from the command line only, which `mts` does not own.
+ * Limits V8 heap growth in a serving process. During startup, `--optimize-for-size` (bin/run.js) keeps the heaps small;
+ * left on, it would compact the whole heap at each full collection and cost a third of a listing's time. Node accepts a
+ * limit for the main thread's young generation only on the command line, which `mts` does not control.
  */
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
@@ -9,10 +9,10 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 /** A full collection comes when a heap has grown by this much since the last one. */
 const GROWING_PERCENT = 20;
 
-/** From this size on the young heap of the main thread does not double any more. What a page of a listing needs dies in it, mostly. */
+/** The main thread's young generation stops doubling at this size. Most allocations for a listing page die in it. */
 const YOUNG_HEAP_BYTES = 16 * 1024 * 1024;
 
-/** Holds all heaps of this process to their limits from now on; gives what ends that. The process is this program's own. */
+/** Limits all heaps of this process, which mts must own. Returns the function that stops it. */
 export function limitHeaps(): () => void {
   setFlagsFromString('--no-optimize-for-size');
   setFlagsFromString(`--heap-growing-percent=${GROWING_PERCENT}`);

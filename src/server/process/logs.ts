@@ -1,9 +1,9 @@
-/** Where log lines of a server process go: one line for people on stderr, or pino's JSON lines on stdout. */
+/** The log output of a server process: human-readable lines on stderr, or pino's JSON lines on stdout. */
 import { pino } from 'pino';
 
 import { logFieldText, sanitize, type Log } from '../../base/index.js';
 
-/** `write` takes one line without its end. */
+/** `write` takes one line without a newline. */
 export function humanLog(write: (line: string) => void, isQuiet: boolean): Log {
   const line = (level: string, message: string, fields: Record<string, unknown> = {}): void => {
     const details = Object.entries(fields).flatMap(([name, value]) =>
@@ -20,7 +20,7 @@ export function humanLog(write: (line: string) => void, isQuiet: boolean): Log {
   };
 }
 
-/** One JSON object per line; `isQuiet` leaves out what is not at least a warning. */
+/** One JSON object per line; `isQuiet` omits levels below warning. */
 export function jsonLog(destination: { write(text: string): void }, isQuiet: boolean): Log {
   const logger = pino(
     {

@@ -1,11 +1,11 @@
-/** A full drive misses each change, and an outage fails each request: told one by one, they would fill the disk that keeps the log. */
+/** A full drive fails every write, and an outage every request: logging each failure would fill the log's disk. */
 import type { Log } from '../../base/index.js';
 
-/** Of the same message about the same drive. */
+/** Per message and drive. */
 const LINES_MAX = 10;
 const PERIOD_MS = 60_000;
 
-/** Passes on the first warnings and errors of a kind, and how many more there were in a minute. */
+/** Logs the first warnings and errors of each kind, then the number suppressed in that minute. */
 export function rateLimitedLog(log: Log): Log {
   const counts = new Map<string, number>();
   const sparing =

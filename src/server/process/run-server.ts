@@ -1,4 +1,4 @@
-/** The life of a `mts server` process: settings, banner, log, signals, exit code. */
+/** The lifecycle of an `mts server` process: settings, banner, log, signals, exit code. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -30,7 +30,7 @@ import {
 } from '../settings/index.js';
 
 interface RunOptions {
-  /** Drive arguments; MINIO_VOLUMES where there are none. */
+  /** Drive arguments; MINIO_VOLUMES is used if there are none. */
   readonly drives: readonly string[];
   /** Default MINIO_ADDRESS, else `:9000`. */
   readonly address?: string | undefined;
@@ -38,19 +38,19 @@ interface RunOptions {
   readonly certsDir?: string | undefined;
   /** True for the `minio` command, which also accepts a `certsDir` that does not exist. */
   readonly isMinioCommand: boolean;
-  /** MinIO's folder for certificates and an old `config.json`. Default ~/.minio. */
+  /** MinIO's directory for certificates and an old `config.json`. Default ~/.minio. */
   readonly configDir?: string | undefined;
   readonly isJson: boolean;
   readonly isQuiet: boolean;
   readonly isReadOnly: boolean;
-  /** Pools that are gone for good, as they were given last. */
+  /** Permanently removed pools, as they were last specified. */
   readonly withoutPools: readonly string[];
-  /** Flags that were accepted for the sake of scripts but mean nothing here. */
+  /** Flags that are accepted for compatibility with scripts but have no effect. */
   readonly ignored: readonly string[];
   readonly environment: Environment;
 }
 
-/** Runs until SIGTERM, SIGINT or an operator's order to stop; gives the exit code. Throws a UsageError where the server cannot start. */
+/** Runs until SIGTERM, SIGINT or an admin stop request. Returns the exit code. Throws a UsageError if startup fails. */
 export async function runServer(options: RunOptions): Promise<number> {
   requirePosix('run the server');
   const { isJson, isQuiet } = options;
@@ -82,7 +82,7 @@ export async function runServer(options: RunOptions): Promise<number> {
         'and rejecting new ones',
     );
     void stop.second.then(() => server.close(0));
-    // The same port again where any free one was taken.
+    // Reuses the port on restart, even if it was assigned automatically.
     address = `${hostPart(address)}:${server.port}`;
     await server.close(finishLimitMs);
     if (why === 'restart') continue;
@@ -100,7 +100,7 @@ interface Opened {
   readonly certificate: LoadedCertificate | undefined;
 }
 
-/** undefined where it was stopped while it waited for other nodes. */
+/** Returns undefined if the server was stopped while it waited for other nodes. */
 async function openUnlessStopped(
   options: OpenOptions,
   address: string,
@@ -116,7 +116,7 @@ async function openUnlessStopped(
   }
 }
 
-/** Opens the server and says that it is up. */
+/** Opens the server and reports that it is up. */
 async function open(options: OpenOptions, address: string, log: Log, stopped: Promise<void>): Promise<Opened> {
   const { environment, isJson, isQuiet } = options;
   const keys = await rootKeys(environment);
@@ -200,7 +200,7 @@ interface Signals {
   remove(): void;
 }
 
-/** Heard from the very beginning: a server told to stop while it starts stops when it has started. */
+/** Installed first, so that a server signalled during startup stops once it has started. */
 function signalled(log: Log): Signals {
   const resolvers: (() => void)[] = [];
   const first = new Promise<void>((resolve) => resolvers.push(resolve));
@@ -212,7 +212,7 @@ function signalled(log: Log): Signals {
   };
   process.on('SIGTERM', onSignal);
   process.on('SIGINT', onSignal);
-  // It means that certificates are to be loaded again, also to a server that has none.
+  // SIGHUP reloads certificates, so it must not terminate a server that has none.
   process.on('SIGHUP', ignore);
   return {
     first,

@@ -1,4 +1,4 @@
-/** What settings of `compression` say. */
+/** Interprets the `compression` settings. */
 import { UsageError } from '../../base/index.js';
 import { MAIN_TARGET, Settings, storedValue } from '../../config/index.js';
 import type { CompressionRules } from '../../content/index.js';
@@ -13,14 +13,14 @@ export function compressionIn(settings: Settings): CompressionRules | undefined 
   };
 }
 
-/** An empty list that somebody stored is one, and no default. */
+/** A stored empty list stays empty instead of falling back to the default. */
 function listIn(settings: Settings, key: 'extensions' | 'mime_types'): readonly string[] {
   const isEmpty =
     settings.said(`compression.${key}`) === '' && storedValue(settings.stored, 'compression', MAIN_TARGET, key) === '';
   return isEmpty ? [] : settings.list(`compression.${key}`);
 }
 
-/** Throws a UsageError where the environment says of compression what makes no sense. */
+/** Throws a UsageError if the compression variables are invalid. */
 export function checkCompression(environment: Settings['environment']): void {
   const fault = new Settings(environment, {}).faults().find((text) => text.startsWith('MINIO_COMPRESS'));
   if (fault !== undefined) throw new UsageError(fault, 'correct it, or unset it');

@@ -1,6 +1,6 @@
 /**
- * The environment as MinIO understands it: what files say counts like what was set. Of MINIO_ROOT_USER, the file that MINIO_ROOT_USER_FILE
- * names wins over the variable, and MINIO_CONFIG_ENV_FILE over both.
+ * The environment as MinIO interprets it: values from files are treated like variables. For example, the file named by
+ * MINIO_ROOT_USER_FILE overrides MINIO_ROOT_USER, and MINIO_CONFIG_ENV_FILE overrides both.
  */
 import { readFile } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
@@ -9,7 +9,7 @@ import { decodeText, UsageError } from '../../base/index.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Variables that name a file with one secret, and the variable that it stands for. The last one that is there counts. */
+/** Variables that name a secret file, each with the variable that it sets. The last existing file wins. */
 const SECRET_FILES = [
   ['MINIO_ACCESS_KEY_FILE', 'MINIO_ROOT_USER'],
   ['MINIO_ROOT_USER_FILE', 'MINIO_ROOT_USER'],
@@ -21,13 +21,13 @@ const SECRET_FILES = [
 
 const CONFIG_FILE = 'MINIO_CONFIG_ENV_FILE';
 
-/** MinIO's container image names these whether they are there or not; whoever takes its settings over has them too. */
+/** MinIO's container image names these files even if they do not exist, and so do settings copied from it. */
 const NAMED_BY_IMAGE = new Set(['access_key', 'secret_key', 'kms_master_key', 'config.env']);
 
 /** Where containers find the secrets that are mounted for them. */
 const SECRETS_FOLDER = '/run/secrets';
 
-/** Reads the files that the environment names; what is left of variables for files names none that is there. Throws a UsageError. */
+/** Reads the files that the environment names; file variables stay set only for missing files. Throws a UsageError. */
 export async function withFiles(environment: Environment, secretsFolder = SECRETS_FOLDER): Promise<Environment> {
   const own = await withSecrets(environment, secretsFolder);
   const path = own[CONFIG_FILE];
@@ -37,7 +37,7 @@ export async function withFiles(environment: Environment, secretsFolder = SECRET
   return { ...own, [CONFIG_FILE]: undefined, ...(await withSecrets(parseConfigFile(text, path), secretsFolder)) };
 }
 
-/** A variable for a file that is named but not there: whoever named it did not mean the default keys. */
+/** A variable that names a missing file, which shows that the default credentials were not intended. */
 export function missingFile(environment: Environment): string | undefined {
   return [CONFIG_FILE, ...SECRET_FILES.map(([name]) => name)].find((name) => !isEmpty(environment[name]));
 }
@@ -57,7 +57,7 @@ async function withSecrets(environment: Environment, secretsFolder: string): Pro
   return result;
 }
 
-/** undefined where the file is one that only MinIO's image names, and is not there. */
+/** Returns undefined if the file is missing and is one of those that MinIO's image names by default. */
 async function textOf(path: string, variable: string, secretsFolder: string): Promise<string | undefined> {
   const places = isAbsolute(path) ? [path] : [join(secretsFolder, path), path];
   let failure: unknown;
@@ -83,7 +83,7 @@ function decode(bytes: Buffer, path: string): string {
   return text;
 }
 
-/** `NAME=value` a line, as in a shell: `export` before it and quotes around the value are allowed. Throws a UsageError. */
+/** One `NAME=value` per line, with optional `export` and quotes as in a shell. Throws a UsageError. */
 export function parseConfigFile(text: string, path: string): Environment {
   const values: Record<string, string> = {};
   for (const [index, line] of text.split(/\r?\n|\r/).entries()) {

@@ -1,10 +1,10 @@
-/** What of the environment is about outside identities. */
+/** Environment variables for external identities. */
 import type { Environment } from './environment.js';
 import { isSwitchedOn } from './judge.js';
 
 /**
- * Whom clients are trusted by when they show a certificate; undefined: they are not asked for one. An empty list has them send any,
- * where others keep to those that it names.
+ * The CAs for verifying client certificates; undefined if none is requested. With an empty list, clients send any
+ * certificate; otherwise only one from a listed CA.
  */
 export function clientCaCertificates(
   environment: Environment,

@@ -23,13 +23,14 @@ export const DEFAULT_SECRET_KEY = 'minioadmin';
 export interface RootKeys {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** True where nothing was configured and the keys are the ones everybody knows. */
+  /** True if the well-known default credentials are in use. */
   readonly areDefaults: boolean;
 }
 
 /**
- * The operator's keys, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY (as in 2017), or files that
- * are named for any of them. Throws a UsageError where one of a pair is missing or too short, and where a file that should have them is not there.
+ * The root credentials, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY (as in
+ * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, or if a file that
+ * should contain them does not exist.
  */
 export async function rootKeys(given: Environment): Promise<RootKeys> {
   const environment = await withFiles(given);
@@ -63,7 +64,10 @@ export async function rootKeys(given: Environment): Promise<RootKeys> {
   };
 }
 
-/** The root user's keys of before, from MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD or their older names. Throws a UsageError. */
+/**
+ * The previous root credentials, from MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD or their older names. Throws a
+ * UsageError.
+ */
 export function formerRoot(environment: Environment): RootUser | undefined {
   const accessKey = keyFrom(environment, ['MINIO_ROOT_USER_OLD', 'MINIO_ACCESS_KEY_OLD']);
   const secretKey = keyFrom(environment, ['MINIO_ROOT_PASSWORD_OLD', 'MINIO_SECRET_KEY_OLD']);
@@ -76,7 +80,7 @@ export function formerRoot(environment: Environment): RootUser | undefined {
   );
 }
 
-/** Throws a UsageError where a key is too short, or the access key cannot stand in a signature. `names` is where they come from. */
+/** Throws a UsageError if a key is too short or the access key is invalid in a signature. `names`: their origins. */
 export function checkKeys(
   accessKey: string,
   secretKey: string,
@@ -100,7 +104,7 @@ export function checkKeys(
     );
 }
 
-/** As MinIO, without blanks around it. */
+/** Trims whitespace, as MinIO does. */
 function keyFrom(
   environment: Environment,
   names: readonly string[],
@@ -112,7 +116,7 @@ function keyFrom(
   return undefined;
 }
 
-/** Domains below which each host is a bucket: MINIO_DOMAIN. */
+/** The domains for virtual-hosted-style requests, from MINIO_DOMAIN. */
 export const domains = ({ MINIO_DOMAIN: text }: Environment): string[] => listed(text);
 
 /**
@@ -142,7 +146,7 @@ const listed = (text = ''): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-/** What the command line names, else what the first of MinIO's variables for it does. Throws a UsageError. */
+/** The drives from the command line, or else from the first of MinIO's variables that is set. Throws a UsageError. */
 export function driveArguments(typed: readonly string[], environment: Environment): readonly string[] {
   if (typed.length > 0) return typed;
   for (const name of ['MINIO_ARGS', 'MINIO_VOLUMES', 'MINIO_ENDPOINTS']) {
@@ -152,7 +156,10 @@ export function driveArguments(typed: readonly string[], environment: Environmen
   return [];
 }
 
-/** Whether all new objects are encrypted, from MINIO_KMS_AUTO_ENCRYPTION or its older name. Throws a UsageError where there is no key for it. */
+/**
+ * Whether all new objects are encrypted, from MINIO_KMS_AUTO_ENCRYPTION or its older name. Throws a UsageError if no
+ * KMS is configured.
+ */
 export function encryptsAll(environment: Environment): boolean {
   const setting = keyFrom(environment, ['MINIO_KMS_AUTO_ENCRYPTION', 'MINIO_SSE_AUTO_ENCRYPTION']);
   if (setting === undefined || !isSwitchedOn(setting.value)) return false;
@@ -165,13 +172,16 @@ export function encryptsAll(environment: Environment): boolean {
 
 const FINISH_LIMIT_MS = 30_000;
 
-/** How long requests in flight have after the first signal, from MINIO_SHUTDOWN_TIMEOUT; MinIO's 30 s where it is not set. Throws a UsageError. */
+/**
+ * The grace period for requests in flight after the first signal, from MINIO_SHUTDOWN_TIMEOUT; 30 s by default, as in
+ * MinIO. Throws a UsageError.
+ */
 export const shutdownTimeoutMs = (environment: Environment): number =>
   durationMs(environment, 'MINIO_SHUTDOWN_TIMEOUT', FINISH_LIMIT_MS);
 
 const UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-/** As Go writes times: `1h30m`. */
+/** Parses Go's duration format: `1h30m`. */
 function durationMs(environment: Environment, name: string, otherwise: number): number {
   const text = (environment[name] ?? '').trim();
   if (text === '') return otherwise;
@@ -198,8 +208,8 @@ export function requestWorkers(environment: Environment): number | 'auto' {
 }
 
 /**
- * How long a day lasts in the rules of buckets, from MTS_LIFECYCLE_DAY; undefined where it is a day. What it does to objects is worth a
- * warning. Throws a UsageError.
+ * The length of a day in lifecycle rules, from MTS_LIFECYCLE_DAY; undefined for a real day. Logs a warning because of
+ * its effect on objects. Throws a UsageError.
  */
 export function lifecycleDayMs(environment: Environment, log: Log): number | undefined {
   const ms = durationMs(environment, 'MTS_LIFECYCLE_DAY', 0);
@@ -213,12 +223,12 @@ export function lifecycleDayMs(environment: Environment, log: Log): number | und
   return ms;
 }
 
-/** Whether browsers get the console, from MINIO_BROWSER; they do where it is not set. Throws a UsageError. */
+/** Whether the console is enabled, from MINIO_BROWSER; on by default. Throws a UsageError. */
 export function hasConsole({ MINIO_BROWSER: text = '' }: Environment): boolean {
   const isOn = text.trim() === '' ? true : switchOf(text.trim());
   if (isOn === undefined) throw new UsageError(`MINIO_BROWSER is ${text}, which is neither on nor off`);
   return isOn;
 }
 
-/** Empty where the console is at the server's own address. */
+/** Empty if the console shares the server's address. */
 export const consoleAddress = ({ MINIO_CONSOLE_ADDRESS: text = '' }: Environment): string => text.trim();

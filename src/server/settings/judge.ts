@@ -1,12 +1,12 @@
-/** Goes through all of MinIO's variables that are set: what mts does not honour is refused or named, and what is mistyped is named. */
+/** Checks the MinIO variables that are set: rejects or reports unsupported ones, and reports mistyped ones. */
 import { closest, switchOf, UsageError, type Log } from '../../base/index.js';
 import type { Environment } from './environment.js';
 import { KNOWN_SETTINGS, type KnownSetting } from './known.js';
 
-/** Variables that Kubernetes and Docker set in every container beside a service that is called minio. */
+/** Variables that Kubernetes and Docker set in every container if a service is named minio. */
 const OF_ORCHESTRATOR = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_\d+_(TCP|UDP)(_(PROTO|PORT|ADDR))?)?$|_ENV_/;
 
-/** Taken for a mistyped name where a variable has nearly that one. */
+/** A variable that nearly matches one of these names is treated as a typo. */
 const EXACT_NAMES = KNOWN_SETTINGS.flatMap(({ name, treatment }) =>
   name.endsWith('*') || treatment === 'no effect' ? [] : [name],
 );
@@ -17,7 +17,7 @@ const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', '
 const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
 
 interface Judgement {
-  /** What will be missed, a sentence for each feature. */
+  /** One warning for each feature that will not work. */
   readonly missed: readonly string[];
   /** Names that have no effect. */
   readonly idle: readonly string[];
@@ -41,7 +41,7 @@ export function givenVariables(environment: Environment): Given[] {
   });
 }
 
-/** @param changes false where nothing on the drives can be changed. Throws a UsageError that names all that is refused. */
+/** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
 export function judgeSettings(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
   const given = givenVariables(environment);
   for (const { name, value } of given) refuseAskedValue(name, value);
@@ -79,19 +79,19 @@ export function logJudgement({ missed, idle }: Judgement, log: Log): void {
   if (idle.length > 0) log.info(`ignoring MinIO settings that have no effect in mts: ${idle.join(', ')}`);
 }
 
-/** The first row that fits; undefined for a name that MinIO does not know either. */
+/** The first matching row; undefined for a name that MinIO does not know either. */
 export function knownSetting(name: string): KnownSetting | undefined {
   return KNOWN_SETTINGS.find((row) =>
     row.name.endsWith('*') ? name.startsWith(row.name.slice(0, -1)) : row.name === name,
   );
 }
 
-/** True for the values with which MinIO's switches are on, and for `yes`. */
+/** True for the values that MinIO treats as on, and for `yes`. */
 export function isSwitchedOn(value = ''): boolean {
   return /^yes$/i.test(value) || switchOf(value) === true;
 }
 
-/** True where mts does what is wanted without more ado. */
+/** True if the value matches what mts does anyway. */
 export function isFulfilled(known: KnownSetting | undefined, value: string): boolean {
   return known?.fulfilledBy !== undefined && isSwitchedOn(value) === (known.fulfilledBy === 'on');
 }
@@ -100,7 +100,7 @@ function isQuoted({ name, value }: Given): boolean {
   return /^(["']).*\1$/s.test(value) && value.length > 1 && !LISTS_OF_WORDS.has(name);
 }
 
-/** All at once: nobody should have to start a server as often as there are settings. */
+/** Reports all variables at once, so that the operator need not restart once for each. */
 function refuse(refused: readonly Given[]): void {
   if (refused.length === 0) return;
   const complaints = refused.map(({ name, value, known }) => {
@@ -114,7 +114,7 @@ function refuse(refused: readonly Given[]): void {
   );
 }
 
-/** MinIO can ask another server for a value. */
+/** MinIO can fetch a value from another server. */
 function refuseAskedValue(name: string, value: string): void {
   if (!/^env(\+tls)?:\/\//.test(value)) return;
   throw new UsageError(
@@ -123,7 +123,7 @@ function refuseAskedValue(name: string, value: string): void {
   );
 }
 
-/** A server with the default keys is not what somebody wanted who named others. */
+/** A typo in a credential variable must not start a server with the default credentials. */
 function refuseMistypedKeys(environment: Environment, mistyped: readonly { name: string; meant: string }[]): void {
   const key = mistyped.find(({ meant }) => KEY_NAMES.has(meant));
   if (key === undefined || [...KEY_NAMES].some((name) => (environment[name] ?? '') !== '')) return;

@@ -1,6 +1,6 @@
 /**
- * The `config.json` that servers until 2019 had in their folder. It says the root user's keys where the environment does not, and settings,
- * as long as the drives have none.
+ * The `config.json` that MinIO kept in its configuration directory until 2019. It supplies the root credentials if the
+ * environment has none, and the settings if the drives have none.
  */
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -16,12 +16,12 @@ export interface OldConfig extends ConfigJson {
 
 const ROOT_VARIABLES = ['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY'];
 
-/** MinIO's folder for settings, of which only the certificates and the old file are left. */
+/** MinIO's configuration directory, which now holds only the certificates and the old file. */
 export const settingsFolder = (given: string | undefined): string => given ?? join(homedir(), '.minio');
 
 /**
- * undefined where there is none. Throws a UsageError for one that makes no sense where somebody named its folder and set no keys: he did not
- * mean those that everybody knows.
+ * Returns undefined if there is no file. Throws a UsageError if it is invalid, its directory was specified and no
+ * credentials are set: the operator did not intend the default credentials.
  */
 export async function readOldConfig(
   folder: string | undefined,
@@ -46,7 +46,7 @@ export async function readOldConfig(
   }
 }
 
-/** What is set otherwise counts more. */
+/** The environment overrides the file. */
 export function withOldConfig(environment: Environment, old: OldConfig | undefined): Environment {
   const { MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, ...others } = old?.environment ?? {};
   const added = { ...others, ...(!hasKeys(environment) && { MINIO_ROOT_USER, MINIO_ROOT_PASSWORD }) };

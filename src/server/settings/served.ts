@@ -1,19 +1,19 @@
-/** What the server makes of settings that the environment or the drives may say. */
+/** Interprets settings that can come from the environment or from the drives. */
 import type { Settings } from '../../config/index.js';
 import { isSwitchedOn } from './judge.js';
 
-/** Variables that may say what the drives would. */
+/** The variables that can override stored settings. */
 export const configured = (environment: Settings['environment']): Settings['environment'] =>
   Object.fromEntries(Object.entries(environment).filter(([name]) => name.startsWith('MINIO_')));
 
-/** What signatures must name; empty: any. */
+/** The region that signatures must name; empty: any. */
 export const regionIn = (settings: Settings): string => settings.said('site.region') || settings.said('region.name');
 
-/** Whose pages may read answers; empty: all. */
+/** The allowed CORS origins; empty: all. */
 export const originsIn = (settings: Settings): readonly string[] =>
   settings.list('api.cors_allow_origin').map((origin) => origin.toLowerCase());
 
-/** Neither the root user nor his access keys are let in. */
+/** True if access is disabled for the root user and its access keys. */
 export function isRootDisabled(settings: Settings): boolean {
   const said = settings.said('api.root_access');
   return said !== '' && !isSwitchedOn(said);
@@ -24,7 +24,7 @@ export const hasDefaultClasses = (settings: Settings): boolean =>
 
 const SCANNER_CYCLE_MS_MIN = 1000;
 
-/** Pause between walks over all objects; undefined: mts decides. */
+/** The pause between scan cycles; undefined: mts decides. */
 export function scannerCycleMs(settings: Settings): number | undefined {
   const cycle = settings.given('scanner.cycle');
   return cycle === undefined ? undefined : Math.max(settings.milliseconds('scanner.cycle'), SCANNER_CYCLE_MS_MIN);

@@ -1,11 +1,11 @@
-/** Lists of drives and flags as they stand in one variable. */
+/** Splits a variable that holds a list of drives or flags. */
 import { UsageError } from '../../base/index.js';
 
-/** A word: quotes in it keep blanks together, and a backslash keeps the blank or quote after it. A quote without its mate is a letter. */
+/** A word: quotes preserve whitespace, a backslash escapes whitespace or a quote, and an unmatched quote is literal. */
 const WORD = /(?:\\[\s"'\\]|"(?:\\["\\]|[^"])*"|'[^']*'|\S)+/g;
 const PIECE = /\\([\s"'\\])|"((?:\\["\\]|[^"])*)"|'([^']*)'/g;
 
-/** Splits at blanks as systemd and shells do. */
+/** Splits at whitespace as systemd and shells do. */
 export function splitWords(text: string | undefined): string[] {
   return [...(text ?? '').matchAll(WORD)].map(([word]) =>
     word.replace(
@@ -16,7 +16,7 @@ export function splitWords(text: string | undefined): string[] {
   );
 }
 
-/** The words of a variable. Throws a UsageError where some of them were meant as a comment. */
+/** The words of a variable. Throws a UsageError if some of them were meant as a comment. */
 export function wordsOf(environment: Readonly<Record<string, string | undefined>>, name: string): string[] {
   const words = splitWords(environment[name]);
   const comment = words.findIndex((word) => word.startsWith('#'));

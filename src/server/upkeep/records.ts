@@ -1,4 +1,4 @@
-/** Gives the programs that administrators named a record of each request, and the server's log. */
+/** Sends the audit log and the server log to the configured targets. */
 import { logEntry, type RecentLog } from '../../admin/index.js';
 import type { Clock, Tracer } from '../../base/index.js';
 import { LogTargets, type QueueHome } from '../../events/index.js';
@@ -28,7 +28,7 @@ export function sendLogs({ served, deploymentId, node, tracer, log, ...options }
   served.follow((latest) => {
     targets.follow(latest);
     stop?.();
-    // Requests are not even described where nobody wants to know.
+    // Audit records are not even built if there is no audit target.
     stop = targets.takes('request')
       ? tracer.listen(['request'], ({ record }) => targets.tell('request', { deploymentid: deploymentId, ...record }))
       : undefined;

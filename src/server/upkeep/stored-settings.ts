@@ -1,13 +1,13 @@
-/** What administrators stored and this server does not do. */
+/** Finds stored settings that this server does not support. */
 import { isInUse, nameOf, openStored, SUBSYSTEMS, type Subsystem } from '../../config/index.js';
 
-/** A sentence for each feature, with what was set. */
+/** One message for each feature, naming the settings. */
 export function unsupportedSettings(document: Uint8Array): string[] {
   const stored = openStored(document) ?? {};
   const missed = new Map<string, string[]>();
   for (const subsystem of SUBSYSTEMS as readonly Subsystem[]) {
     const { missing, settings, name } = subsystem;
-    // Others only say how something is done.
+    // Subsystems without required settings only tune behavior.
     if (missing === undefined || !settings.some(({ isRequired }) => isRequired === true)) continue;
     for (const target of Object.keys(stored[name] ?? {}))
       if (isInUse(stored, subsystem, target))

@@ -1,4 +1,4 @@
-/** What the drives of a MinIO ask for and mts does not do, said once when the server is up. */
+/** Logs, once after startup, the features that MinIO's drives have configured and mts does not support. */
 import type { Log } from '../../base/index.js';
 import { notificationRules } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
@@ -8,7 +8,7 @@ import type { SystemDocuments } from '../node/system-documents.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
 import { unsupportedSettings } from './stored-settings.js';
 
-/** Buckets that a line for people names. */
+/** The most buckets that a human-readable line names. */
 const NAMED_MAX = 5;
 /** Buckets whose settings are read at once. */
 const READ_AT_ONCE = 16;

@@ -1,6 +1,6 @@
 /**
- * What the node's process asks its request workers, and what they tell it unasked, over the pipe that node:cluster has between them.
- * Drives and locks go the way that they go between nodes (node-endpoint.ts).
+ * Calls from the node's main process to its request workers, and their messages to it, over the node:cluster IPC
+ * channel. Drive and lock calls use the internode protocol instead (node-endpoint.ts).
  */
 import type { Log, TraceEvent, TraceKind } from '../../base/index.js';
 import type { WorkerReport } from '../../admin/index.js';
@@ -20,7 +20,7 @@ export interface WorkerSettings extends S3Settings {
   /** Workers of this node. */
   readonly count: number;
   readonly node: NodeAddress;
-  /** The node's, which all its workers listen on. */
+  /** The node's address, on which all its workers listen. */
   readonly address: ListenAddress;
   readonly certificate: Certificate | undefined;
   readonly clientAuthorities: readonly string[] | undefined;
@@ -28,7 +28,7 @@ export interface WorkerSettings extends S3Settings {
   readonly isClustered: boolean;
 }
 
-/** What is told to a worker once the node has opened its drives. */
+/** Sent to a worker once the node has opened its drives. */
 export interface ServedDeployment {
   readonly layout: ClusterLayout;
   readonly standardClass: string | undefined;
@@ -40,13 +40,13 @@ export interface ServedDeployment {
 
 /** Each may be repeated; all but `listen` and `serve` come in any order. */
 export interface WorkerCalls {
-  /** Listens, and lets requests wait. Gives the port. Throws a UsageError where the address cannot be had. */
+  /** Listens and holds requests. Returns the port. Throws a UsageError if it cannot listen on the address. */
   listen(settings: WorkerSettings): Promise<number>;
   /** Opens the deployment and serves. */
   serve(deployment: ServedDeployment): Promise<void>;
   setCertificate(certificate: Certificate): void;
   forgetBucket(bucket: string): void;
-  /** Documents of identities that changed. */
+  /** Reloads changed IAM documents. */
   learnIdentities(paths: readonly string[]): Promise<void>;
   /** Reloads which pools objects are being moved out of. */
   refreshPools(): Promise<void>;
@@ -54,11 +54,11 @@ export interface WorkerCalls {
   refreshSettings(): Promise<void>;
   /** S3 requests wait while it is true. */
   freeze(isFrozen: boolean): void;
-  /** Has events of these kinds sent from now on, and no others. */
+  /** Sends only trace events of these kinds from now on. */
   trace(kinds: readonly TraceKind[]): void;
   report(): Promise<WorkerReport>;
   cpuProfile(durationMs: number): Promise<string>;
-  /** Finishes requests in flight, for at most this long, and ends. */
+  /** Waits up to `limitMs` for requests in flight, then exits. */
   close(limitMs: number): Promise<void>;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Where request workers find their node's process: a socket in a folder that only this user can enter. What comes is a worker's own
- * connection, with the calls that nodes make of each other; a request for the node itself; or the connection of another node, which a
- * worker passes on.
+ * The main process's socket for its request workers, in a directory that only this user can access. It accepts a
+ * worker's own connection, which carries internode calls; requests relayed to the main process; and relayed connections
+ * of other nodes.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
@@ -14,13 +14,13 @@ import { LOCAL_CHANNEL, PeerServer, type RequestHandler } from '../../net/index.
 import type { NodeAddress } from './messages.js';
 import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
 
-/** How workers name it. */
+/** The workers' name for the main process. */
 export const NODE_NAME = 'node';
 
 interface NodeEndpointOptions {
-  /** For requests that no worker answers. */
+  /** Handles the requests that workers relay. */
   readonly handler: RequestHandler;
-  /** For other nodes; undefined where this one is alone. */
+  /** For other nodes; undefined for a single-node server. */
   readonly peers: PeerServer | undefined;
   readonly clock: Clock;
   readonly log: Log;
@@ -47,7 +47,7 @@ async function createSocketFolder(): Promise<string> {
 }
 
 export class NodeEndpoint {
-  /** What workers may call. */
+  /** Serves the workers' calls. */
   readonly service: PeerServer;
   readonly #server: Server;
 
@@ -56,7 +56,7 @@ export class NodeEndpoint {
     { handler, peers, clock, log }: NodeEndpointOptions,
   ) {
     this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
-    // Workers have held clients to their limits.
+    // Workers have already enforced the client limits.
     this.#server = createServer(
       { requestTimeout: 0, headersTimeout: 0, maxHeaderSize: 64 * 1024 },
       (request, response) => {

@@ -1,4 +1,4 @@
-/** What the node's process does for its request workers: changes of drives, locks, and news. */
+/** The main process's services for its request workers: drive changes, locks and notifications. */
 import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../cluster/index.js';
 import { serveDrives } from '../../drive/index.js';
 import type { PeerService } from '../../net/index.js';
@@ -25,7 +25,7 @@ export function serveWorkers(
   service: PeerService,
   { opened, drives, locker, store, announceBucket, eventTargets, replication, later }: NodeContext,
 ): void {
-  // Drives of all nodes. Workers call them what people typed.
+  // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
   service.handle('bucket.changed', async ({ payload }) => {

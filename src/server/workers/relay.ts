@@ -1,4 +1,4 @@
-/** Requests that came to a worker and are for its node: the bytes pass through, both ways, over the node's own socket. */
+/** Relays requests from a worker to the node's main process, streaming both ways over the node's socket. */
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -13,7 +13,7 @@ import {
   type UpgradeHandler,
 } from '../../net/index.js';
 
-/** What the connection of another node is bound to; this side knows its TLS session. */
+/** The channel binding of another node's connection: only the worker knows its TLS session. */
 export const CHANNEL_HEADER = 'x-mts-channel';
 
 /** Carries the worker's ClientInfo to the node, which sees only the worker's connection. */
@@ -27,7 +27,7 @@ export function acceptRelayed(message: IncomingMessage): void {
   message.rawHeaders = headersWithout(message.rawHeaders, CLIENT_HEADER);
 }
 
-/** Has the node answer a request. */
+/** Forwards a request to the main process. */
 export function relayRequest(socketPath: string, message: IncomingMessage, response: ServerResponse): void {
   const { method, url, rawHeaders, headers } = message;
   if (headers.expect !== undefined) response.writeContinue();
@@ -86,7 +86,7 @@ export function relayUpgrades(socketPath: string, workers: Pick<UpgradeHandler, 
   };
 }
 
-/** Names and values in turn, as they came. */
+/** Alternating names and values, as received. */
 function headersWithout(rawHeaders: readonly string[], ...names: readonly string[]): string[] {
   return rawHeaders.filter((_, index) => !names.includes(rawHeaders[index - (index % 2)]?.toLowerCase() ?? ''));
 }

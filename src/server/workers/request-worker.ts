@@ -35,7 +35,7 @@ import { relayRequest, relayUpgrades } from './relay.js';
 import { reportingTo, workerProxy } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
 
-/** A bucket's change is not answered before all know of it; who does not answer does not hold it up for longer. */
+/** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
 const TELL_MS = 1000;
 
 export class RequestWorker implements WorkerCalls {
@@ -60,7 +60,7 @@ export class RequestWorker implements WorkerCalls {
   readonly #services = new Closing();
   #isClosing = false;
 
-  /** @param tell false where nothing more should be told for now */
+  /** @param tell returns false to signal backpressure */
   constructor(private readonly tell: (message: WorkerMessage) => boolean) {
     const line = (level: keyof Log) => (message: string, fields?: Record<string, unknown>) =>
       void tell({ kind: 'log', level, message, fields });
@@ -70,7 +70,7 @@ export class RequestWorker implements WorkerCalls {
   async listen(settings: WorkerSettings): Promise<number> {
     const { node, address, certificate, clientAuthorities, isClustered, number } = settings;
     this.#settings = settings;
-    // A node that was killed cannot tidy up after itself. First of all listeners, because another one ends the process.
+    // A killed main process cannot clean up. This listener runs first, because another one exits the process.
     process.prependListener('disconnect', () => rmSync(dirname(node.socketPath), { recursive: true, force: true }));
     this.#node = connectPeer({
       address: { node: NODE_NAME, host: '', port: 0, scheme: 'http', socketPath: node.socketPath },
@@ -149,7 +149,7 @@ export class RequestWorker implements WorkerCalls {
       ...common,
       targets: {
         names: targetNames(served.atStart),
-        // What happened has happened, and is answered.
+        // The operation is complete, so it must succeed even if the event is lost.
         tell: async (names, record) => {
           await node
             .call('event.tell', [names, record])
@@ -211,7 +211,7 @@ export class RequestWorker implements WorkerCalls {
     this.#stopTracing?.();
     let isFull = false;
     this.#stopTracing = this.#tracer.listen(kinds, (event) => {
-      // Whoever watches loses some rather than hold up requests; what is recorded is recorded whole.
+      // Under backpressure, trace events are dropped so as not to delay requests. Events with a record are always sent.
       if (isFull && event.record === undefined) return;
       isFull = !this.tell({ kind: 'trace', event });
       if (isFull) setImmediate(() => (isFull = false));
@@ -240,7 +240,7 @@ export class RequestWorker implements WorkerCalls {
     await closed;
     await this.#services.close();
     await this.#identities?.close();
-    // Answered changes are still being tidied up on the drives.
+    // Cleanup after acknowledged changes may still be running on the drives.
     await this.#store?.idle();
     await this.#store?.healing.close();
     await this.#drives.close();

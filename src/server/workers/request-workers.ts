@@ -1,6 +1,6 @@
 /**
- * The request workers of a node, seen from its own process: they share the node's port, and one that dies is started again. For the server
- * they are its listener.
+ * Manages a node's request workers from its main process. They share the node's port and act as the server's listener.
+ * A worker that dies is restarted.
  */
 import cluster from 'node:cluster';
 import { fileURLToPath } from 'node:url';
@@ -18,32 +18,32 @@ import { WorkerLink } from './worker-link.js';
 export interface RequestWorkersOptions {
   readonly count: number;
   readonly settings: CommonSettings;
-  /** Holds up S3 requests in all of them. */
+  /** Holds S3 requests in all workers. */
   readonly gate: FreezeGate;
-  /** For requests that are the node's own to answer. */
+  /** Handles the requests that workers relay to the main process. */
   readonly handler: RequestHandler;
-  /** For other nodes; undefined where this one is alone. */
+  /** For other nodes; undefined for a single-node server. */
   readonly peers: PeerServer | undefined;
   readonly clock: Clock;
   readonly log: Log;
-  /** Hears what workers trace. */
+  /** Receives the workers' trace events. */
   readonly tracer: Tracer;
 }
 
 type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClustered'>;
 
-/** A worker that does not answer what it knows by heart within this does not hold up others. */
+/** The timeout for quick calls, so that a slow worker does not hold up the others. */
 const ANSWER_MS = 1000;
-/** Before a worker is started again: one that dies at each start must not take the machine's time. */
+/** The restart delay: a worker in a crash loop must not monopolize the CPU. */
 const RESTART_PAUSE_MS = 200;
-/** From the end of a worker's last request to its own. */
+/** The time that a worker has to exit after its last request. */
 const END_MS = 15_000;
 
 export class RequestWorkers implements Listener {
   readonly scheme: 'http' | 'https';
   port = 0;
   readonly #links = new Map<number, WorkerLink>();
-  /** By worker: what it last said, kept where it has died since. */
+  /** Each worker's last report, kept after the worker dies. */
   readonly #reports = new Map<WorkerLink, WorkerReport>();
   readonly #closing = new AbortController();
   readonly #stopTracing: () => void;
@@ -60,7 +60,7 @@ export class RequestWorkers implements Listener {
     this.#stopTracing = options.tracer.onWanted((kinds) => void this.#tellAll('trace', kinds));
   }
 
-  /** Resolves when all listen. Throws a UsageError where the address cannot be had. */
+  /** Resolves when all workers listen. Throws a UsageError if they cannot listen on the address. */
   static async start(options: RequestWorkersOptions): Promise<RequestWorkers> {
     // If workers accepted connections themselves, the kernel would give most of them to the same one.
     cluster.schedulingPolicy = cluster.SCHED_RR;
@@ -79,7 +79,7 @@ export class RequestWorkers implements Listener {
     return workers;
   }
 
-  /** Has them open the deployment and serve; resolves when all do. */
+  /** Makes the workers open the deployment; resolves when all are serving. */
   async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
     serveWorkers(this.endpoint.service, node);
     this.#deployment = deployment;
@@ -91,12 +91,12 @@ export class RequestWorkers implements Listener {
     void this.#tellAll('setCertificate', certificate);
   }
 
-  /** Resolves when those that answer know that a bucket changed. */
+  /** Resolves when all responsive workers know that a bucket changed. */
   forgetBucket(bucket: string): Promise<void> {
     return this.#tellAll('forgetBucket', bucket);
   }
 
-  /** Resolves when those that answer have read these documents again. */
+  /** Resolves when all responsive workers have reloaded these documents. */
   learnIdentities(paths: readonly string[]): Promise<void> {
     return this.#tellAll('learnIdentities', paths);
   }
@@ -115,12 +115,12 @@ export class RequestWorkers implements Listener {
     return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
   }
 
-  /** Resolves when those that answer serve by the settings that are on the drives now. */
+  /** Resolves when all responsive workers have reloaded the stored settings. */
   refreshSettings(): Promise<void> {
     return this.#tellAll('refreshSettings');
   }
 
-  /** Of those that run until the end. */
+  /** Omits workers that exit during profiling. */
   async cpuProfiles(durationMs: number): Promise<ProcessProfile[]> {
     const profiles = [...this.#links.values()].map(async (link, index) => {
       const profile = await link.ask('cpuProfile', durationMs).catch(() => undefined);
@@ -129,7 +129,7 @@ export class RequestWorkers implements Listener {
     return (await Promise.all(profiles)).flat();
   }
 
-  /** What each has served and used, those that died included. */
+  /** The traffic and resource usage of each worker, including dead ones. */
   async reports(): Promise<WorkerReport[]> {
     await Promise.all(
       [...this.#links.values()].map(async (link) => {
@@ -185,7 +185,7 @@ export class RequestWorkers implements Listener {
       await this.#launch(number);
       this.options.log.info(`request worker ${number} is serving again`, { worker: number });
     } catch {
-      // It is started again as it ends.
+      // Its exit triggers another restart.
       this.#links.get(number)?.kill();
     }
   }

@@ -1,4 +1,4 @@
-/** The pipe to one request worker: calls with answers, and what it tells unasked. */
+/** The IPC channel to one request worker: calls, their responses, and unsolicited messages. */
 import type { Worker } from 'node:cluster';
 
 import { UsageError, type Log, type Tracer } from '../../base/index.js';
@@ -13,7 +13,7 @@ export class WorkerLink {
   /** Resolves when the process is gone, with the reason: `SIGKILL`, `exit code 1`. */
   readonly ended: Promise<string>;
   readonly #pending = new Map<number, Pending>();
-  /** Calls that wait until the process listens to its pipe: what comes earlier is lost. */
+  /** Calls queued until the worker listens on the channel: earlier messages would be lost. */
   #waiting: WorkerCall[] | undefined = [];
   #lastId = 0;
   #hasEnded = false;
@@ -23,7 +23,7 @@ export class WorkerLink {
     private readonly options: { readonly log: Log; readonly tracer: Tracer },
   ) {
     worker.on('message', (message: WorkerMessage) => this.#receive(message));
-    // A pipe that breaks belongs to a process that ends.
+    // A broken channel means that the process is exiting.
     worker.on('error', () => worker.process.kill('SIGKILL'));
     closeUndelivered(worker);
     this.ended = new Promise((resolve) => {

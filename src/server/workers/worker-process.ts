@@ -6,10 +6,10 @@ import { RequestWorker } from './request-worker.js';
 
 assert(process.send !== undefined, 'this module is the entry of a process that the server starts');
 
-// Its node ends it: a signal to the whole group, as a terminal or an init system sends it, is not for it.
+// The main process stops its workers, so ignore signals that a terminal or init system sends to the process group.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 
-/** False where the pipe is full. Where it broke, the process is about to end. */
+/** Returns false if the IPC channel is full. If it is broken, the process is about to exit. */
 const tell = (message: WorkerMessage): boolean =>
   process.send?.(message, undefined, undefined, () => undefined) === true;
 const calls = new RequestWorker(tell) as unknown as Record<keyof WorkerCalls, (...args: readonly unknown[]) => unknown>;

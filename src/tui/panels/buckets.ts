@@ -10,7 +10,7 @@ import { MARK_COLUMNS, rowsAround } from './rows.js';
 const SIZE_COLUMNS = 8;
 const COUNT_COLUMNS = 10;
 const BAR_COLUMNS = 8;
-/** In narrower places names need the room of the bars. */
+/** Narrower panels omit the bars to leave space for the names. */
 const BARS_FROM_COLUMNS = 38;
 
 export function bucketsPanel(state: State, { width, height }: Place): PanelContent {

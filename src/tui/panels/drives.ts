@@ -11,10 +11,10 @@ import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';
 import { marked } from './rows.js';
 
-/** From this width on a drive's line has a bar of its used space, how large it is and how quick. */
+/** From this width, a drive's line also shows a usage bar, its capacity and its latency. */
 const WIDE_COLUMNS = 70;
 const BAR_COLUMNS = 10;
-/** As much of a folder is shown behind its host, or the host is not. */
+/** The host is omitted unless this many columns remain for the directory. */
 const FOLDER_COLUMNS = 6;
 
 export function drivesPanel(state: State, { width, height }: Place): PanelContent {
@@ -102,7 +102,7 @@ function usedBar({ usedBytes, totalBytes }: DriveView): Span[] {
   ];
 }
 
-/** ` 12 H100%`: how far it is healed, or how full it is. */
+/** ` 12 H100%`: healing progress or used space. */
 function cell(drive: DriveView, isMarked: boolean): Span[] {
   const { letter, tone } = DRIVE_MARKS[drive.state];
   const number = drive.state === 'healing' ? healedText(drive) : usedText(drive);
@@ -112,7 +112,7 @@ function cell(drive: DriveView, isMarked: boolean): Span[] {
 
 const slotText = ({ slot }: DriveView): string => (slot < 0 ? '-' : String(slot + 1)).padStart(2);
 
-/** Host and folder: the scheme is the same everywhere. Where there is no room the port goes first, then the folder's middle. */
+/** Host and directory, without the shared scheme. To fit, drops the port first, then the start of the directory. */
 export function shortDrive(endpoint: string, width: number): string {
   if (endpoint === '') return '(none)';
   const full = endpoint.replace(/^https?:\/\//, '');
@@ -137,7 +137,7 @@ function stateText(drive: DriveView): string {
   return drive.state === 'healing' ? `healing ${healedText(drive)}`.trimEnd() : drive.state;
 }
 
-/** All that is known of the chosen drive or set. */
+/** The full details of the selected drive or set. */
 export function driveDetail(state: State): string {
   const id = chosenId('drives', state);
   const group = driveGroups(state).find((candidate) => candidate.id === id);

@@ -1,4 +1,4 @@
-/** Drives that are being filled, heals that were started here, what was healed in passing, and the scanner. */
+/** Drives being rebuilt, heals started from the dashboard, background healing, and the scanner. */
 import { formatRemaining, formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
@@ -32,7 +32,7 @@ export function healingPanel(state: State, { width, height }: Place): PanelConte
     line(scannerText(state)),
   ];
   const room = height - 1;
-  // What was healed in passing and the scanner stay, however many drives are being healed.
+  // The background healing and scanner lines stay visible, however many drives are being healed.
   const shown =
     lines.length <= room ? lines : [...lines.slice(0, Math.max(0, room - 2)), ...lines.slice(-2)].slice(0, room);
   return {
@@ -53,7 +53,7 @@ function driveRow({ endpoint, healing }: DriveView, width: number): Line {
   return [span('H ', 'warn'), span(`${name} `), span(bar((percent ?? 0) / 100, BAR_COLUMNS), 'warn'), span(` ${rest}`)];
 }
 
-/** Of a heal that was started here. */
+/** The row of a heal started from the dashboard. */
 function jobRow({ target, startedMs, objects, healed, failed, bytes, end }: HealJob, nowMs: number): Line {
   const elapsedMs = Math.max(1, (end?.atMs ?? nowMs) - startedMs);
   const counts = `${plural(objects, 'object')}, ${healed} healed${failed > 0 ? `, ${failed} failed` : ''}`;

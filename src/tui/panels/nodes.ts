@@ -8,7 +8,7 @@ import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';
 import { rowsAround } from './rows.js';
 
-/** Clocks that differ by this much are named. */
+/** A clock offset of at least this much is shown. */
 const CLOCK_WARNING_MS = 1000;
 
 export function nodesPanel(state: State, { width, height }: Place): PanelContent {

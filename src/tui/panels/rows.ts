@@ -1,4 +1,4 @@
-/** Rows of a list: those around the chosen one that there is room for, the chosen one marked. */
+/** The visible rows of a list, around the selected row, which is marked. */
 import { firstShown } from '../layout.js';
 import { fit, span, type Line } from '../line.js';
 
@@ -14,7 +14,7 @@ interface RowOptions<T> {
   readonly items: readonly T[];
   /** -1 for none. */
   readonly chosen: number;
-  /** Keys go to this list: the chosen row is marked. */
+  /** The list has the keyboard focus, so its selected row is marked. */
   readonly isActive: boolean;
   readonly width: number;
   readonly height: number;
