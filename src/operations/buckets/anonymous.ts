@@ -1,6 +1,6 @@
 /**
- * What a bucket lets everybody do, keys or not: its policy, as far as it says so in the words of mc. Statements of other
- * kinds are kept as they are. The web console also runs this code, so it must not depend on Node.js.
+ * Reads and edits the anonymous access in a bucket policy, using mc's access levels. Other statements are preserved.
+ * The web console also runs this code, so it must not depend on Node.js.
  */
 import { matchesWildcard } from '../../base/wildcard.js';
 
@@ -22,7 +22,7 @@ interface Statement {
 
 export interface BucketPolicy {
   readonly Version?: string;
-  /** AWS takes a single one without a list around it. */
+  /** AWS also accepts a single statement without an array. */
   readonly Statement?: Statement | readonly Statement[];
 }
 
@@ -33,7 +33,7 @@ const LIST_UPLOADS = 's3:ListBucketMultipartUploads';
 const READ = ['s3:GetObject'];
 const WRITE = ['s3:AbortMultipartUpload', 's3:DeleteObject', 's3:ListMultipartUploadParts', 's3:PutObject'];
 
-/** What everybody may do with the keys that begin with `prefix`. */
+/** The anonymous access level of the keys that start with `prefix`. */
 export function accessOf(policy: BucketPolicy | undefined, bucket: string, prefix: string): Access {
   const statements = statementsIn(policy);
   if (statements.length === 0) return 'private';
@@ -49,7 +49,7 @@ export function accessOf(policy: BucketPolicy | undefined, bucket: string, prefi
   return mayRead ? (mayWrite ? 'public' : 'download') : 'upload';
 }
 
-/** Every resource below the prefix that the policy names, as `bucket/prefix*`, with what everybody may do there. */
+/** Every resource under the prefix that the policy names, as `bucket/prefix*`, with its anonymous access level. */
 export function accessRules(
   policy: BucketPolicy | undefined,
   bucket: string,
@@ -75,7 +75,7 @@ export function anonymousGrants(
     .map((statement) => ({ actions: listOf(statement.Action ?? '*'), isConditional: !isUnconditional(statement) }));
 }
 
-/** The policy with this access for everybody to the keys that begin with `prefix`; undefined when nothing is left of it. */
+/** Returns the policy with this anonymous access for keys starting with `prefix`, or undefined if it would be empty. */
 export function withAccess(
   policy: BucketPolicy | undefined,
   bucket: string,
@@ -107,7 +107,9 @@ function statementsOf(bucket: string, prefix: string, access: SettableAccess): S
   ];
 }
 
-/** Takes back what `withAccess` may have given for this prefix; what other prefixes need of the bucket stays. */
+/**
+ * Revokes what `withAccess` may have granted for this prefix. Keeps the bucket permissions that other prefixes need.
+ */
 function without(statements: readonly Statement[], bucket: string, prefix: string): Statement[] {
   const onBucket = `${ARN}${bucket}`;
   const left = statements.flatMap((statement) => {
@@ -130,7 +132,7 @@ function without(statements: readonly Statement[], bucket: string, prefix: strin
   );
 }
 
-/** The statement without these actions on this one resource: in two, where it says more about others. */
+/** Removes these actions on one resource from the statement, splitting it if it also covers other resources. */
 function minus(statement: Statement, actions: readonly string[], resource: string): Statement[] {
   const [all, resources] = [listOf(statement.Action), listOf(statement.Resource)];
   if (!resources.includes(resource) || !all.some((action) => actions.includes(action))) return [statement];
@@ -142,7 +144,7 @@ function minus(statement: Statement, actions: readonly string[], resource: strin
   ];
 }
 
-/** The permission to list some prefixes, without this one. */
+/** Removes this prefix from a statement that allows listing specific prefixes. */
 function withoutListing(statement: Statement, onBucket: string, prefix: string): Statement[] {
   const prefixes = listedPrefixes(statement);
   const isOurs = listOf(statement.Action).join() === LIST && listOf(statement.Resource).join() === onBucket;
@@ -151,7 +153,7 @@ function withoutListing(statement: Statement, onBucket: string, prefix: string):
   return others.length === 0 ? [] : [{ ...statement, Condition: { StringEquals: { 's3:prefix': others } } }];
 }
 
-/** True where everybody may do all of it already. */
+/** True if anonymous clients already have all the permissions in `added`. */
 const isGiven = (statements: readonly Statement[], added: Statement): boolean =>
   isUnconditional(added) &&
   statements.some(
@@ -174,7 +176,7 @@ function isForEverybody({ Effect, Principal }: Statement): boolean {
 
 const isUnconditional = ({ Condition }: Statement): boolean => Object.keys(Condition ?? {}).length === 0;
 
-/** The prefixes that a statement is for, where that is its only condition. */
+/** The prefixes that a statement is restricted to, if that is its only condition. */
 function listedPrefixes({ Condition = {} }: Statement): readonly string[] {
   const { StringEquals = {}, ...others } = Condition;
   const { 's3:prefix': prefixes, ...more } = StringEquals;
@@ -184,7 +186,10 @@ function listedPrefixes({ Condition = {} }: Statement): readonly string[] {
 const holds = (statement: Statement, action: string, prefix: string): boolean =>
   isUnconditional(statement) || (action === LIST && prefix !== '' && listedPrefixes(statement).includes(prefix));
 
-/** What everybody may do by the statements about the longest pattern that covers the resource; others may take it back there. */
+/**
+ * The anonymous actions of the longest patterns that match the resource, so a more specific statement can revoke
+ * access.
+ */
 function mostExact(statements: readonly Statement[], resource: string): readonly string[] {
   const matches = statements.flatMap((statement) =>
     listOf(statement.Resource)

@@ -1,6 +1,6 @@
 /**
- * All that a server tells of a bucket's configuration, for `stat`. These calls are many, rare and far from hot, so they go
- * through the AWS SDK, over the same connections as everything else.
+ * Fetches a bucket's full configuration for `stat`. These calls are numerous but rarely made, so they use the AWS SDK,
+ * over the shared connection pool.
  */
 import {
   GetBucketEncryptionCommand,
@@ -22,7 +22,9 @@ import type {
 } from '@aws-sdk/client-s3';
 import { readText, type S3 } from '../../client/index.js';
 
-/** Each member is undefined where the bucket has no such configuration, or the server or the keys do not let us see it. */
+/**
+ * A member is undefined if it is not configured, not supported by the server, or not readable with these credentials.
+ */
 export interface BucketDetails {
   readonly location: string;
   readonly versioning: { readonly status: string; readonly mfaDelete: string };
@@ -37,7 +39,7 @@ export interface BucketDetails {
   readonly usage: BucketUsage | undefined;
 }
 
-/** As the server's scanner counted it last. */
+/** As of the server's last scan. */
 export interface BucketUsage {
   readonly size: number;
   readonly objectsCount: number;
@@ -48,7 +50,7 @@ export interface BucketUsage {
   readonly [other: string]: unknown;
 }
 
-/** Asks for everything at once. */
+/** Sends the requests concurrently. */
 export async function bucketDetails(s3: S3, bucket: string): Promise<BucketDetails> {
   const location = await s3.locationOf(bucket).catch(() => s3.regionFor(bucket));
   const sdk = sdkFor(s3, location);
@@ -89,7 +91,7 @@ export async function bucketDetails(s3: S3, bucket: string): Promise<BucketDetai
 }
 
 function sdkFor(s3: S3, region: string): S3Client {
-  // The SDK would tell every user of Node 20 on stderr that it will want Node 22.
+  // Otherwise the SDK warns on stderr under Node 20 that it will require Node 22.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const { accessKey, secretKey, sessionToken, url, path } = s3.alias;
   const { http, https } = s3.transport.agents;
@@ -109,7 +111,7 @@ function sdkFor(s3: S3, region: string): S3Client {
   });
 }
 
-/** MinIO's own count; other servers do not know the call. */
+/** Uses the MinIO admin API, which other servers do not support. */
 async function usageOf(s3: S3, bucket: string): Promise<BucketUsage | undefined> {
   const answer = await s3.request({
     method: 'GET',

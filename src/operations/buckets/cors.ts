@@ -1,9 +1,9 @@
-/** The CORS rules of a bucket: which pages of other origins may use it. */
+/** Reads and writes the CORS configuration of a bucket. */
 import { childrenOf, isS3Error, md5Header, parseResponse, readText, textOf, type S3 } from '../../client/index.js';
 import { parseXml, malformed } from '../../xml/index.js';
 import { readDocumentFile } from '../input/document-file.js';
 
-/** The document; undefined where the bucket has none. */
+/** Returns undefined if the bucket has no CORS configuration. */
 export async function getBucketCors(s3: S3, bucket: string): Promise<string | undefined> {
   try {
     return await readText((await s3.request({ method: 'GET', bucket, query: { cors: '' } })).body);
@@ -13,7 +13,7 @@ export async function getBucketCors(s3: S3, bucket: string): Promise<string | un
   }
 }
 
-/** An empty text removes it. */
+/** An empty document deletes the configuration. */
 export async function putBucketCors(s3: S3, bucket: string, document: string): Promise<void> {
   const [query, body] = [{ cors: '' }, Buffer.from(document)];
   const answer = await s3.request(
@@ -24,7 +24,7 @@ export async function putBucketCors(s3: S3, bucket: string, document: string): P
   answer.body.resume();
 }
 
-/** The text of a file, or of standard input for `-`. Throws a UsageError for what is no CORS configuration. */
+/** Reads a file, or standard input for `-`. Throws UsageError if it is not a CORS configuration. */
 export function readCorsFile(file: string): Promise<string> {
   return readDocumentFile(file, 'CORS configuration', (text) => {
     if (!text.trimStart().startsWith('<') || parseXml(Buffer.from(text)).name !== 'CORSConfiguration')

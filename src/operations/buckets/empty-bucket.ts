@@ -1,8 +1,8 @@
-/** Takes everything out of a bucket, so that it can be removed. */
+/** Empties a bucket so that it can be removed. */
 import { pages } from '../objects/list.js';
 import type { S3 } from '../../client/index.js';
 
-/** Removes all versions, delete markers and unfinished uploads. Throws at the first version that the server keeps. */
+/** Removes all versions, delete markers and incomplete uploads. Throws on the first version that cannot be deleted. */
 export async function emptyBucket(s3: S3, bucket: string, signal?: AbortSignal): Promise<void> {
   for await (const { entries } of pages((marker) => s3.listVersions(bucket, { marker, signal }))) {
     if (entries.length === 0) continue;

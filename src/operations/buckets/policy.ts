@@ -2,7 +2,7 @@
 import { isS3Error, readText, type S3 } from '../../client/index.js';
 import type { BucketPolicy } from './anonymous.js';
 
-/** The document; undefined where the bucket has none. */
+/** Returns undefined if the bucket has no policy. */
 export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSignal): Promise<BucketPolicy | undefined> {
   try {
     const { body } = await s3.request({ method: 'GET', bucket, query: { policy: '' }, signal });
@@ -13,7 +13,7 @@ export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSign
   }
 }
 
-/** An empty text removes it. */
+/** An empty document deletes the policy. */
 export async function putBucketPolicy(s3: S3, bucket: string, document: string): Promise<void> {
   const query = { policy: '' };
   const { body } = await s3.request(

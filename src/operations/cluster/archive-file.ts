@@ -1,4 +1,4 @@
-/** Archives with secrets: only their owner may read them, and none is lost to a newer one. */
+/** Saves archives that contain secrets: readable only by the owner, and never overwriting an older archive. */
 import { access, constants, lstat, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -12,7 +12,7 @@ export async function checkArchivePath(file: string): Promise<void> {
   await access(isReplaced ? dirname(file) : file, constants.W_OK);
 }
 
-/** Writes a file whole or not at all. One of that name is kept, with the time behind its name; pipes and devices are written to. */
+/** Writes atomically. An existing file is renamed with a timestamp suffix; pipes and devices are written directly. */
 export async function saveArchive(file: string, bytes: Uint8Array): Promise<void> {
   const there = await lstat(file).catch(() => undefined);
   if (there !== undefined && !there.isFile()) return writeFile(file, bytes);

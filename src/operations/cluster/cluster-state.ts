@@ -38,7 +38,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
   const isCounted = info.objects?.error === undefined;
   return summarize({
     deploymentId: info.deploymentID ?? '',
-    // MinIO names the node that answers last.
+    // MinIO lists the responding node last.
     nodes: servers
       .map((server) => nodeView(server, drives))
       .sort((a, b) => a.endpoint.localeCompare(b.endpoint, 'en', { numeric: true })),
@@ -54,7 +54,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
   });
 }
 
-/** The cluster from its parts: what is counted over all of them. */
+/** Computes the cluster-wide totals and health. */
 export function summarize(
   parts: Omit<ClusterState, 'drivesOnline' | 'drivesOffline' | 'health' | 'rawTotalBytes' | 'rawUsedBytes'>,
 ): ClusterState {
@@ -84,7 +84,7 @@ interface SetFacts {
   readonly drives: readonly DriveView[];
 }
 
-/** A set and what its drives are enough for. Slots without a drive are filled with ones that are offline. */
+/** Computes an erasure set's quorums and health. Empty slots are filled with offline drives. */
 export function setView({ pool, set, size, parity, drives }: SetFacts): SetView {
   const bySlot = Array.from(
     { length: size },
@@ -94,7 +94,8 @@ export function setView({ pool, set, size, parity, drives }: SetFacts): SetView 
   const writeQuorum = data === parity ? data + 1 : data;
   const online = bySlot.filter(isOnline).length;
   const readable = bySlot.filter(({ isReadable }) => isReadable);
-  // What a drive missed is on the others only. How many objects these are is not known, so the worst is taken; they can still be read.
+  // Missed writes exist only on the other drives. The affected objects are unknown, so assume the worst case; they are
+  // still readable.
   const whole = readable.filter(({ missedChanges, isHindered }) => missedChanges === 0 && !isHindered);
   const readFailuresLeft = readable.length < data ? readable.length - data : Math.max(0, whole.length - data);
   const writeFailuresLeft = bySlot.filter(({ isWritable }) => isWritable).length - writeQuorum;
@@ -117,7 +118,7 @@ export function setView({ pool, set, size, parity, drives }: SetFacts): SetView 
   };
 }
 
-/** True where the drive answers, whatever else may be wrong with it: what people count as online. */
+/** True if the drive responds, even if it has other problems. */
 function isOnline({ isReadable, isWritable, state }: DriveView): boolean {
   return isReadable || isWritable || state === 'healing' || state === 'full';
 }
@@ -144,7 +145,7 @@ function absentDrive(pool: number, set: number, slot: number): DriveView {
   };
 }
 
-/** Storage info also names the drives of nodes that are away, and times; server info says which node has them. */
+/** Storage info adds latencies and the drives of offline nodes; server info maps drives to nodes. */
 function drivesOf(
   servers: readonly WireServer[],
   storage: StorageInfo | undefined,
@@ -173,7 +174,7 @@ function drivesOf(
   });
 }
 
-/** Each drive that took a change knows who missed it, so nodes say much the same. */
+/** Every drive that stored a write records which drives missed it, so the nodes report similar counts. */
 function missedChanges(servers: readonly WireServer[]): Map<string, number> {
   const missed = new Map<string, number>();
   for (const drive of servers.flatMap(({ mts }) => mts?.journal ?? []).flatMap(({ drives }) => drives))
@@ -185,7 +186,7 @@ function hostOf(endpoint: string): string | undefined {
   return endpoint.includes('://') ? new URL(endpoint).host : undefined;
 }
 
-/** Nodes of a cluster answer within a millisecond or two. One that takes this long at best makes every request wait. */
+/** A normal round trip takes 1-2 ms. A node whose fastest one takes this long delays every request. */
 const SLOW_NODE_MS = 100;
 /** Object lock, lifecycle rules and temporary credentials depend on the clocks. */
 const SKEWED_CLOCK_MS = 60_000;

@@ -26,7 +26,7 @@ export interface DriveHealing {
   readonly bytesHealed: number;
   readonly bytesTotal: number;
   readonly bytesPerSecond: number;
-  /** undefined where nobody can tell. */
+  /** Undefined if it cannot be estimated. */
   readonly remainingMs: number | undefined;
   /** Bucket and object healed last. */
   readonly current: string;
@@ -34,17 +34,17 @@ export interface DriveHealing {
 
 export interface DriveView {
   readonly endpoint: string;
-  /** `host:port`; empty where there is no server. */
+  /** `host:port`; empty if there is no server. */
   readonly node: string;
   readonly path: string;
-  /** From 0; -1 where the place is not known. */
+  /** Zero-based; -1 if the position is unknown. */
   readonly pool: number;
   readonly set: number;
   readonly slot: number;
   readonly state: DriveState;
-  /** It takes writes. */
+  /** The drive accepts writes. */
   readonly isWritable: boolean;
-  /** Reads can count on it: it is online and holds what it should. */
+  /** The drive is online and has the data it should have. */
   readonly isReadable: boolean;
   readonly remark: string;
   /** Healing is blocked until the problem in `remark` is fixed. */
@@ -52,9 +52,9 @@ export interface DriveView {
   readonly totalBytes: number | undefined;
   readonly usedBytes: number | undefined;
   readonly freeBytes: number | undefined;
-  /** Changes that it was away for and has not been brought yet. */
+  /** Writes missed while offline and not yet healed. */
   readonly missedChanges: number;
-  /** Mean of its calls of about the last minute. */
+  /** Mean over roughly the last minute. */
   readonly latencyMs: number | undefined;
   readonly healing: DriveHealing | undefined;
 }
@@ -70,7 +70,7 @@ export interface SetView {
   readonly writeQuorum: number;
   readonly online: number;
   readonly healing: number;
-  /** Drives that may still fail before reads, or writes, fail; negative where they fail now. */
+  /** Further drive failures that reads or writes can tolerate; negative if they already fail. */
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   readonly health: SetHealth;
@@ -81,17 +81,17 @@ export interface SetView {
 export interface NodeView {
   readonly endpoint: string;
   readonly state: 'online' | 'offline' | 'initializing';
-  /** What is wrong with it; empty where nothing is. */
+  /** The node's problem; empty if there is none. */
   readonly reason: string;
   readonly version: string;
   readonly uptimeMs: number;
-  /** Its clock minus that of the node that was asked; undefined where nobody measured. */
+  /** The node's clock minus the queried node's; undefined if not measured. */
   readonly clockOffsetMs: number | undefined;
   /** The offset is what `reason` reports. */
   readonly isClockSkewed?: true;
   readonly drivesOnline: number;
   readonly drivesTotal: number;
-  /** From 1, as people count. */
+  /** One-based. */
   readonly pools: readonly number[];
 }
 

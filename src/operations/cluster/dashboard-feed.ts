@@ -1,6 +1,6 @@
 /**
- * Everything a dashboard shows, as one value that is polled: the cluster, its traffic, heals, the scanner, recent errors and
- * slow requests, buckets by size. What cannot be had is left as it was, with the reason.
+ * Polls the dashboard's data as one value: cluster state, traffic, healing, the scanner, recent errors, slow requests
+ * and bucket sizes. A failed poll keeps the previous data and records the reason.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -38,11 +38,11 @@ export interface BucketSize {
 export interface DashboardValue {
   /** When it was polled. */
   readonly atMs: number;
-  /** Why the last poll failed; empty where it did not. Everything else is then of an earlier time. */
+  /** Why the last poll failed, in which case the other fields are stale; empty on success. */
   readonly failure: string;
-  /** undefined before the first answer. */
+  /** Undefined before the first response. */
   readonly cluster: ClusterState | undefined;
-  /** undefined before the second answer. */
+  /** Undefined before the second response. */
   readonly traffic: TrafficRates | undefined;
   /** Newest last; one for each poll. */
   readonly trafficHistory: readonly TrafficRates[];
@@ -60,7 +60,7 @@ export interface DashboardValue {
   readonly slow: readonly SeenRequest[];
   /** Largest first. */
   readonly buckets: readonly BucketSize[];
-  /** When objects were counted last; undefined where never. */
+  /** When objects were last counted; undefined if never. */
   readonly countedMs: number | undefined;
 }
 
@@ -72,10 +72,10 @@ export interface FeedOptions {
 
 const HISTORY_MAX = 240;
 const SEEN_MAX = 50;
-/** The scanner counts once a minute at best. */
+/** The scanner updates usage at most once a minute. */
 const USAGE_EVERY_MS = 15_000;
 const RECONNECT_MS = 2000;
-/** A server that does not answer within this time is as good as gone. */
+/** A server that does not respond within this time is considered offline. */
 const POLL_LIMIT_MS = 10_000;
 
 export class DashboardFeed {
@@ -112,13 +112,13 @@ export class DashboardFeed {
     return this.#value;
   }
 
-  /** Listens for errors and slow requests from now on, again and again where the server goes away. */
+  /** Starts tracing errors and slow requests, reconnecting whenever the stream ends. */
   listen(): void {
     void this.#follow('errors', { onlyErrors: true });
     void this.#follow('slow', { thresholdMs: this.#slowMs });
   }
 
-  /** Asks the server anew; a call while one is under way joins it. Never rejects. */
+  /** Polls the server; concurrent calls share one poll. Never rejects. */
   poll(): Promise<DashboardValue> {
     this.#polling ??= this.#poll().finally(() => {
       this.#polling = undefined;
@@ -184,7 +184,7 @@ export class DashboardFeed {
     return this.#value;
   }
 
-  /** MinIO needs several calls for this, so it is asked less often. */
+  /** MinIO needs several calls for this, so it is polled less often. */
   async #listJobs(nowMs: number, signal: AbortSignal): Promise<readonly JobSummary[] | undefined> {
     if (this.#jobs?.isMinio === true && nowMs - this.#usageAtMs < USAGE_EVERY_MS) return undefined;
     this.#jobs ??= new (await loadAdmin()).JobsClient(this.#admin.s3);
@@ -209,7 +209,7 @@ export class DashboardFeed {
           this.#value = { ...this.#value, [list]: [seenRequest(line), ...this.#value[list]].slice(0, SEEN_MAX) };
         }
       } catch {
-        // Said by the poll; listened again when the server is back.
+        // The poll reports the failure, and the loop reconnects.
       }
       await sleep(RECONNECT_MS, undefined, { signal, ref: false }).catch(() => undefined);
     }

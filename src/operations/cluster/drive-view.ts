@@ -26,7 +26,7 @@ function latencyOf({ metrics, mts }: WireDrive): number | undefined {
   return count === 0 ? undefined : calls.reduce((total, call) => total + (call.acc_time_ns ?? 0), 0) / count / 1e6;
 }
 
-/** As MinIO: a drive with less than a hundredth of its space left takes no more data. */
+/** As in MinIO, a drive with less than 1% free space accepts no more data. */
 const FULL_FRACTION = 0.99;
 
 export function driveView(
@@ -50,7 +50,7 @@ export function driveView(
       ['online', 'healing', 'slow', 'misplaced', 'denied'].includes(state) &&
       (state !== 'misplaced' || drive.state === 'ok'),
     isReadable:
-      // One whose heal cannot go on lacks the rest.
+      // A drive whose heal is blocked still lacks data.
       drive.healing !== true &&
       (['online', 'slow', 'full', 'read-only', 'denied'].includes(state) ||
         (state === 'misplaced' && drive.state === 'ok')),
@@ -60,13 +60,13 @@ export function driveView(
     totalBytes: drive.totalspace,
     usedBytes: drive.usedspace,
     freeBytes: drive.availspace,
-    // What it took while it was there says nothing of now.
+    // The last latency of an offline drive is stale.
     latencyMs: drive.state === 'ok' ? latencyMs : undefined,
     healing: state === 'healing' ? healingOf(drive.heal_info, nowMs) : undefined,
   };
 }
 
-/** Where the server says nothing of it. */
+/** The fallback if the server sends no remark. */
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
   if (state === 'full' && lacksInodes(drive))
     return (
@@ -86,7 +86,7 @@ function stateOf(drive: WireDrive, isSlow: boolean): DriveState {
     const condition = mts?.condition;
     if (condition === 'foreign' || condition === 'doubled') return condition;
     if (state === 'unformatted' || state === 'offline' || state === 'faulty' || state === 'corrupt') return state;
-    // MinIO's words for a drive whose identity belongs to another slot.
+    // MinIO's term for a drive whose identity belongs to another slot.
     if (state.includes('inconsistent')) return 'misplaced';
     return state === 'missing' || state === 'permission-denied' || state === 'root-mount' ? 'offline' : 'unknown';
   }
@@ -102,7 +102,7 @@ function isAlmostFull({ totalspace = 0, availspace = 0, usedspace = 0 }: WireDri
   return usedspace + availspace > 0 && totalspace > 0 && usedspace / (usedspace + availspace) >= FULL_FRACTION;
 }
 
-/** File systems without a fixed number of them report none. */
+/** File systems without a fixed inode count report zero. */
 function lacksInodes({ used_inodes: used = 0, free_inodes: free = 0 }: WireDrive): boolean {
   return used > 0 && used / (used + free) >= FULL_FRACTION;
 }

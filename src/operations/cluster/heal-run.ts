@@ -1,9 +1,9 @@
-/** A heal on a server, followed to its end: its items as they come, its end as the return value. */
+/** Follows a heal on a server: yields its items as they arrive and returns its final status. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Admin, HealResultItem, HealSettings } from '../../client/index.js';
 
 const POLL_MS = 1000;
-/** The first answers of a small heal come at once. */
+/** Short, because a small heal has results almost immediately. */
 const POLL_FIRST_MS = 50;
 
 export interface HealRun {
@@ -18,7 +18,7 @@ export interface HealEnd {
   readonly detail: string;
 }
 
-/** Starts a heal, or joins the one of this path that runs. Batches may be empty: each is a sign of life. */
+/** Starts a heal, or joins the one running on this path. Empty batches serve as heartbeats. */
 export async function runHeal(
   admin: Admin,
   path: string,
@@ -39,7 +39,7 @@ async function* follow(
     await sleep(waitMs, undefined, signal === undefined ? {} : { signal });
     const { Summary: summary, Items: items, Detail: detail = '' } = await admin.pollHeal(path, token, signal);
     yield items ?? [];
-    // What was collected between the last fetch and the end came with this answer.
+    // The final response includes all items since the previous poll.
     if (summary !== 'running') return { summary, detail };
   }
 }

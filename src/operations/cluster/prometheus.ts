@@ -1,4 +1,4 @@
-/** Prometheus' text format, and what a server's counters say about its traffic. */
+/** Parses the Prometheus text format and derives traffic rates from a server's counters. */
 
 interface Sample {
   readonly labels: Readonly<Record<string, string>>;
@@ -47,7 +47,7 @@ function parseNumber(text: string): number {
   return text === '+Inf' ? Infinity : text === '-Inf' ? -Infinity : Number(text);
 }
 
-/** Counters of a moment; two of them make a rate. */
+/** A snapshot of the counters. Rates are computed from two snapshots. */
 export interface TrafficSample {
   readonly atMs: number;
   readonly requests: number;
@@ -65,7 +65,7 @@ export interface TrafficRates {
   readonly receivedBytesPerSecond: number;
   readonly sentBytesPerSecond: number;
   readonly inflight: number;
-  /** Times to the first byte between the two samples; undefined where nothing was asked. */
+  /** Time to first byte between the two samples; undefined if there were no requests. */
   readonly p50Ms: number | undefined;
   readonly p99Ms: number | undefined;
 }
@@ -91,7 +91,7 @@ export function trafficSample(text: string, atMs: number): TrafficSample {
   };
 }
 
-/** Rates between two samples. A counter that fell belongs to a server that was restarted: what it counts now is all new. */
+/** Rates between two samples. If the request counter decreased, the server restarted and all counts are new. */
 export function trafficRates(before: TrafficSample, now: TrafficSample): TrafficRates {
   const seconds = Math.max(0.001, (now.atMs - before.atMs) / 1000);
   const isRestarted = now.requests < before.requests;
@@ -112,7 +112,7 @@ export function trafficRates(before: TrafficSample, now: TrafficSample): Traffic
   };
 }
 
-/** A quantile of cumulated counts, evenly spread within each range. Of the last, open range its lower bound. */
+/** Interpolates a quantile linearly from cumulative counts. Returns the lower bound for the last, unbounded bucket. */
 function quantile(
   cumulated: readonly (readonly [boundMs: number, count: number])[],
   fraction: number,

@@ -1,4 +1,4 @@
-/** Which events of a trace are wanted; the server filters by type, failure and duration only. */
+/** Client-side filtering of trace events. The server filters only by type, failure and duration. */
 import { matchesWildcard } from '../../base/index.js';
 import type { TraceLine } from '../../client/index.js';
 
@@ -7,7 +7,7 @@ export interface TraceFilter {
   readonly methods?: readonly string[] | undefined;
   /** With or without `s3.`; wildcards allowed. */
   readonly functions?: readonly string[] | undefined;
-  /** Wildcards allowed; a name without one matches what begins with it. */
+  /** Wildcards allowed; a path without one matches as a prefix. */
   readonly paths?: readonly string[] | undefined;
   readonly nodes?: readonly string[] | undefined;
   /** `name:value`, the value a wildcard. */

@@ -1,7 +1,7 @@
 /** Traffic from one poll of a server's counters to the next. */
 import { trafficRates, trafficSample, type TrafficRates, type TrafficSample } from './prometheus.js';
 
-/** MinIO counts anew at most every ten seconds, and gives the same counters until then. */
+/** MinIO caches its counters for ten seconds. */
 export const MINIO_COUNTS_EVERY_MS = 10_000;
 
 export class TrafficMeter {
@@ -9,15 +9,15 @@ export class TrafficMeter {
   #rates: TrafficRates | undefined;
 
   /**
-   * Takes the `cluster` metrics of now and gives the traffic since they changed last; undefined at first. Counters that stand still for
-   * less than `countsEveryMs` say nothing: the traffic is then that of before.
+   * Takes the current `cluster` metrics and returns the rates since they last changed, or undefined on the first call.
+   * Counters unchanged for less than `countsEveryMs` may be cached, so the previous rates are returned.
    */
   add(metrics: string, atMs: number, countsEveryMs: number): TrafficRates | undefined {
     const now = trafficSample(metrics, atMs);
     const last = this.#last;
     if (last !== undefined && atMs - last.atMs <= countsEveryMs && isSame(last, now)) return this.#rates;
     this.#last = now;
-    // The first counters may have stood for a while already.
+    // The earlier counters may already have been cached for a while.
     if (last !== undefined)
       this.#rates = trafficRates({ ...last, atMs: Math.min(last.atMs, atMs - countsEveryMs) }, now);
     return this.#rates;

@@ -9,7 +9,7 @@ export interface ListenOptions {
   readonly events: readonly string[];
 }
 
-/** What commands use of an event's record. */
+/** The fields of an event record that commands use. */
 export interface RemoteEvent {
   readonly name: string;
   readonly time: string;
@@ -19,7 +19,9 @@ export interface RemoteEvent {
   readonly source: { readonly host?: string; readonly port?: string; readonly userAgent?: string };
 }
 
-/** The server writes something at least this often. MinIO holds back what it writes, headers too, until it has some kilobytes: so they come sooner. */
+/**
+ * Keep-alive interval. MinIO buffers several kilobytes of output, including headers, so frequent pings flush it sooner.
+ */
 const PING_SECONDS = 1;
 const LINE_LENGTH_MAX = 1024 * 1024;
 
@@ -31,9 +33,9 @@ export class EventStream {
   ) {}
 
   /**
-   * Resolves when the server begins to answer, or to undefined when it has no such thing.
+   * Resolves when the server starts responding, or to undefined if it does not support notification streams.
    *
-   * @param patienceMs a server that is silent for so long counts as having no such thing either; some are for good
+   * @param patienceMs a server that is silent this long is treated as not supporting them; some never respond
    */
   static async open(
     s3: S3,
@@ -51,7 +53,7 @@ export class EventStream {
         signal: AbortSignal.any([signal, stop.signal]),
         attempts: 1,
       });
-      // Servers that do not know the query list the bucket instead.
+      // Servers that do not support the query list the bucket instead.
       if (/event-stream|json/.test(headers['content-type'] ?? '')) return new EventStream(body, stop);
       stop.abort();
       return undefined;
@@ -80,7 +82,7 @@ export class EventStream {
   }
 }
 
-/** The stream is JSON lines `{"Records":[...]}` and, as pings, blanks or `{"Records":null}`. */
+/** The stream consists of JSON lines `{"Records":[...]}`. Pings are whitespace or `{"Records":null}`. */
 async function readEvents(body: AsyncIterable<Buffer>, onEvent: (event: RemoteEvent) => void): Promise<void> {
   let held = '';
   const decoder = new TextDecoder();
@@ -103,7 +105,7 @@ interface WireRecord {
   readonly source?: RemoteEvent['source'];
 }
 
-/** The events that one line tells; none for pings and for lines of another kind. */
+/** Returns the events in one line; none for pings and other lines. */
 export function parseEvents(line: string): RemoteEvent[] {
   if (line.trim() === '') return [];
   let parsed: unknown;
@@ -132,7 +134,7 @@ export function parseEvents(line: string): RemoteEvent[] {
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-/** Only older servers write it as in a form; of theirs, those with a slash can be told. */
+/** Only older servers form-encode the key. That is detectable only if the key contains a slash. */
 function plainKey(key: string): string {
   if (!key.includes('%2F') || key.includes('/')) return key;
   try {

@@ -1,4 +1,4 @@
-/** Who is told which events of a bucket: targets of MinIO and mts, which are queues to Amazon, and Amazon's topics and functions. */
+/** Bucket notification rules for MinIO and mts targets (queues in S3 terms), SNS topics and Lambda functions. */
 import { UsageError } from '../../base/index.js';
 import {
   childrenOf,
@@ -19,7 +19,7 @@ export interface EventRule {
   readonly suffix: string;
 }
 
-/** By the service that an ARN names: the elements of its rules. */
+/** The XML element names of a rule, by the service in its ARN. */
 const KINDS: Readonly<Record<string, readonly [rule: string, arn: string]>> = {
   sns: ['TopicConfiguration', 'Topic'],
   sqs: ['QueueConfiguration', 'Queue'],
@@ -28,7 +28,7 @@ const KINDS: Readonly<Record<string, readonly [rule: string, arn: string]>> = {
 
 interface Rules {
   readonly rules: readonly EventRule[];
-  /** Amazon sends everything to its EventBridge, beside the rules. */
+  /** On AWS, all events are also sent to EventBridge. */
   readonly hasBridge: boolean;
 }
 
@@ -36,7 +36,7 @@ export async function eventRules(s3: S3, bucket: string): Promise<readonly Event
   return (await get(s3, bucket)).rules;
 }
 
-/** Throws a UsageError where it is there already, unless it may be. */
+/** Throws UsageError if the rule already exists, unless `mayExist` is set. */
 export async function addEventRule(
   s3: S3,
   bucket: string,
@@ -52,7 +52,7 @@ export async function addEventRule(
   await put(s3, bucket, { ...before, rules: [...before.rules, { id: '', ...rule }] });
 }
 
-/** Throws a UsageError where there is no such rule. */
+/** Throws UsageError if there is no such rule. */
 export async function removeEventRule(s3: S3, bucket: string, rule: Omit<EventRule, 'id'>): Promise<void> {
   const before = await get(s3, bucket);
   const rules = before.rules.filter((one) => !isSame(one, rule));

@@ -1,7 +1,7 @@
-/** Events by the words that people type for them. */
+/** Maps command-line event names to S3 event types. */
 import { UsageError } from '../../base/index.js';
 
-/** Of objects: what rules of buckets may ask for. */
+/** Object events, which bucket notification rules can use. */
 const OBJECT_EVENTS: Readonly<Record<string, readonly string[]>> = {
   put: ['s3:ObjectCreated:*'],
   delete: ['s3:ObjectRemoved:*'],
@@ -11,7 +11,7 @@ const OBJECT_EVENTS: Readonly<Record<string, readonly string[]>> = {
   scanner: ['s3:Scanner:ManyVersions', 's3:Scanner:BigPrefix'],
 };
 
-/** Those of buckets reach only who listens. */
+/** Bucket events are delivered only to live listeners. */
 const ALL_EVENTS: typeof OBJECT_EVENTS = {
   ...OBJECT_EVENTS,
   'bucket-creation': ['s3:BucketCreated:*'],
@@ -20,7 +20,7 @@ const ALL_EVENTS: typeof OBJECT_EVENTS = {
 
 /** `put,delete` -> the events of a rule. Throws a UsageError. */
 export const ruleEvents = (words: string): readonly string[] => named(words, OBJECT_EVENTS);
-/** The same for who listens. */
+/** Like `ruleEvents`, for live listeners. */
 export const listenEvents = (words: string): readonly string[] => named(words, ALL_EVENTS);
 
 function named(words: string, events: typeof OBJECT_EVENTS): readonly string[] {

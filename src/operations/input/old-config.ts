@@ -1,4 +1,4 @@
-/** A `config.json` of 2015 to 2019, as lines for today's servers. */
+/** Converts a `config.json` from 2015 to 2019 into configuration lines for current servers. */
 import { join } from 'node:path';
 import { statSync } from 'node:fs';
 import { UsageError } from '../../base/index.js';
@@ -7,7 +7,7 @@ import { readSettings } from './settings-file.js';
 
 export interface OldConfig extends ConfigJson {
   readonly file: string;
-  /** Those that it sets, a line for each target. */
+  /** The settings in the file, one line per target. */
   readonly lines: readonly string[];
 }
 

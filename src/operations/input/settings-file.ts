@@ -1,9 +1,9 @@
-/** Small files that people write and edit: aliases and what belongs to them. */
+/** Reads small user-edited files: aliases and related settings. */
 import { readFileSync, statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { decodeText, UsageError } from '../../base/index.js';
 
-/** Room for ten thousand aliases. */
+/** Enough for ten thousand aliases. */
 const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
 
 function statsOf(file: string): Stats | undefined {
@@ -18,7 +18,9 @@ function statsOf(file: string): Stats | undefined {
   }
 }
 
-/** The text of a file, in whatever encoding it was saved; undefined where there is none. Throws UsageError for one that is too large to be meant. */
+/**
+ * Reads a text file, detecting its encoding. Returns undefined if it is missing; throws UsageError if it is too large.
+ */
 export function readSettings(file: string): string | undefined {
   const stats = statsOf(file);
   if (stats === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Times as people type them: `7d10h31s` back from now, a date, or a time as mts prints it. */
+/** Parses time arguments: a duration before now (`7d10h31s`), a date, or a timestamp as mts prints it. */
 import { UsageError } from '../../base/index.js';
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -14,7 +14,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   y: 31_536_000_000,
 };
 
-/** A count with a unit of mc's, or one spelled out, as results show it: `7 days`, `5 minutes`. */
+/** A number with an mc unit, or with a spelled-out unit as in output: `7 days`, `5 minutes`. */
 const PIECE =
   /(\d+(?:\.\d+)?) ?(?:(ns|us|µs|ms|s|m|h|d|w|y)(?![a-z])|(sec|min|second|minute|hour|day|week|year)s?(?![a-z]))/y;
 
@@ -31,15 +31,15 @@ export function parseDurationMs(text: string): number | undefined {
     const [piece, count = '0', unit, word = ''] = match;
     sum += Number(count) * (UNIT_MS[unit ?? word.charAt(0)] ?? 0);
     at += piece.length;
-    // Pieces may stand apart.
+    // Components may be separated by a space.
     if (at < text.length - 1 && text[at] === ' ') at += 1;
   }
   return text === '' ? undefined : sum;
 }
 
-/** Date, time of day and zone, as far as they are there: `2006.01.02`, `2006-01-02T15:04:05Z`, `2006-01-02 15:04:05 CET`. */
+/** A date with optional time and zone: `2006.01.02`, `2006-01-02T15:04:05Z`, `2006-01-02 15:04:05 CET`. */
 const TIME = /^(\d{4})([-.])(\d{2})\2(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(\.\d+)?)?(?: ?(\S+))?)?$/;
-/** `Z`, `+01:00`, `UTC`, and `GMT+5:30`, as names of zones without letters of their own are shown. */
+/** `Z`, `+01:00`, `UTC`, or `GMT+5:30`, which is how zones without an abbreviation are shown. */
 const OFFSET = /^(?:Z|UTC|GMT)?(?:([+-])(\d{1,2}):?(\d{2})?)?$/;
 const HOW_TO_WRITE =
   'Use a value such as 7d10h, 2006-01-02 or 2006-01-02T15:04:05, or a timestamp copied from a listing.';
@@ -54,7 +54,10 @@ export function parseRewind(given: string, nowMs: number): Date {
   return duration === undefined ? parseMoment(text, given) : new Date(nowMs - duration);
 }
 
-/** Reads the time when something ends: a duration from now, or any that `parseRewind` takes. Throws UsageError for one that is over. */
+/**
+ * Parses an end time: a duration from now, or any time that `parseRewind` accepts. Throws UsageError if it is in the
+ * past.
+ */
 export function parseEnd(given: string, nowMs: number): Date {
   const text = given.trim();
   const duration = parseDurationMs(text);
@@ -75,7 +78,7 @@ function parseMoment(text: string, given: string): Date {
   return new Date(asUtc.getTime() - offsetMinutes(zone, asUtc, given) * 60_000);
 }
 
-/** How far the zone is ahead of UTC at this time of its clock. */
+/** The zone's UTC offset at this wall-clock time. */
 function offsetMinutes(zone: string | undefined, clock: Date, given: string): number {
   const local = new Date(
     clock.getUTCFullYear(),
@@ -90,7 +93,7 @@ function offsetMinutes(zone: string | undefined, clock: Date, given: string): nu
     const [, sign = '+', hours = '0', minutes = '0'] = match;
     return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes));
   }
-  // Letters such as CST name several zones: those of this machine are known, in summer and in winter.
+  // Abbreviations such as CST are ambiguous, so only this machine's standard and daylight saving names are accepted.
   const year = local.getFullYear();
   const named = [local, new Date(year, 0), new Date(year, 6)].find((date) => zoneName(date) === zone);
   if (named !== undefined) return -named.getTimezoneOffset();

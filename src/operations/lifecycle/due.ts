@@ -1,4 +1,4 @@
-/** What the rules of a bucket let go next, foreseen from its listing; any S3 server will do. */
+/** Predicts a bucket's next lifecycle expirations from its listing. Works with any S3 server. */
 import { expiries, type DatedVersion, type Expiry, type LifecycleRule } from '../../bucket/index.js';
 import { list, type Listed } from '../objects/list.js';
 import type { RemotePlace } from '../transfer/place.js';
@@ -14,7 +14,7 @@ export interface DueExpiration {
 export interface DueList {
   /** Soonest first. */
   readonly first: readonly DueExpiration[];
-  /** Of all versions that will go. */
+  /** The total number of versions that will expire. */
   readonly count: number;
 }
 
@@ -56,7 +56,7 @@ export async function dueExpirations(
 const earliest = (due: readonly DueExpiration[]): DueExpiration[] =>
   due.toSorted((a, b) => a.dueAt.getTime() - b.dueAt.getTime()).slice(0, SHOWN_MAX);
 
-/** Listings show no tags: they are asked for only where a rule wants some. */
+/** Listings do not include tags, so they are fetched only if a rule filters on them. */
 async function datedVersion(
   { s3, bucket }: RemotePlace,
   rules: readonly LifecycleRule[],

@@ -1,4 +1,4 @@
-/** A rule as flags ask for it: what they leave out stays as it is. */
+/** Builds or updates a lifecycle rule from flags. Omitted flags leave their fields unchanged. */
 import { randomBytes } from 'node:crypto';
 import type { LifecycleRule } from '../../bucket/index.js';
 
@@ -21,7 +21,7 @@ export interface RuleOptions {
   readonly noncurrentTransitionTier?: string | undefined;
 }
 
-/** Ids of twenty letters and digits, as mc makes them. */
+/** The ID has twenty letters and digits, as in mc. */
 export const newRule = (wishes: RuleOptions): LifecycleRule =>
   changedRule(
     {
@@ -64,7 +64,7 @@ export function changedRule(rule: LifecycleRule, wishes: RuleOptions): Lifecycle
   };
 }
 
-/** Days, a date and delete markers exclude each other: the one that is asked for takes the place of the others. */
+/** Days, date and delete marker expiration are mutually exclusive: the requested one replaces the others. */
 function expirationOf(before: LifecycleRule['expiration'], wishes: RuleOptions): LifecycleRule['expiration'] {
   const { expireDays: days, expireDate, expireDeleteMarker, expireAllVersions } = wishes;
   const allVersions = (expireAllVersions ?? before?.allVersions) || undefined;

@@ -1,13 +1,13 @@
-/** The document on its server. */
+/** Reads and writes a bucket's lifecycle configuration on the server. */
 import { lifecycleDocument, parseLifecycle, type Lifecycle } from '../../bucket/index.js';
 import { isS3Error, md5Header, readText, type S3 } from '../../client/index.js';
 
 export interface BucketRules extends Lifecycle {
-  /** Known of mts and MinIO. */
+  /** Reported by mts and MinIO. */
   readonly updatedAt: string | undefined;
 }
 
-/** No rules where none were ever set. */
+/** Returns no rules if the bucket has no lifecycle configuration. */
 export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules> {
   try {
     const query = { lifecycle: '', withUpdatedAt: 'true' };

@@ -1,4 +1,4 @@
-/** The versions of objects that a target and its flags mean. */
+/** Selects the object versions that a target and its flags refer to. */
 import { list } from '../objects/list.js';
 import { namedKeys, type RemotePlace } from '../transfer/place.js';
 
@@ -27,7 +27,7 @@ export async function* selectedVersions(place: RemotePlace, wanted: VersionSelec
     ? await namedKeys(place, signal, withVersions || rewindTo !== undefined)
     : (key: string) => key === place.key;
   for await (const entry of list(place, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // A key comes before all that begin like it.
+    // A key sorts before all keys that have it as a prefix.
     if (!isRecursive && !isNamed(entry.key)) return;
     if (entry.isDeleteMarker !== true && isNamed(entry.key)) yield { key: entry.key, versionId: entry.versionId };
   }

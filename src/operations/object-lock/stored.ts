@@ -1,4 +1,4 @@
-/** The documents of object lock on their server. */
+/** Reads and writes object lock configuration, retention and legal holds on the server. */
 import { createHash } from 'node:crypto';
 import {
   legalHoldDocument,
@@ -20,7 +20,7 @@ interface Place {
   readonly versionId?: string | undefined;
 }
 
-/** The retention of new objects; `none` where they get none, undefined for a bucket without object lock. */
+/** Returns the default retention, `none` if there is none, or undefined for a bucket without object lock. */
 export async function getObjectLock(s3: S3, bucket: string): Promise<DefaultRetention | 'none' | undefined> {
   try {
     return parseObjectLock(await read({ s3, bucket, key: '' }, 'object-lock'), 'stored') ?? 'none';
@@ -38,7 +38,7 @@ export function getRetention(place: Place): Promise<Retention | undefined> {
   return read(place, 'retention').then((bytes) => parseRetention(bytes, 'stored'), ifUnlocked);
 }
 
-/** Undefined takes it away. `bypass` asks to go past governance. */
+/** Undefined clears the retention. `bypass` bypasses governance mode. */
 export function putRetention(place: Place, retention: Retention | undefined, bypass: boolean): Promise<void> {
   return write(place, 'retention', retentionDocument(retention), {
     ...(bypass && { 'x-amz-bypass-governance-retention': 'true' }),

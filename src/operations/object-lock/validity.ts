@@ -1,4 +1,4 @@
-/** How long objects are retained, as people type it. */
+/** Parses retention modes and periods from the command line. */
 import { UsageError } from '../../base/index.js';
 import { retentionEnd, type DefaultRetention, type RetentionMode } from '../../bucket/index.js';
 

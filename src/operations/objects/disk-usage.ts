@@ -15,7 +15,7 @@ interface Open {
 }
 
 /**
- * Gives folders as they are complete, so children before their parents, the top last.
+ * Yields each folder once it is complete: children before their parents, the root last.
  * @param depthMax levels shown, 1 is the top alone; Infinity for all
  */
 export async function* sumFolders(entries: AsyncIterable<Listed>, depthMax: number): AsyncGenerator<Usage> {

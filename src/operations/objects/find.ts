@@ -1,11 +1,11 @@
-/** `find`: which entries of a listing fit, and the text made of each. */
+/** `find`: filters listing entries and formats the matches. */
 import { spawn } from 'node:child_process';
 import { posix } from 'node:path';
 import { matchesWildcard, UsageError } from '../../base/index.js';
 import type { Listed } from './list.js';
 import type { RemotePlace } from '../transfer/place.js';
 
-/** Objects whose metadata is asked for at once. */
+/** Concurrent metadata requests. */
 const HEADS_PARALLEL = 16;
 
 export interface FindFilter {
@@ -15,7 +15,7 @@ export interface FindFilter {
   readonly regex?: string | undefined;
   readonly largerThan?: number | undefined;
   readonly smallerThan?: number | undefined;
-  /** Only what was changed before this time. */
+  /** Only entries modified before this time. */
   readonly before?: Date | undefined;
   readonly after?: Date | undefined;
 }
@@ -64,7 +64,7 @@ function compile(text: string): RegExp {
   }
 }
 
-/** Adds metadata and tags to each found object, in order, and leaves out those that do not fit. */
+/** Adds metadata and tags to each found object, in order, and omits those that do not match. */
 export async function* withDetails(
   found: AsyncIterable<Found>,
   place: RemotePlace,
@@ -97,7 +97,7 @@ export async function* withDetails(
   yield* await select(batch);
 }
 
-/** Headers that are the object's own, spelled as S3 spells them. */
+/** The object's metadata headers, capitalized as in S3. */
 export function shownMetadata(
   headers: Readonly<Record<string, string | string[] | undefined>>,
 ): Record<string, string> {
@@ -113,7 +113,7 @@ export function shownMetadata(
   );
 }
 
-/** Puts a found object into a text: `{}` its key, `{base}`, `{dir}`, `{size}`, `{time}`, `{version}`, `{url}`; `{"base"}` in quotes. */
+/** Expands `{}` (the key), `{base}`, `{dir}`, `{size}`, `{time}`, `{version}` and `{url}`. `{"base"}` adds quotes. */
 export function expandFormat(format: string, values: Readonly<Record<string, string>>): string {
   return format.replace(/\{("?)([a-z]*)\1\}/g, (all, quote: string, name: string) => {
     const value = values[name];
@@ -121,7 +121,7 @@ export function expandFormat(format: string, values: Readonly<Record<string, str
   });
 }
 
-/** Splits a command as a shell does: blanks apart, `'…'` and `"…"` together, `\` before one character. Throws UsageError. */
+/** Splits a command at whitespace like a shell, honoring `'…'`, `"…"` and `\` escapes. Throws UsageError. */
 export function splitCommand(text: string): string[] {
   const words: string[] = [];
   const piece = /\s+|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
@@ -141,7 +141,9 @@ export function splitCommand(text: string): string[] {
   return word === undefined ? words : [...words, word];
 }
 
-/** Runs a command without a shell, its output on ours. Resolves with its exit code; rejects when it cannot be started. */
+/**
+ * Runs a command without a shell, inheriting stdout and stderr. Resolves to its exit code; rejects if it cannot start.
+ */
 export async function runCommand(words: readonly string[]): Promise<number> {
   const [program = '', ...rest] = words;
   return new Promise((resolve, reject) => {

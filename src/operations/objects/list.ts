@@ -1,6 +1,6 @@
 /**
- * One way to list local folders and S3: entries in the order in which mc shows them, as they arrive. Names are relative
- * to what `base` says, so that views need not know where an entry came from.
+ * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
+ * directory or prefix, so views need not know where an entry came from.
  */
 import { opendir, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
@@ -33,9 +33,9 @@ export interface ListingOptions {
   readonly isRecursive?: boolean;
   /** All versions and delete markers, newest first. */
   readonly withVersions?: boolean;
-  /** The state at that time. With versions: those not younger. */
+  /** The state at that time. With versions: those created up to that time. */
   readonly rewindTo?: Date | undefined;
-  /** With `isRecursive`: also buckets and local folders, each before what is in it. */
+  /** With `isRecursive`: also buckets and local directories, each before its contents. */
   readonly withFolders?: boolean;
   /** Unfinished multipart uploads instead of objects. */
   readonly incomplete?: boolean;
@@ -43,8 +43,8 @@ export interface ListingOptions {
 }
 
 /**
- * Everything at or below a place. What does not exist lists as nothing, except a missing bucket (S3Error NoSuchBucket) and a
- * missing local folder (ENOENT).
+ * Lists everything at or below a place. A missing path yields nothing, except that a missing bucket (S3Error
+ * NoSuchBucket) or local directory (ENOENT) throws.
  */
 export async function* list(place: Place, options: ListingOptions = {}): AsyncGenerator<Listed> {
   if (place.kind === 'local') yield* listLocal(place.text, options);
@@ -162,7 +162,7 @@ async function* listFolder(
   options: ListingOptions,
   startsWith = '',
 ): AsyncGenerator<Listed> {
-  // One that is gone by now was there when the folder above it was read.
+  // A subdirectory may have been deleted since its parent was read.
   const names = await namesIn(path).catch((error: unknown) => {
     if (above !== '' && (error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw error;
@@ -208,7 +208,7 @@ function localEntry(path: string, name: string, stats: Stats): Listed {
 }
 
 /**
- * What a place is: a folder (with something in it, or a bucket, an alias, a directory), an object or file, or nothing.
+ * Classifies a place as a folder (non-empty prefix, bucket, alias or directory), a file (or object), or nothing.
  * A missing bucket throws S3Error NoSuchBucket.
  */
 export async function kindOf(place: Place, signal?: AbortSignal): Promise<'file' | 'folder' | 'nothing'> {

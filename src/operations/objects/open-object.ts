@@ -21,7 +21,7 @@ export interface ReadChoice {
 
 export interface Opened {
   readonly body: Readable;
-  /** Bytes that `body` will give. */
+  /** The length of `body`. */
   readonly sizeBytes: number;
 }
 
@@ -45,7 +45,7 @@ export async function openObject(place: Place, choice: ReadChoice): Promise<Open
   return { body, sizeBytes: Number(headers['content-length'] ?? 0) };
 }
 
-/** The version that `--rewind` means, or the one that was named; undefined is the current one. */
+/** Returns the version selected by `--rewind`, or the specified one; undefined means the current version. */
 export async function chooseVersion(
   place: RemotePlace,
   choice: Pick<ReadChoice, 'versionId' | 'rewindTo' | 'signal'>,

@@ -1,4 +1,4 @@
-/** The links that `share` made, kept in mc's files share/downloads.json and share/uploads.json until they expire. */
+/** The URLs that `share` created, stored in mc's share/downloads.json and share/uploads.json until they expire. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -22,7 +22,7 @@ interface StoredLink {
   contentType?: string;
 }
 
-/** Milliseconds that a link is still good for. */
+/** Milliseconds until the link expires. */
 export const timeLeftMs = (link: ShareLink, nowMs: number): number => link.createdAt.getTime() + link.expiryMs - nowMs;
 
 export class ShareLinks {
@@ -32,7 +32,7 @@ export class ShareLinks {
     this.#file = join(configDir, 'share', `${kind}s.json`);
   }
 
-  /** Those that still work, oldest first. */
+  /** The unexpired links, oldest first. */
   list(nowMs: number): ShareLink[] {
     if (!existsSync(this.#file)) return [];
     const { shares } = JSON.parse(readFileSync(this.#file, 'utf8')) as { shares?: Record<string, StoredLink> };

@@ -1,10 +1,10 @@
-/** Links that let others read or write without keys. */
+/** Presigned URLs and POST policies, which allow downloads and uploads without credentials. */
 import { UsageError } from '../../base/index.js';
 import { postPolicyFields, type S3 } from '../../client/index.js';
 import type { ShareLink } from './share-links.js';
 import { parseAgeMs } from '../input/time-arguments.js';
 
-/** S3's longest life of a signature. */
+/** The maximum validity of a signature in S3. */
 const EXPIRY_MS_MAX = 7 * 86_400_000;
 
 /** Reads `--expire`. Throws UsageError outside of 1 second to 7 days. */
@@ -57,6 +57,6 @@ export function shareUpload(s3: S3, { bucket, key, isPrefix, contentType }: Uplo
   return { share, url: s3.plainUrl(bucket, key), versionId: '', createdAt, expiryMs, contentType };
 }
 
-/** As it is where the shell takes it so, else in quotes. */
+/** Quotes the text for the shell if necessary. */
 const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

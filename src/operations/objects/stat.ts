@@ -1,4 +1,4 @@
-/** What `stat` tells of one object or file. */
+/** The details that `stat` shows for one object or file. */
 import { stat as statFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { contentTypeOf } from '../../base/index.js';

@@ -8,19 +8,19 @@ import { namedKeys, type RemotePlace } from '../transfer/place.js';
 export interface TagChoice {
   readonly isRecursive: boolean;
   readonly withVersions: boolean;
-  /** Leaves out what is in folders. */
+  /** Skips keys that contain a slash. */
   readonly excludesFolders: boolean;
   readonly versionId: string | undefined;
   readonly rewindTo: Date | undefined;
   readonly signal: AbortSignal;
 }
 
-/** A bucket where the key is empty. */
+/** An empty key means the bucket. */
 export interface Taggable extends RemotePlace {
   readonly versionId: string | undefined;
 }
 
-/** What a command about tags is meant for. Throws a UsageError where there is nothing. */
+/** Yields the bucket or versions that a tag command applies to. Throws UsageError if the object does not exist. */
 export async function* taggables(place: RemotePlace, choice: TagChoice): AsyncGenerator<Taggable> {
   const { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal } = choice;
   if (!isRecursive && !withVersions) {
@@ -44,7 +44,7 @@ export function tagsOf({ s3, bucket, key, versionId }: Taggable): Promise<Readon
   return s3.tagsOf(bucket, key, versionId);
 }
 
-/** Replaces those that are there; none removes them. */
+/** Replaces the existing tags; an empty list removes them. */
 export async function setTags(
   { s3, bucket, key, versionId }: Taggable,
   tags: readonly (readonly [key: string, value: string])[],
@@ -61,7 +61,7 @@ export async function setTags(
   answer.body.resume();
 }
 
-/** Reads `k=v&k2=v2`, with `%20` and its like. Throws a UsageError where there is none. */
+/** Parses `k=v&k2=v2`, decoding escapes such as `%20`. Throws UsageError if there are no tags. */
 export function readTags(text: string): readonly (readonly [key: string, value: string])[] {
   const tags = [...new URLSearchParams(text)];
   if (tags.length === 0) throw new UsageError('No tags were specified.', 'Use the format "key=value&key2=value2".');

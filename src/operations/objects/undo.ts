@@ -1,9 +1,9 @@
-/** Takes back the last uploads and deletions of objects, by removing the versions that they made. */
+/** Reverts the latest uploads and deletions by removing the versions that they created. */
 import { list, type Listed } from './list.js';
 import { namedKeys, type RemotePlace } from '../transfer/place.js';
 
 export interface UndoOptions {
-  /** Changes of each object, the newest first. */
+  /** Number of changes to revert per object, newest first. */
   readonly count: number;
   readonly isRecursive: boolean;
   /** Only objects whose last change was this. */
@@ -14,7 +14,7 @@ export interface UndoOptions {
 
 export interface UndoResult {
   readonly version: Listed;
-  /** Why the server kept it. */
+  /** Why the version could not be deleted. */
   readonly error: { readonly code: string; readonly message: string } | undefined;
 }
 

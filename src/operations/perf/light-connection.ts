@@ -10,7 +10,7 @@ export interface PerfResponse {
   readonly status: number;
   /** Payload bytes. */
   readonly bodyBytes: number;
-  /** The payload, when it was asked for. */
+  /** The payload, if `keepsBody` was set. */
   readonly body: string;
 }
 
@@ -18,7 +18,7 @@ export interface PerfResponse {
 const HEAD_BYTES_MAX = 64 * 1024;
 const READ_BUFFER_BYTES = 512 * 1024;
 const HEAD_END = Buffer.from('\r\n\r\n');
-/** No answer within this time ends the connection. */
+/** The connection is closed if no response arrives within this time. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 interface Pending {
@@ -46,7 +46,7 @@ export class LightConnection {
     private readonly tls: () => TlsOptions,
   ) {}
 
-  /** Sends one request; one at a time. `hasBody` is false for HEAD, whose answer only announces a body. */
+  /** Sends one request; one at a time. `hasBody` is false for HEAD, whose response has a length but no body. */
   send(
     head: string,
     body: Uint8Array | undefined,
@@ -103,7 +103,7 @@ export class LightConnection {
     socket.setTimeout(IDLE_TIMEOUT_MS, () =>
       socket.destroy(new Error(`no response within ${IDLE_TIMEOUT_MS / 1000} s`)),
     );
-    // A socket that was given up may still say that it closed, when the next request runs on another.
+    // An abandoned socket may still emit events while the next request runs on another.
     socket.on('error', (error: Error) => {
       if (this.#socket === socket) this.#fail(error);
     });
@@ -139,7 +139,7 @@ export class LightConnection {
     while (rest !== undefined && rest.length > 0 && this.#pending) rest = this.#step(rest);
   }
 
-  /** Consumes some of `data`; gives back what is left of it. */
+  /** Consumes some of `data` and returns the rest. */
   #step(data: Buffer): Buffer | undefined {
     switch (this.#state) {
       case 'head':

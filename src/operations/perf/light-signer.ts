@@ -13,7 +13,7 @@ export interface PerfEndpoint {
   readonly secretKey: string;
   readonly sessionToken?: string | undefined;
   readonly region: string;
-  /** Whom to trust over TLS. */
+  /** TLS trust settings. */
   readonly tls: () => TlsOptions;
 }
 

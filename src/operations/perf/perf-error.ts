@@ -1,4 +1,4 @@
-/** A refusal in the middle of a run: what the server said, and its status. */
+/** An error response during a run, with the server's message and status. */
 export class PerfError extends Error {
   override readonly name = 'PerfError';
   constructor(

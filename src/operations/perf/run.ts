@@ -1,6 +1,6 @@
 /**
  * A load run: prepares buckets, runs each operation at one endpoint or, in alternating slices, at two, and cleans up.
- * Alternating means that whatever else the machine does meanwhile weighs on both endpoints alike.
+ * Alternating spreads the machine's background load evenly over both endpoints.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
@@ -22,7 +22,7 @@ export interface PerfOptions {
   /** An existing or new bucket; only objects under `perf/` are touched and removed. A bucket of its own when undefined. */
   readonly bucket?: string | undefined;
   readonly signal: AbortSignal;
-  /** Hears what happens, for people who wait. */
+  /** Receives progress messages. */
   readonly onStage: (text: string) => void;
 }
 
@@ -52,14 +52,14 @@ export interface PerfResult {
   readonly ratio?: number | undefined;
 }
 
-/** Slices of this length alternate between two endpoints; short enough that noise hits both, long enough to get going. */
+/** Slices of this length alternate between two endpoints: short enough that noise hits both, long enough to ramp up. */
 const SLICE_MS = 1_000;
 /** Each endpoint gets at least this many slices, so that a short run alternates too. */
 const SLICE_COUNT_MIN = 4;
-/** A short run of each operation before it counts: connections open, caches and compilers warm. */
+/** An unmeasured run of each operation that opens connections and warms caches and compilers. */
 const WARM_UP_MS = 300;
 
-/** Runs the operations one after another; yields each one's result as it is there. */
+/** Runs the operations sequentially and yields each result as it completes. */
 export async function* runPerf(endpoints: readonly PerfEndpoint[], options: PerfOptions): AsyncGenerator<PerfResult> {
   const payload = makePayload(randomBytes(options.sizeBytes));
   const bucket = options.bucket ?? `mts-perf-${randomUUID().slice(0, 8)}`;
@@ -156,7 +156,7 @@ async function cleanUp(station: LoadTarget, isOwnBucket: boolean): Promise<void>
     if (station.pool.size > 0 || isOwnBucket) await emptyBucket(station);
     if (isOwnBucket) await firstClient(station).removeBucket(station.bucket);
   } catch {
-    // The run's own error, if any, says more; what is left is named after the tool and holds nothing else.
+    // Do not mask the run's own error. Leftovers are named after the tool and contain only its data.
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * One slice of load: so many clients, each sending its next request when the answer is there, for a given time.
+ * One slice of closed-loop load: for a given time, each client sends its next request as soon as it has a response.
  */
 import { Histogram } from './histogram.js';
 import { LightClient, type Payload } from './light-client.js';
@@ -24,21 +24,21 @@ export class LoadTarget {
   }
 }
 
-/** What all slices of one operation at one endpoint add up to. */
+/** The totals over all slices of one operation at one endpoint. */
 export class Tally {
   readonly latencies = new Histogram();
   bytes = 0;
   items = 0;
   errors = 0;
   elapsedMs = 0;
-  /** The first error, in words. */
+  /** The first error's message. */
   firstError = '';
 }
 
 /** After this many errors in a row a client gives up: the endpoint is down, not busy. */
 const ERRORS_IN_A_ROW_MAX = 20;
 
-/** Runs `op` for about `durationMs` and adds to `tally`. The time counted ends with the last answer. */
+/** Runs `op` for about `durationMs` and adds to `tally`. The measured time ends with the last response. */
 export async function runSlice(
   station: LoadTarget,
   op: PerfOp,

@@ -1,5 +1,5 @@
 /**
- * What one client of the load generator does over and over, per operation.
+ * The step that each load generator client repeats, per operation.
  */
 import { PerfError } from './perf-error.js';
 import type { LightClient, Payload } from './light-client.js';
@@ -89,8 +89,8 @@ const remove: Step = async ({ client, bucket, pool }) => {
 };
 
 /**
- * The shares that warp mixes: 45 % reads, 30 % stats, 15 % writes, 10 % deletions. Another client of the run may delete a
- * key between the choice and the request: an answer that it is gone is as good as any other.
+ * The same mix as warp: 45% reads, 30% stats, 15% writes, 10% deletions. Another client may delete the chosen key
+ * before the request, so a 404 counts as success.
  */
 const mixed: Step = async (context) => {
   const dice = Math.random();

@@ -82,7 +82,7 @@ export type NewRule = Omit<ReplicationRule, 'id' | 'arn' | 'priority'> & {
   readonly priority: number | undefined;
 };
 
-/** Gives the rule's ID. A new target is removed again if the rule is refused. */
+/** Returns the rule's ID. A new target is removed again if the rule is rejected. */
 export async function addRule(
   admin: ReplicationAdmin,
   bucket: string,

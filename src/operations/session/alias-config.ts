@@ -1,7 +1,7 @@
 /**
- * Aliases: names of servers with their keys. They live in mc's config.json, version 10, in the folder of `--config-dir`;
- * `MC_HOST_<alias>` variables (and `MTS_HOST_<alias>`) come before the file. Where our own folder has no config.json, the
- * aliases of mc's folder are read, never written.
+ * Aliases are named servers with credentials, stored in mc's config.json format (version 10) in `--config-dir`.
+ * `MC_HOST_<alias>` and `MTS_HOST_<alias>` variables override the file. If the default directory has no config.json,
+ * mc's aliases are read but never written.
  */
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -11,32 +11,35 @@ import { ALIAS_NAME, parseAlias, type Alias } from '../../client/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
 
-/** The oldest version whose file names each server with its keys. */
+/** The oldest version that stores credentials per named server. */
 const OLDEST_VERSION = 7;
 
 interface StoredConfig {
   readonly version: string;
-  /** As they are in the file, with what only mc knows. */
+  /** The raw entries, including fields that only mc uses. */
   readonly aliases: Record<string, unknown>;
 }
 
-/** `~/.mts`, or what MTS_CONFIG_DIR or MC_CONFIG_DIR says. */
+/** MTS_CONFIG_DIR, MC_CONFIG_DIR or `~/.mts`. */
 export function defaultConfigDir(): string {
   return process.env['MTS_CONFIG_DIR'] || process.env['MC_CONFIG_DIR'] || join(homedir(), '.mts');
 }
 
-/** Where settings are looked for: our own default folder is followed by mc's, which is never written. */
+/** The search path for settings. The default directory falls back to mc's, which is never written. */
 export function settingsFolders(dir: string): string[] {
   return dir === join(homedir(), '.mts') ? [dir, join(homedir(), '.mc')] : [dir];
 }
 
-/** A new installation knows the server that `mts server` starts with nothing configured. */
+/** A new installation has an alias for the default address of `mts server`. */
 const FIRST_CONFIG: StoredConfig = {
   version: '10',
   aliases: { local: { url: 'http://localhost:9000', accessKey: '', secretKey: '', api: 'S3v4', path: 'auto' } },
 };
 
-/** The aliases of one config folder. Reads when asked; writes replace the file as a whole and keep the one before as config.json.old. */
+/**
+ * The aliases of one config directory, read on demand. Writes replace the whole file and keep the previous one as
+ * config.json.old.
+ */
 export class AliasConfig {
   readonly file: string;
 
@@ -44,7 +47,7 @@ export class AliasConfig {
     this.file = join(dir, 'config.json');
   }
 
-  /** All aliases by name; those of the environment hide those of the file. Throws UsageError for a file that is none. */
+  /** All aliases, sorted by name; the environment overrides the file. Throws UsageError if the file is invalid. */
   list(): Alias[] {
     const byName = new Map<string, Alias>();
     const { config, file } = this.#read();
@@ -124,7 +127,7 @@ function parseConfig(text: string, file: string): StoredConfig {
     hosts,
   } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown };
   const version = typeof given === 'number' ? String(given) : given;
-  // Until 2020 aliases were called hosts; until 2016 keys belonged to patterns of host names.
+  // Until 2020 aliases were called hosts; until 2016 credentials belonged to host name patterns.
   const table = aliases ?? hosts;
   if (typeof version === 'string' && Number.parseFloat(version) < OLDEST_VERSION)
     throw new UsageError(

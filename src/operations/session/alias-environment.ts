@@ -1,11 +1,14 @@
-/** Aliases of the environment: `MC_HOST_<alias>` variables, and the file of such lines that MC_CONFIG_ENV_FILE names. Ours begin with MTS. */
+/**
+ * Aliases from `MC_HOST_<alias>` variables and from such lines in MC_CONFIG_ENV_FILE. Both also have MTS-prefixed
+ * forms.
+ */
 import { UsageError } from '../../base/index.js';
 import { ALIAS_NAME, parseAliasUrl, type Alias } from '../../client/index.js';
 import { readSettings } from '../input/settings-file.js';
 
 const VARIABLE = /^(MTS|MC)_HOST_(.+)$/;
 
-/** The alias of that name. What is wrong with others is no matter. */
+/** Returns the alias with that name. Errors in other aliases are ignored. */
 export function aliasFromEnvironment(name: string): Alias | undefined {
   refuseTokenService(name);
   for (const variable of [`MTS_HOST_${name}`, `MC_HOST_${name}`]) {
@@ -15,14 +18,13 @@ export function aliasFromEnvironment(name: string): Alias | undefined {
   return aliasesFromFile().get(name)?.();
 }
 
-/** All of them. */
 export function aliasesFromEnvironment(): Alias[] {
   const variables = Object.keys(process.env).flatMap((variable) => VARIABLE.exec(variable)?.[2] ?? []);
   const names = new Set([...variables, ...aliasesFromFile().keys()]);
   return [...names].filter((name) => ALIAS_NAME.test(name)).flatMap((name) => aliasFromEnvironment(name) ?? []);
 }
 
-/** Lines are read when their alias is asked for. */
+/** Each URL is parsed only when its alias is requested. */
 function aliasesFromFile(): ReadonlyMap<string, () => Alias> {
   const file = process.env['MTS_CONFIG_ENV_FILE'] || process.env['MC_CONFIG_ENV_FILE'];
   if (file === undefined || file === '') return new Map();
@@ -44,7 +46,7 @@ function aliasesFromFile(): ReadonlyMap<string, () => Alias> {
     const [, variable = '', quoted = ''] = match;
     const name = VARIABLE.exec(variable)?.[2];
     const value = quoted.replace(/^(["'])(.*)\1$/, '$2');
-    // mc takes the alias alone, too. Other variables may stand beside them.
+    // mc also accepts the bare alias name. Unrelated variables are skipped.
     if (name === undefined && !/^https?:\/\//i.test(value)) continue;
     const alias = name ?? variable;
     found.set(alias, () => parseAliasUrl(alias, value, file, `${variable} in line ${index + 1} of ${file}`));

@@ -1,4 +1,4 @@
-/** Files, aliases, buckets and keys that begin as a text does: what a shell offers at TAB. */
+/** Shell completion of files, aliases, buckets and keys. */
 import { readdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { Session } from './session.js';
 /** More than anybody reads. */
 const OFFERED_MAX = 200;
 
-/** @param scope `aliases`: those alone, without a slash; `files`: of this machine only */
+/** @param scope `aliases`: aliases only, without a slash; `files`: local files only */
 export async function completePlace(
   session: Session,
   begun: string,
@@ -24,7 +24,7 @@ export async function completePlace(
 
 async function remote(session: Session, begun: string, signal: AbortSignal): Promise<string[]> {
   const above = begun.slice(0, begun.lastIndexOf('/') + 1);
-  // Of a bucket that is still being typed the server is listed, not what would be in it.
+  // For a partial bucket name, list the server's buckets.
   const isBucket = begun.split('/').length === 2;
   const found: string[] = [];
   for await (const { name } of list(session.place(isBucket ? above : begun, 'look'), { signal })) {

@@ -1,6 +1,6 @@
 /**
- * Refuses places that nobody can mean, before a command changes anything. In scripts an empty variable makes `S//site` of `S/$B/site`
- * and `/` of `$DIR/`; a mistyped alias makes a folder here.
+ * Rejects paths that are clearly mistakes before a command changes anything. In scripts, an empty variable turns
+ * `S/$B/site` into `S//site` and `$DIR/` into `/`; a mistyped alias would create a local directory.
  */
 import { existsSync } from 'node:fs';
 import { parse, resolve } from 'node:path';
@@ -8,14 +8,14 @@ import { UsageError } from '../../base/index.js';
 import type { LocalPlace, Place, RemotePlace } from '../transfer/place.js';
 
 /**
- * What a command does with a place: only looks at it; reads it to write elsewhere (`source`); writes there (`target`); removes one thing
- * (`remove`), or all that is in it (`clear`).
+ * How a command uses a place: only reads it (`look`), copies from it (`source`), writes to it (`target`), removes one
+ * item (`remove`), or removes all its contents (`clear`).
  */
 export type PlaceUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
 
 /**
- * Throws a UsageError that says what is wrong and how to say what was meant.
- * @param isDangerous a whole server may be cleared
+ * Throws a UsageError that explains the problem and the fix.
+ * @param isDangerous allows clearing a whole server
  */
 export function refuseUnsafeTarget(place: Place, use: PlaceUse, isDangerous = false): void {
   if (place.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
@@ -26,7 +26,7 @@ export function refuseUnsafeTarget(place: Place, use: PlaceUse, isDangerous = fa
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
 function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, isDangerous: boolean): void {
-  // A single key may have an empty part on other servers than MinIO; whether it does is looked at before anything is done with it.
+  // Servers other than MinIO allow empty path elements in a key. Such a key is looked up before it is used.
   const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
   if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
     throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);

@@ -1,10 +1,10 @@
-/** Finds out whether keys work, before they are stored. */
+/** Verifies credentials before they are stored. */
 import { isS3Error, type Alias } from '../../client/index.js';
 import type { Session } from './session.js';
 
 /**
- * Asks for the location of a bucket that no one has: "no such bucket" comes only after the signature was accepted.
- * @returns the alias with the first signature version that works. Throws what the first one met, when none does.
+ * Requests the location of a nonexistent bucket: NoSuchBucket is returned only if the signature was accepted.
+ * @returns the alias with the first signature version that works. Throws the first version's error if none does.
  */
 export async function probeAlias(session: Session, alias: Alias, versions: readonly Alias['api'][]): Promise<Alias> {
   const bucket = `probe-bsign-${Math.random().toString(36).slice(2, 14)}`;
@@ -20,7 +20,7 @@ export async function probeAlias(session: Session, alias: Alias, versions: reado
         (error.code === 'NoSuchBucket' || (error.code === 'AccessDenied' && alias.accessKey === ''))
       )
         return candidate;
-      // Keys that may not look at strange buckets are still good keys; a wrong signature has codes of its own.
+      // Credentials without access to this bucket are still valid; a bad signature has its own error codes.
       if (isS3Error(error, 'AccessDenied') && api === 's3v4') return candidate;
       if (!isS3Error(error)) throw error;
       failures.push(error);

@@ -29,14 +29,14 @@ export class Session {
     return made;
   }
 
-  /** A client for credentials that are no alias (yet). */
+  /** A client for credentials that are not stored as an alias. */
   s3Of(alias: Alias): S3 {
     return new S3(alias, this.#options, this.#transport);
   }
 
   /**
    * `ALIAS/BUCKET/PREFIX` when the first element is a known alias, a local path otherwise. On Windows `\` is a slash too.
-   * Throws a UsageError where `use` needs to be surer of the place than the text is.
+   * Throws UsageError if the path is unsafe for `use`.
    */
   place(text: string, use: PlaceUse, isDangerous = false): Place {
     const place = this.#parse(text, use);
@@ -49,7 +49,7 @@ export class Session {
     const [name = '', ...rest] = slashed.split('/');
     const alias = this.aliases.find(name);
     if (alias === undefined) return { kind: 'local', text };
-    // `S//b` from S=s/ is `s/b` to mc. Where nothing is at risk it is here too.
+    // mc treats `S//b` (from S=s/) as `s/b`. Do the same for read-only commands.
     if (use === 'look' && rest[0] === '' && rest.length > 1)
       return this.#parse([name, ...rest.slice(1)].join('/'), use);
     const [bucket = '', ...key] = rest;

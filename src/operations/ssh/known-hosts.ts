@@ -10,7 +10,7 @@ interface Entry {
   readonly key: Buffer;
 }
 
-/** What the files say of a key that a host showed. A host with any key on file, none of which is this one, is `changed`. */
+/** Checks a presented host key against known_hosts. The result is `changed` if the host has keys but none matches. */
 export function judgeHostKey(text: string, host: string, port: number, key: Buffer): HostKeyVerdict {
   const entries = entriesFor(text, host, port);
   const same = entries.filter((entry) => entry.key.equals(key));
@@ -19,7 +19,7 @@ export function judgeHostKey(text: string, host: string, port: number, key: Buff
   return entries.some(({ marker }) => marker === '') ? 'changed' : 'unknown';
 }
 
-/** Types of the host's keys on file, `ssh-ed25519`: those that it must be asked for. */
+/** The types of the host's known keys, such as `ssh-ed25519`, to request in the handshake. */
 export function knownKeyTypes(text: string, host: string, port: number): readonly string[] {
   return [...new Set(entriesFor(text, host, port).flatMap(({ marker, type }) => (marker === '' ? [type] : [])))];
 }

@@ -7,12 +7,12 @@ export interface HostSettings {
   readonly user?: string;
   readonly port?: number;
   readonly identityFiles: readonly string[];
-  /** `[user@]host[:port]`; several are parted by commas. */
+  /** `[user@]host[:port]`; several are separated by commas. */
   readonly proxyJump?: string;
   readonly knownHostsFiles: readonly string[];
 }
 
-/** What the file says of a host; of a setting given twice the first counts, as for OpenSSH. `Match` blocks are passed over. */
+/** Returns the settings for a host. As in OpenSSH, the first value of a setting wins. `Match` blocks are ignored. */
 export function settingsFor(host: string, text: string, home = homedir()): HostSettings {
   const single = new Map<string, string>();
   const identityFiles: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * Files of another machine over SSH (SFTP): the way of last resort to a host whose server does not run. The host's key must be
- * in known_hosts; nothing is accepted on first sight.
+ * Reads remote files over SSH (SFTP), as a last resort for a host whose server is not running. The host key must be in
+ * known_hosts; there is no trust on first use.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -32,9 +32,9 @@ export interface SshOptions {
 }
 
 export interface SshFiles {
-  /** `user@host:port`, for people. */
+  /** `user@host:port`, for display. */
   readonly name: string;
-  /** undefined where there is no such file. Rejects with a UsageError. */
+  /** Resolves to undefined if the file does not exist. Rejects with a UsageError. */
   read(path: string, sizeMax: number): Promise<Uint8Array | undefined>;
   isFolder(path: string): Promise<boolean>;
   close(): void;
@@ -43,10 +43,10 @@ export interface SshFiles {
 const SFTP_NO_SUCH_FILE = 2;
 const SFTP_PERMISSION_DENIED = 3;
 const AGENT_TIMEOUT_MS = 2_000;
-/** Length and type of the agent's question for its keys. */
+/** Length and type of the agent's request-identities message. */
 const REQUEST_IDENTITIES = Uint8Array.of(0, 0, 0, 1, 11);
 const DEFAULT_KEYS = ['id_ed25519', 'id_ecdsa', 'id_rsa'];
-/** Hosts that a jump may lead to by way of others. */
+/** Maximum number of chained jump hosts. */
 const JUMPS_MAX = 4;
 
 /** Connects. Rejects with a UsageError: not reachable, host key unknown or changed, login refused. */
@@ -133,7 +133,7 @@ async function connect(target: SshTarget, options: SshOptions, chain: Client[], 
   const ready = new Promise<void>((resolve, reject) => {
     client.once('ready', resolve);
     client.on('error', (error: Error & { level?: string }) => {
-      // An agent that does not sign is no reason to leave out the keys that come after it.
+      // If the agent fails to sign, still try the remaining keys.
       if (error.level === 'agent') skipped.push(`SSH agent keys: ${error.message}`);
       else reject(error);
     });
@@ -209,7 +209,7 @@ function hostKeyRefusal(
   );
 }
 
-/** A server has keys of several types and shows one: it is asked for one that we know. */
+/** A server has several host key types and presents one, so request a type that is in known_hosts. */
 function algorithmsFor(types: readonly string[]): Pick<ConnectConfig, 'algorithms'> {
   const serverHostKey = [...new Set(types)].flatMap((type) =>
     type === 'ssh-rsa' ? ['rsa-sha2-512', 'rsa-sha2-256', 'ssh-rsa'] : [type],
@@ -267,7 +267,9 @@ async function authMethods(
   return { methods, skipped };
 }
 
-/** What keeps an agent from being asked: one that hangs would use up the time of the whole login. Undefined for a good one. */
+/**
+ * Returns why the agent is unusable, or undefined if it responds. A hung agent would use up the whole login timeout.
+ */
 async function agentTrouble(agent: string): Promise<string | undefined> {
   const socket = createConnection(agent);
   socket.setTimeout(AGENT_TIMEOUT_MS, () => socket.destroy(new Error('no response')));
