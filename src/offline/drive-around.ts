@@ -1,9 +1,12 @@
-/** Keeps what is written off the drives that are read. */
+/** Prevents output from being written to the source drives. */
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { expandPlaces } from './format/sighting.js';
 
-/** The one of some drives that a folder is, or lies on, by way of links too. The folder need not be there yet; ranges stand for their drives. */
+/**
+ * Returns the drive that is or contains a directory, following symlinks. The directory need not exist; ranges are
+ * expanded.
+ */
 export async function driveAround(folder: string, drives: readonly string[]): Promise<string | undefined> {
   const path = await realPathOf(resolve(folder));
   for (const drive of expandPlaces(drives)) {

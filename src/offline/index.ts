@@ -17,6 +17,6 @@ export { applyRebuild, layoutPools, prepareRebuild } from './rebuild/rebuild.js'
 export { candidateText, slotText } from './rebuild/slots.js';
 export type { DriveSlot, RebuildPlan, SlotCandidate } from './rebuild/types.js';
 export { verifyLayout, type VerifyReport } from './format/verify-layout.js';
-/** Loads the store: what only the commands of `rescue` and `verify` need. */
+/** Loads the store, which only the `rescue` and `verify` commands need. */
 export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';

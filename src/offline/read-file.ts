@@ -1,8 +1,8 @@
-/** Files of drives, read whole but never more than a limit, so that a damaged drive cannot fill the memory. */
+/** Reads whole files with a size limit, so that a corrupted drive cannot exhaust memory. */
 import { open } from 'node:fs/promises';
 import { StorageError } from '../base/index.js';
 
-/** The file's bytes; undefined where there is no such file. Throws where it is longer than `sizeMax` or cannot be read. */
+/** Undefined if the file does not exist. Throws if it is larger than `sizeMax` or cannot be read. */
 export async function readIfThere(path: string, sizeMax: number): Promise<Uint8Array | undefined> {
   let file;
   try {

@@ -1,4 +1,4 @@
-/** The keys that a person has for encrypted objects: the KMS key of the dead server, and those of its clients (SSE-C) by what they are for. */
+/** The operator's keys for encrypted objects: the old server's KMS key, and SSE-C keys by prefix. */
 import { parseCustomerKey } from '../../client/index.js';
 import { encryptionKind, kmsSettings, openKms, parseKmsKeys, type ContentKeys, type Kms } from '../../content/index.js';
 import type { ObjectVersion } from '../../format/index.js';
@@ -9,8 +9,8 @@ export type KeysFor = (
 ) => ContentKeys;
 
 /**
- * @param kms as in MINIO_KMS_SECRET_KEY, `master` as in MINIO_KMS_MASTER_KEY; empty or undefined where there is none
- * @param customer `BUCKET/PREFIX=KEY` each, the key in base64 or as 64 hexadecimal digits; the longest prefix counts
+ * @param kms as in MINIO_KMS_SECRET_KEY, `master` as in MINIO_KMS_MASTER_KEY; empty or undefined if there is none
+ * @param customer `BUCKET/PREFIX=KEY` each, the key in base64 or as 64 hexadecimal digits; the longest prefix wins
  * @throws UsageError
  */
 export function contentKeys({
@@ -25,7 +25,7 @@ export function contentKeys({
   return keysFor(parseKmsKeys({ secret: kms, master }), customer);
 }
 
-/** Those of the variables that the MinIO server had, of `given`, and of MC_ENC_C, where commas are between several. Throws a UsageError. */
+/** Collects keys from MinIO's KMS variables, `given` and the comma-separated MC_ENC_C. Throws a UsageError. */
 export async function contentKeysFrom(
   environment: Readonly<Record<string, string | undefined>>,
   given: readonly string[] = [],

@@ -1,15 +1,15 @@
-/** A version as its client wrote it: what is stored encrypted or compressed goes to a server in the clear, where there are the keys. */
+/** A version as its client wrote it: decompressed and, given the keys, decrypted for sending to a server. */
 import { clientEtag, Content, isTransformed } from '../../content/index.js';
 import { etagOf, exportVersion, requireOnDrives, type ObjectInfo, type VersionSource } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
 import type { SourceStore } from './open-drives.js';
 
-/** Of the client's bytes. */
+/** Describes the original content. */
 interface ClientObject {
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
   readonly etag: string;
-  /** False where the ETag is made of what only its server knew: no other bytes can have it, and it would say of these that they are wrong. */
+  /** False if the ETag depends on secrets of the source server: at the target it would not match the content. */
   readonly isEtagKept: boolean;
   readonly read: VersionSource['read'];
 }

@@ -1,4 +1,7 @@
-/** `.minio.sys/mts/conversion.json` on drives that were converted to: which source they got all of, and when. What users change afterwards is theirs: it is not brought again. */
+/**
+ * `.minio.sys/mts/conversion.json` on the target drives records which source was fully converted, and when. A later run
+ * then copies nothing, so that users' changes are preserved.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Drive } from '../../drive/index.js';
@@ -6,7 +9,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 
 const PATH = 'mts/conversion.json';
 
-/** When everything that the fingerprint stands for was there; undefined where it never was. */
+/** When the source with this fingerprint was fully converted; undefined if it never was. */
 export async function completionOf(drives: readonly Drive[], fingerprint: string): Promise<Date | undefined> {
   for (const drive of drives) {
     const bytes = await drive.readFile(SYSTEM_VOLUME, PATH).catch(() => undefined);
@@ -16,7 +19,7 @@ export async function completionOf(drives: readonly Drive[], fingerprint: string
   return undefined;
 }
 
-/** The same, of drives that are not opened: a dry run writes nothing. @param paths their folders */
+/** Like `completionOf`, without opening the drives: a dry run writes nothing. @param paths the drive directories */
 export async function completionAt(paths: readonly string[], fingerprint: string): Promise<Date | undefined> {
   for (const path of paths) {
     const bytes = await readFile(join(path, SYSTEM_VOLUME, PATH)).catch(() => undefined);
@@ -26,13 +29,13 @@ export async function completionAt(paths: readonly string[], fingerprint: string
   return undefined;
 }
 
-/** A drive that cannot take it is no harm: one is enough. */
+/** Write failures are ignored: one copy is enough. */
 export async function noteCompletion(drives: readonly Drive[], fingerprint: string, completed: Date): Promise<void> {
   const bytes = Buffer.from(JSON.stringify({ version: 1, source: fingerprint, completed: completed.toISOString() }));
   await Promise.allSettled(drives.map((drive) => drive.writeFile(SYSTEM_VOLUME, PATH, bytes)));
 }
 
-/** undefined for one that is damaged: then everything is compared again. */
+/** Undefined for a corrupted marker, so that everything is compared again. */
 function completedIn(bytes: Uint8Array, fingerprint: string): Date | undefined {
   try {
     const { source, completed } = JSON.parse(Buffer.from(bytes).toString()) as {

@@ -1,4 +1,4 @@
-/** Versions brought to drives: with their ids, times, parts, metadata and etags as they were. */
+/** Copies versions to drives, preserving their IDs, times, parts, metadata and ETags. */
 import { isStorageError, StorageError } from '../../base/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
@@ -38,7 +38,7 @@ interface Work {
   readonly bucket: string;
 }
 
-/** True where it was there already. */
+/** Returns true if the version already existed. */
 async function takeVersion(version: VersionInfo, { source, target, bucket }: Work): Promise<boolean> {
   const { key, versionId } = version;
   if (version.kind === 'delete-marker') {
@@ -78,7 +78,7 @@ function withEtagCheck(exported: VersionSource<ObjectInfo>, source: SourceStore)
   };
 }
 
-/** What is encrypted or compressed goes as it is stored, which no ETag tells of. */
+/** Encrypted or compressed objects are copied as stored, so their ETag cannot be checked. */
 function checkOf(version: ObjectInfo): EtagCheck {
   return new EtagCheck(isTransformed(version) ? '' : etagOf(version), {
     version,

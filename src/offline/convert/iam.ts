@@ -1,7 +1,8 @@
 /**
- * Users, groups, policies and access keys, which a deployment keeps as objects below `.minio.sys/config/iam/` since 2019. From 2019 to early 2021
- * they were sealed with the root credential of their server; they come to new drives in the clear, as later releases keep them. What a KMS
- * key sealed stays as it is. The server's own settings (`config/config.json`) are left: they are about the old server.
+ * Copies users, groups, policies and access keys, stored as objects below `.minio.sys/config/iam/` since 2019. From
+ * 2019 to early 2021 they were encrypted with the root credentials; those are written unencrypted, as later releases
+ * store them. Files encrypted with a KMS key are copied unchanged. `config/config.json` is not copied, because it
+ * configures the old server.
  */
 import { createHash } from 'node:crypto';
 import { isStorageError } from '../../base/index.js';
@@ -11,24 +12,24 @@ import type { Store } from '../../store/index.js';
 import type { SettingNote } from './target.js';
 
 const FOLDER = 'config/iam/';
-/** Says only which version the layout has; every server makes it anew. */
+/** Holds only the layout version; every server recreates it. */
 const LAYOUT_FILE = 'config/iam/format.json';
 
-/** The files of `.minio.sys` that a source has, however it keeps them. */
+/** A source's `.minio.sys` files, however they are stored. */
 export interface SystemFiles {
   /** Paths that begin with the prefix. */
   list(prefix: string): AsyncIterable<{ readonly path: string; readonly modTimeNs: bigint }>;
   read(path: string): Promise<Uint8Array>;
 }
 
-/** `USER:PASSWORD` of the old server's root; undefined where they are not known. */
+/** The old server's root credentials as `USER:PASSWORD`; undefined if they are not set. */
 export function rootCredential(environment: Readonly<Record<string, string | undefined>>): string | undefined {
   const user = environment['MINIO_ROOT_USER'] ?? environment['MINIO_ACCESS_KEY'];
   const password = environment['MINIO_ROOT_PASSWORD'] ?? environment['MINIO_SECRET_KEY'];
   return user === undefined || password === undefined ? undefined : `${user}:${password}`;
 }
 
-/** What could not be brought. Nothing that the target has is overwritten. Throws what drives throw. */
+/** Returns the files that could not be copied. Never overwrites a file on the target. Throws drive errors. */
 export async function copyIam(
   files: SystemFiles,
   target: Pick<Store, 'put' | 'open'>,
@@ -88,7 +89,7 @@ async function bytesOf(store: Pick<Store, 'open'>, path: string): Promise<Buffer
   }
 }
 
-/** In the clear, or as a KMS key sealed it; undefined where the root credential that sealed it is not known. */
+/** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */
 async function opened(
   bytes: Uint8Array,
   path: string,

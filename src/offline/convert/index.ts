@@ -20,9 +20,9 @@ interface ConvertOptions {
   readonly target: readonly string[] | RemotePlace;
   /** Only counts. */
   readonly isDryRun: boolean;
-  /** For what is stored encrypted, on its way to a server. */
+  /** Keys for decrypting objects that are sent to a server. */
   readonly keysFor: KeysFor;
-  /** `USER:PASSWORD` of the old server's root, with which its users and policies may be sealed. */
+  /** The old server's root credentials as `USER:PASSWORD`; its users and policies may be encrypted with them. */
   readonly rootCredential: string | undefined;
   readonly listener: ConvertListener;
   readonly signal: AbortSignal;
@@ -33,15 +33,15 @@ export interface ConvertReport extends ConvertTotals {
   /** The target keeps ids, times and etags as they are. */
   readonly isExact: boolean;
   readonly failures: readonly ConvertFailure[];
-  /** How many versions have what other than at the source. */
+  /** Number of versions that differ from the source, by attribute. */
   readonly differences: Readonly<Partial<Record<Difference, number>>>;
-  /** Settings of buckets that the target did not take. */
+  /** Bucket settings that the target did not accept. */
   readonly notes: readonly SettingNote[];
-  /** When an earlier run had brought all of it: then nothing was done. ISO 8601. */
+  /** When an earlier run completed the conversion (ISO 8601); if set, nothing was done. */
   readonly completed?: string;
 }
 
-/** Throws a UsageError where drives make no deployment, and what concerns more than one version. */
+/** Throws a UsageError if the drives do not form a deployment, and any error that affects more than one version. */
 export async function convertDrives(options: ConvertOptions): Promise<ConvertReport> {
   const { sources, target, isDryRun, keysFor, rootCredential, log, listener, signal } = options;
   const isServer = 's3' in target;

@@ -1,4 +1,4 @@
-/** Drives of any generation as a store, without a server: those to read from are opened for reading only. */
+/** Opens drives of any generation as a store, without a server. Source drives are opened read-only. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemClock, systemRandom, UsageError, type Log } from '../../base/index.js';
@@ -17,9 +17,9 @@ import { createStore, fsFormatOf, FsStore, readPoolList, type ObjectStore, type 
 import { expandPlaces, lookAt } from '../format/sighting.js';
 import type { SystemFiles } from './iam.js';
 
-/** What is read of a source. */
+/** The read operations that a conversion needs. */
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
-  /** Whether a version's shards all fit each other, more of them than are needed; never where there are none. */
+  /** True if a version has more shards than needed and all are consistent; never true without shards. */
   isConsistent?(bucket: string, key: string, versionId: string): Promise<boolean>;
 }
 
@@ -35,13 +35,13 @@ export interface OpenedSource extends OpenedStore<SourceStore> {
 }
 
 interface OpenedDrives extends OpenedStore<Store> {
-  /** Those that are there. */
+  /** The drives that are present. */
   readonly drives: readonly Drive[];
 }
 
 const NEVER = (): (() => void) => () => undefined;
 
-/** Opens drives for reading only: not a byte of them changes. Throws a UsageError where they make no deployment. */
+/** Opens drives read-only. Throws a UsageError if they do not form a deployment. */
 export async function openSource(paths: readonly string[], log: Log): Promise<OpenedSource> {
   const [only] = paths;
   if (only !== undefined && paths.length === 1 && (await fsFormatOf(only)) !== undefined)
@@ -89,7 +89,10 @@ async function isConsistent(store: Store, bucket: string, key: string, versionId
   return false;
 }
 
-/** What MINIO_ERASURE_SET_DRIVE_COUNT would have to be: the drives know. Throws a UsageError where they make no whole sets. undefined where pools differ, each of which then has the size that its ranges make. */
+/**
+ * Derives MINIO_ERASURE_SET_DRIVE_COUNT from the drives. Undefined if pools differ; each then gets its set size from
+ * its ranges. Throws a UsageError if the drives do not form complete sets.
+ */
 async function setSizeOf(paths: readonly string[]): Promise<string | undefined> {
   const places = expandPlaces(paths);
   const sightings = await Promise.all(places.map(lookAt));
@@ -104,7 +107,7 @@ async function setSizeOf(paths: readonly string[]): Promise<string | undefined> 
   return String(size);
 }
 
-/** Without erasure coding they are files. */
+/** On an FS drive, system files are plain files. */
 function plainFiles(root: string): SystemFiles {
   return {
     async *list(prefix) {
@@ -137,7 +140,7 @@ function systemObjects(store: Store): SystemFiles {
   };
 }
 
-/** The folders that target arguments stand for. Throws a UsageError. */
+/** Expands target arguments to directories. Throws a UsageError. */
 export async function pathsOf(paths: readonly string[]): Promise<string[]> {
   const { pools } = await parseDriveArguments(paths, {
     listen: { host: '127.0.0.1', port: 0 },
@@ -150,7 +153,7 @@ export async function pathsOf(paths: readonly string[]): Promise<string[]> {
 /** Opens drives to write to; new ones are formatted. Throws a UsageError. */
 export async function openTarget(paths: readonly string[], log: Log): Promise<OpenedDrives> {
   const opened = await openDrives(paths, false, log);
-  // What an earlier run that was killed had begun.
+  // Recovers the interrupted writes of an earlier run that was killed.
   await opened.store.recover();
   await opened.store.rememberPools();
   return opened;

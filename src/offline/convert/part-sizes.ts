@@ -1,10 +1,10 @@
-/** In which parts an object is to be sent so that its etag comes out the same. */
+/** Chooses the part sizes that reproduce an object's ETag. */
 import { createHash } from 'node:crypto';
 
 const MIB = 1024 * 1024;
-/** Parts but the last have at least this on any S3. */
+/** S3's minimum size of all parts but the last. */
 const PART_MIN = 5 * MIB;
-/** What a single PUT takes on any S3; larger ones go in parts of PART_LARGE. */
+/** S3's maximum size of a single PUT; larger objects are sent in parts of PART_LARGE. */
 const PUT_MAX = 5 * 1024 * MIB;
 const PART_LARGE = 512 * MIB;
 
@@ -13,10 +13,13 @@ interface PartSize {
   readonly size: number;
 }
 
-/** Gives the bytes of a range, for the MD5 of guessed parts. */
+/** Reads a range, for the MD5 of guessed parts. */
 export type ReadRange = (start: number, length: number) => AsyncIterable<Uint8Array>;
 
-/** undefined for a single PUT. Drives of 2017 without erasure coding kept no part sizes: those that clients use are tried until the etag fits. */
+/**
+ * Undefined for a single PUT. FS drives of 2017 stored no part sizes, so sizes that clients use are tried until the
+ * ETag matches.
+ */
 export async function partSizes(
   { parts, size }: { readonly size: number; readonly parts: readonly PartSize[] },
   etag: string,
@@ -37,7 +40,7 @@ function evenSizes(size: number, partSize: number): PartSize[] {
   }));
 }
 
-/** Parts of whole MiB, all alike but for the last. */
+/** Tries part sizes in whole MiB, equal for all parts but the last. */
 async function guessSizes(size: number, count: number, etag: string, read: ReadRange): Promise<PartSize[] | undefined> {
   const most = Math.floor((size - 1) / (count - 1) / MIB) * MIB;
   const least = Math.max(PART_MIN, Math.ceil(size / count / MIB) * MIB);

@@ -1,6 +1,7 @@
 /**
- * Brings all buckets of one store to another, version by version, oldest first, with ids, times, parts, metadata and settings; reads each
- * back and compares. What is there already is only compared, so that a second run completes what a first one began.
+ * Copies all buckets of one store to another, version by version, oldest first, with IDs, times, parts, metadata and
+ * settings. Each version is read back and compared. Existing versions are only compared, so a second run resumes the
+ * first.
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { createHash } from 'node:crypto';
@@ -13,13 +14,13 @@ import type { ConvertTarget, Difference, SettingNote } from './target.js';
 
 export interface ConvertTotals {
   bucketCount: number;
-  /** Versions and stored bytes there are; delete markers count as versions. */
+  /** Total versions and stored bytes; delete markers count as versions. */
   versionCount: number;
   sizeBytes: number;
-  /** Brought or found there, read back, and the same. */
+  /** Versions copied or found at the target, and verified. */
   doneCount: number;
   doneBytes: number;
-  /** Of those, the ones that were there already. */
+  /** Of those, the ones that already existed. */
   foundCount: number;
 }
 
@@ -38,10 +39,10 @@ export interface ConvertDifference {
 }
 
 export interface ConvertListener {
-  /** Before a version is brought. */
+  /** Called before a version is copied. */
   onVersion(name: string, totals: ConvertTotals): void;
   onFailure(failure: ConvertFailure): void;
-  /** The target has a version, but could not be given all of what it was. */
+  /** Called if the target has a version but could not preserve all its attributes. */
   onDifference(difference: ConvertDifference): void;
 }
 
@@ -54,11 +55,11 @@ const PAGE_SIZE = 1000;
 
 interface Counted {
   readonly totals: ConvertTotals;
-  /** Another one where any version came, went or changed. */
+  /** Changes if any version is added, deleted or modified. */
   readonly fingerprint: string;
 }
 
-/** What there is to bring. */
+/** Counts the buckets, versions and bytes to copy. */
 export async function countSource(source: SourceStore, signal: AbortSignal): Promise<Counted> {
   const totals = noTotals();
   const hash = createHash('sha256');
@@ -80,12 +81,12 @@ export async function countSource(source: SourceStore, signal: AbortSignal): Pro
 
 interface ConvertOutcome {
   readonly failures: readonly ConvertFailure[];
-  /** Versions by what they have other than before. */
+  /** Number of versions that differ from the source, by attribute. */
   readonly differences: ReadonlyMap<Difference, number>;
   readonly notes: readonly SettingNote[];
 }
 
-/** Throws for what concerns a whole bucket, and aborted. */
+/** Throws errors that affect a whole bucket, and aborted. */
 export async function convert(
   source: SourceStore,
   target: ConvertTarget,

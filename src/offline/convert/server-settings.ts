@@ -1,10 +1,10 @@
-/** Buckets and their settings on a server: what its S3 API takes. What it refuses is told, not fatal. */
+/** Creates buckets and their settings on a server through the S3 API. A rejected setting is reported, not fatal. */
 import type { BucketSettings } from '../../bucket/index.js';
 import { createHash } from 'node:crypto';
 import { isS3Error, S3Error, type S3 } from '../../client/index.js';
 import type { SettingNote } from './target.js';
 
-/** By the name in `.metadata.bin`: the sub-resource that takes the document. */
+/** Maps a field of `.metadata.bin` to the S3 subresource that accepts the document. */
 const RESOURCES: Readonly<Record<string, string>> = {
   PolicyConfigJSON: 'policy',
   LifecycleConfigXML: 'lifecycle',
@@ -13,7 +13,7 @@ const RESOURCES: Readonly<Record<string, string>> = {
   NotificationConfigXML: 'notification',
   ObjectLockConfigXML: 'object-lock',
 };
-/** Told to the server otherwise. */
+/** Applied by separate requests. */
 const SET_ELSEWHERE = new Set(['VersioningConfigXML']);
 
 export async function makeBucket(s3: S3, bucket: string, settings: BucketSettings): Promise<void> {
@@ -22,7 +22,7 @@ export async function makeBucket(s3: S3, bucket: string, settings: BucketSetting
   } catch (error) {
     if (!isS3Error(error, 'BucketAlreadyOwnedByYou', 'BucketAlreadyExists')) throw error;
   }
-  // Also where it is suspended: versions can be made only while it is not.
+  // Even if the source's versioning is suspended: versions can be created only while it is enabled.
   if (settings.versioning !== 'unversioned') await s3.setVersioning(bucket, 'Enabled');
 }
 
@@ -40,7 +40,7 @@ export async function copySettings(s3: S3, bucket: string, settings: BucketSetti
   return notes;
 }
 
-/** Why it was refused. */
+/** Returns the error message if the server rejects the document. */
 async function bring(s3: S3, bucket: string, resource: string, bytes: Uint8Array): Promise<string | undefined> {
   try {
     const headers = { 'content-md5': createHash('md5').update(bytes).digest('base64') };

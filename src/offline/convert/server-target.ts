@@ -1,7 +1,8 @@
 /**
- * Versions brought to a server over S3. mts, and a real MinIO from its administrators, take ids, times and etags (the headers with which MinIO
- * servers replicate to each other); any other S3 gives new ids and times. Objects are sent in the parts that they came in, so that their etags
- * come out the same, and every one is read back. What is there already is known by its bytes: nothing is noted at the target.
+ * Copies versions to a server over S3. mts, and MinIO with admin credentials, preserve IDs, times and ETags through
+ * MinIO's replication headers; other S3 servers assign new IDs and times. Objects are sent in their original parts to
+ * reproduce their ETags, and each is read back. Existing versions are recognized by content; no state is stored at the
+ * target.
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { setMaxListeners } from 'node:events';
@@ -36,7 +37,7 @@ export async function openServerTarget(
   { keysFor, signal }: { readonly keysFor: KeysFor; readonly signal: AbortSignal },
 ): Promise<ServerTarget> {
   const { s3 } = place;
-  // Requests that run at once all listen to it.
+  // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
   const { headers, body } = await s3.request({ method: 'GET', signal });
   body.resume();
@@ -71,7 +72,7 @@ interface Work {
   readonly signal: AbortSignal;
 }
 
-/** Versions keep their ids at the target (or there is only one): each is asked for by its own. */
+/** For targets that preserve version IDs, and for unversioned buckets: each version is looked up by its ID. */
 class NamedVersions implements KeyTarget {
   constructor(private readonly work: Work) {}
 
@@ -98,7 +99,7 @@ class NamedVersions implements KeyTarget {
   }
 }
 
-/** The target gives ids of its own: its oldest version is the oldest of the source, and so on. */
+/** For targets that assign their own version IDs: versions are matched by order, oldest first. */
 class OrderedVersions implements KeyTarget {
   #next = 0;
 
@@ -220,7 +221,7 @@ async function differencesOf(
   ];
 }
 
-/** Locks that are over keep nothing any more, and servers refuse them. */
+/** Omits expired retention, which has no effect and which servers reject. */
 function keptHeaders({ metaUser }: ObjectInfo): Record<string, string> {
   const all = [...metaUser].map(([name, value]): [string, string] => [name.toLowerCase(), value]);
   const until = all.find(([name]) => name === 'x-amz-object-lock-retain-until-date')?.[1];

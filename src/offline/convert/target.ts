@@ -1,11 +1,11 @@
-/** Where a conversion brings things to: drives, which keep all as it was, or a server, which keeps what its protocol lets it. */
+/** The target of a conversion: drives, which preserve everything, or a server, which preserves what its API allows. */
 import type { BucketSettings } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
 
-/** What a version has other than it had at the source. */
+/** An attribute of a version that differs from the source. */
 export type Difference = 'etag' | 'time' | 'version-id' | 'metadata';
 
-/** A document of a bucket's settings that the target did not take. */
+/** A bucket configuration document that the target did not accept. */
 export interface SettingNote {
   readonly bucket: string;
   /** As in `.metadata.bin`, e.g. `PolicyConfigJSON`. */
@@ -14,21 +14,21 @@ export interface SettingNote {
 }
 
 interface Taken {
-  /** It was there already. */
+  /** True if the version already existed. */
   readonly isFound: boolean;
   readonly differences: readonly Difference[];
 }
 
-/** The versions of one key are taken oldest first, one after another. */
+/** Receives the versions of one key sequentially, oldest first. */
 export interface KeyTarget {
-  /** Brings it unless it is there, reads it back and compares. Throws StorageErrors. */
+  /** Copies the version unless it exists, then reads it back and compares. Throws StorageErrors. */
   take(version: VersionInfo): Promise<Taken>;
 }
 
 export interface ConvertTarget {
-  /** Makes the bucket unless it is there, with its settings. */
+  /** Creates the bucket unless it exists, with its settings. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;
-  /** Once all versions are there. */
+  /** Called after all versions are copied. */
   endBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** @param versions all of the key, newest first */
   key(bucket: string, settings: BucketSettings, versions: readonly VersionInfo[]): KeyTarget | Promise<KeyTarget>;

@@ -7,22 +7,22 @@ export type DriveCondition =
   | 'different'
   /** Of another deployment. */
   | 'foreign'
-  /** Another folder carries the same identity. */
+  /** Another directory has the same drive ID. */
   | 'doubled'
   /** Its own id is empty: a release of 2025 was started on a drive of 2017. */
   | 'nameless'
   | 'unformatted'
-  /** There is no such folder. */
+  /** The directory does not exist. */
   | 'missing'
-  /** Its format.json cannot be read or makes no sense. */
+  /** Its format.json is unreadable or invalid. */
   | 'unreadable'
-  /** Its node says that it has no such drive, or does not answer for it. */
+  /** Its node does not have the drive, or does not respond for it. */
   | 'offline';
 
 export interface DriveFinding {
   readonly path: string;
   readonly condition: DriveCondition;
-  /** What there is to know beyond the condition; empty for `ok`. */
+  /** Details beyond the condition; empty for `ok`. */
   readonly remark: string;
   /** Kind and version of the format: `xl 3` since 2018. */
   readonly generation?: string;
@@ -35,7 +35,7 @@ export interface DriveFinding {
   readonly isHealing: boolean;
 }
 
-/** A slot of a pool's table whose drive is not among the folders. */
+/** A slot in a pool's table whose drive is not among the given directories. */
 export interface MissingDrive {
   readonly pool: number;
   readonly set: number;
@@ -60,6 +60,6 @@ export interface FormatReport {
   readonly missing: readonly MissingDrive[];
   /** True where all drives agree and none is missing. */
   readonly isWhole: boolean;
-  /** One sentence for people. */
+  /** One human-readable sentence. */
   readonly summary: string;
 }

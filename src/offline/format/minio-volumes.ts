@@ -1,6 +1,6 @@
 /** The drive arguments that a host's server is started with: MINIO_VOLUMES of /etc/default/minio, or the unit file. */
 
-/** Where they stand, in this order. */
+/** The files to search, in order. */
 export const VOLUME_FILES = [
   '/etc/default/minio',
   '/etc/default/mts',
@@ -17,7 +17,7 @@ export function volumesIn(text: string): string[] | undefined {
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^[#;]/.test(line));
-  // Of an assignment given twice the last one counts.
+  // If the variable is assigned twice, the last assignment wins.
   const assigned = lines
     .flatMap((line) => /^(?:export\s+)?(?:Environment\s*=\s*"?)?MINIO_VOLUMES\s*=\s*(.*)$/.exec(line)?.[1] ?? [])
     .at(-1);

@@ -1,5 +1,5 @@
 /**
- * Which drive of which deployment each of some folders is, and whether they make a whole: what `mts format inspect` shows.
+ * `mts format inspect`: identifies the drive and deployment of each directory, and checks that none is missing.
  * The reference is the deployment that most of the readable drives name.
  */
 import { mostFrequent } from '../../base/index.js';
@@ -9,7 +9,10 @@ import type { SourceAccess } from './sources.js';
 import { deploymentKey, eachOnce, expandPlaces, lookAt, tableKey, type FormatObservation } from './sighting.js';
 import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from './findings.js';
 
-/** Reads format.json of each folder (`/data{1...4}` stands for four) and compares; with `access` also drives of servers and other machines. Throws a UsageError for a malformed range only. */
+/**
+ * Reads and compares each directory's format.json (`/data{1...4}` is expanded); with `access`, also on servers and
+ * other machines. Throws a UsageError only for a malformed range.
+ */
 export async function inspectFormats(paths: readonly string[], access?: SourceAccess): Promise<FormatReport> {
   if (access === undefined) return compareFormats(await Promise.all(expandPlaces(paths).map(lookAt)));
   const { seePlaces } = await import('./sources.js');
@@ -49,7 +52,7 @@ function grouped<T>(items: readonly T[], keyOf: (item: T) => string): Map<string
   return groups;
 }
 
-/** One format for each pool of a deployment, in the order of the drives. Tables that share drives are one pool: most drives decide which holds. */
+/** One format per pool, in drive order. Tables that share drives are one pool; the table on most drives wins. */
 function poolTables(formats: readonly FormatJson[]): FormatJson[] {
   const bySize = [...grouped(formats, tableKey).values()].sort((a, b) => b.length - a.length);
   const pools: FormatJson[] = [];
@@ -67,7 +70,7 @@ interface Comparison {
   readonly reference: string | undefined;
   readonly tables: readonly FormatJson[];
   readonly byId: ReadonlyMap<string, readonly FormatObservation[]>;
-  /** One folder only was given. */
+  /** Only one directory was given. */
   readonly isAlone: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The format.json of all drives of a deployment, as the admin API of one of its servers tells them. */
+/** Fetches the format.json of all drives of a deployment through one server's admin API. */
 import { loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -7,20 +7,20 @@ import { observationOf, unseen, type FormatObservation } from './sighting.js';
 
 export interface ServerAccess {
   readonly session: Session;
-  /** For all that is asked. */
+  /** Total for all requests. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface SeenByServer {
   readonly sightings: readonly FormatObservation[];
-  /** Drives of each pool in the order of their slots, where the server told. */
+  /** Drives of each pool in slot order, if the server reported them. */
   readonly layout?: readonly (readonly string[])[] | undefined;
 }
 
 const FORMAT_FILE = `/${SYSTEM_VOLUME}/format.json`;
 
-/** `drive`: the folder of the one drive that is wanted. A server that does not tell becomes a sighting that says why. */
+/** `drive`: restricts the result to this directory. A failed request yields a sighting with the reason. */
 export async function seeServer(
   alias: Alias,
   place: string,
@@ -60,7 +60,7 @@ export async function seeServer(
   }
 }
 
-/** MinIO sends the files of the drives that have one and does not mention the others: those it has are known from its state. */
+/** MinIO omits drives without the file, so those are taken from the server info. */
 function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive[]): FormatObservation[] {
   const told = new Set<WireDrive>();
   const seen = files.map(({ drive: name, bytes, error }) => {
@@ -84,7 +84,7 @@ function conditionOf(word: string | undefined): DriveCondition {
     : 'offline';
 }
 
-/** The drives of each pool, by set and slot; undefined where the server does not place each of them. */
+/** The drives of each pool, by set and slot; undefined unless the server reports every drive's position. */
 function layoutOf(drives: readonly WireDrive[]): readonly (readonly string[])[] | undefined {
   const pools: string[][] = [];
   for (const drive of [...drives].sort(

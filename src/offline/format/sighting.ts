@@ -7,10 +7,10 @@ import type { DriveCondition } from './findings.js';
 import { isErrno, readIfThere } from '../read-file.js';
 
 export interface FormatObservation {
-  /** Where it was seen: a folder, `host:folder`, or the URL that its server gives it. */
+  /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
   readonly path: string;
   readonly format?: FormatJson;
-  /** format.json as it lies there, where it could be read, sensible or not. */
+  /** The raw format.json, valid or not, if it could be read. */
   readonly bytes?: Uint8Array;
   readonly failure?: { readonly condition: DriveCondition; readonly remark: string };
   readonly isHealing: boolean;
@@ -24,7 +24,7 @@ export function expandPlaces(places: readonly string[]): string[] {
   return places.flatMap((place) => (place.includes('...') ? expandRanges(place).labels : [place]));
 }
 
-/** A folder of this machine. Never rejects. */
+/** Inspects a local directory. Never rejects. */
 export async function lookAt(path: string): Promise<FormatObservation> {
   try {
     if (!(await stat(path)).isDirectory()) return unseen(path, 'missing', 'the path is a file, not a directory');
@@ -55,7 +55,7 @@ async function isBeingHealed(path: string): Promise<boolean> {
     const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'buckets', '.healing.bin'), FORMAT_SIZE_MAX);
     return bytes !== undefined && !decodeHealingTracker(bytes).isFinished;
   } catch {
-    // A tracker that cannot be read has not been finished by anyone.
+    // An unreadable tracker counts as unfinished.
     return true;
   }
 }
@@ -70,7 +70,7 @@ export function tableKey({ generation, isSingle, sets, algorithm }: FormatJson):
   return JSON.stringify([generation, isSingle, sets, algorithm]);
 }
 
-/** Host and folder: the same drive seen over SSH, over a server, or written in a layout. */
+/** Normalizes to host and directory, so that a drive has one key over SSH, through a server and in a layout. */
 export function placeKey(place: string): string {
   const url = /^[a-z]+:\/\/(?:[^/@]*@)?(\[[^\]]*\]|[^/:]*)(?::\d+)?(\/.*)$/.exec(place);
   const ssh =
@@ -81,14 +81,14 @@ export function placeKey(place: string): string {
   return `${host.toLowerCase()}:${path.replace(/(.)\/+$/, '$1')}`;
 }
 
-/** Servers of one deployment tell of the same drives: each once, as the place says that could read it. */
+/** Deduplicates drives that several servers report, preferring a sighting that could read the format. */
 export function eachOnce(sightings: readonly FormatObservation[]): FormatObservation[] {
   const byPlace = new Map<string, FormatObservation>();
   for (const sighting of sightings) {
     const key = placeKey(sighting.path);
     const known = byPlace.get(key);
     const isSame = known?.format?.driveId === sighting.format?.driveId;
-    // Two answers of one place that differ are shown both.
+    // Conflicting results for one location are both kept.
     if (known === undefined || known.format === undefined) byPlace.set(key, sighting);
     else if (sighting.format !== undefined && !isSame) byPlace.set(`${key} ${sighting.format.driveId}`, sighting);
   }

@@ -1,6 +1,7 @@
 /**
- * Where format.json is looked for: folders of this machine, running servers (their admin API tells it of all drives of the
- * deployment), and other machines over SSH. Each place becomes sightings; a place that fails becomes one that says why.
+ * Sources of format.json: local directories, running servers (whose admin API returns it for all drives of the
+ * deployment), and other machines over SSH. Each location yields sightings; a failure yields a sighting with the
+ * reason.
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -17,15 +18,15 @@ import { seeServer, type SeenByServer, type ServerAccess } from './server-source
 export interface SourceAccess {
   readonly session: Session;
   readonly ssh: SshOptions;
-  /** Keys for servers that are no alias. */
+  /** Credentials for servers without an alias. */
   readonly credentials: { readonly accessKey: string; readonly secretKey: string };
-  /** The server's arguments, where they are known: says which drives a host has. */
+  /** The server's drive arguments, if known; they determine each host's drives. */
   readonly layout: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface SeenPlace extends SeenByServer {
-  /** The arguments that the host's server is started with, where it was asked. */
+  /** The drive arguments of the host's server, if they were looked up. */
   readonly volumes?: readonly string[] | undefined;
 }
 
@@ -33,8 +34,9 @@ const PROBE_MS = 3000;
 const SERVER_PORT = 9000;
 
 /**
- * Looks at places: a folder, ALIAS, `http://host:9000` (or a drive of it), `[user@]host:/folder`, `ssh://...`, or a HOST alone, which
- * is asked on port 9000 and else over SSH. Ranges are expanded. Throws a UsageError for a place that is malformed only.
+ * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host:/folder`,
+ * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
+ * only for a malformed location.
  */
 export async function seePlaces(places: readonly string[], access: SourceAccess): Promise<SeenPlace[]> {
   const expanded = expandPlaces(places);
@@ -46,7 +48,7 @@ export async function seePlaces(places: readonly string[], access: SourceAccess)
   }
 }
 
-/** One connection for each login, however many folders there are asked for: an sshd drops some of many that come at once. */
+/** Shares one connection per login, because sshd drops some connections if many arrive at once. */
 class Logins {
   readonly #opened = new Map<string, Promise<SshFiles>>();
 
@@ -133,7 +135,7 @@ async function seeHost(place: string, access: Access): Promise<SeenPlace> {
   return seeOverSsh(host, undefined, place, access);
 }
 
-/** The alias whose server that is, else one made up with the keys of the environment. */
+/** The alias for this origin, or a temporary one with the credentials from the environment. */
 function aliasOf(origin: string, { session, credentials }: SourceAccess): Alias {
   const known = session.aliases
     .list()
@@ -147,7 +149,7 @@ function adminOf({ session, ssh: { timeoutMs }, signal }: SourceAccess): ServerA
   return { session, timeoutMs, signal };
 }
 
-/** Without a folder: the drives that the host's own configuration, or the layout, says it has. */
+/** Without `folder`, inspects the drives that the layout or the host's own configuration lists. */
 async function seeOverSsh(
   login: string,
   folder: string | undefined,
@@ -204,7 +206,7 @@ async function volumesOver(files: SshFiles): Promise<readonly string[] | undefin
   return undefined;
 }
 
-/** Paths of the drives that a layout gives to a host: all of them where it names no hosts. */
+/** Paths of a host's drives in a layout; all paths if the layout names no hosts. */
 async function foldersOn(host: string, volumes: readonly string[]): Promise<string[]> {
   const drives = expandPlaces(volumes);
   const urls = drives.flatMap((drive) => (URL.canParse(drive) ? [new URL(drive)] : []));

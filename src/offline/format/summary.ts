@@ -1,4 +1,4 @@
-/** What a comparison of drives comes to, in one sentence. */
+/** Summarizes a comparison of drives in one sentence. */
 import type { DriveCondition, FormatReport } from './findings.js';
 
 const FAULTS: readonly (readonly [condition: DriveCondition, one: string, many: string])[] = [

@@ -1,4 +1,4 @@
-/** Whether a server would start with these arguments, and why not, in its own words. Changes nothing. */
+/** Checks whether a server would start with these arguments, and reports its error if not. Changes nothing. */
 import { UsageError } from '../../base/index.js';
 import {
   requestFormat,
@@ -19,7 +19,7 @@ export interface VerifyOptions {
   readonly args: readonly string[];
   /** As for `mts server`. */
   readonly address: string;
-  /** What was seen of drives of other nodes. */
+  /** Observations of the drives on other nodes. */
   readonly seen: readonly FormatObservation[];
   readonly environment: NodeJS.ProcessEnv;
 }
@@ -28,7 +28,7 @@ export interface VerifiedPool {
   readonly commandLine: string;
   readonly setCount: number;
   readonly drivesPerSet: number;
-  /** New drives, that the start would format. */
+  /** True for new drives, which the server would format at startup. */
   readonly isNew: boolean;
   readonly deploymentId: string;
   readonly drives: readonly { readonly path: string; readonly condition: string; readonly remark: string }[];
@@ -42,7 +42,7 @@ export interface VerifyReport {
   readonly hint: string;
 }
 
-/** Never throws what the server would refuse: that is the answer. */
+/** A startup error is returned in the report, not thrown. */
 export async function verifyLayout(options: VerifyOptions): Promise<VerifyReport> {
   const pools: VerifiedPool[] = [];
   try {
@@ -103,7 +103,7 @@ function drivesOf(plan: PoolPlan, names: readonly string[]): VerifiedPool['drive
   return plan.drives.map(({ path, condition, remark }) => ({ path, condition, remark }));
 }
 
-/** As the server asks. */
+/** Queries a local drive as the server does. */
 async function localAnswer(path: string): Promise<FormatResponse> {
   const drive = new LocalDrive(path, { isReadOnly: true });
   try {

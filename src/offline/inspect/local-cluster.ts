@@ -1,4 +1,4 @@
-/** The state of a cluster from the folders of its drives, without a server: what `cluster status --local` shows. */
+/** `cluster status --local`: the cluster state from its drive directories, without a server. */
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import { defaultParity } from '../../cluster/index.js';
@@ -8,8 +8,8 @@ import type { DriveCondition, FormatReport } from '../format/findings.js';
 import { inspectFormats } from '../format/report.js';
 
 /**
- * Looks at the folders (`/data{1...4}` stands for four); what else belongs to their deployment counts as offline. Parity is the
- * default one: what a server was configured with is not on the drives. Throws a UsageError for a malformed range only.
+ * Inspects the directories (`/data{1...4}` is expanded); the deployment's other drives count as offline. Assumes
+ * default parity, because the configured one is not on the drives. Throws a UsageError only for a malformed range.
  */
 export async function localCluster(paths: readonly string[]): Promise<ClusterState> {
   const { setView, summarize } = await loadCluster();
@@ -56,7 +56,7 @@ const STATES: Readonly<Record<DriveCondition, DriveState>> = {
   offline: 'offline',
 };
 
-/** As MinIO: the last hundredth is not filled. */
+/** As in MinIO, the last 1% is kept free. */
 const FULL_FRACTION = 0.99;
 
 async function viewOf(drive: FormatReport['drives'][number]): Promise<DriveView> {

@@ -1,6 +1,6 @@
 /**
- * Files of metadata that are no xl.meta, of every generation, decoded: what `mts inspect` shows of them. What a file is follows from its
- * name where that tells, else from its bytes.
+ * Decodes metadata files other than xl.meta, of every generation, for `mts inspect`. The file type is detected from the
+ * name if possible, otherwise from the content.
  */
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -39,14 +39,14 @@ export interface MetadataReport {
   readonly content: unknown;
 }
 
-/** No metadata file of sense is larger. */
+/** No valid metadata file is larger. */
 const SIZE_MAX = 64 * 1024 * 1024;
 
 interface Decoder {
   readonly kind: MetadataKind;
   readonly name: RegExp;
   decode(bytes: Uint8Array): unknown;
-  /** Of a file without a telling name: undefined where its bytes can be read so and say nothing. */
+  /** For a file with an unrecognized name: undefined if the bytes decode but yield nothing meaningful. */
   guess(bytes: Uint8Array): unknown;
 }
 
@@ -74,7 +74,7 @@ const DECODERS: readonly Decoder[] = [
   decoder('usage', /\.usage\.json$/, decodeUsageJson),
 ];
 
-/** undefined for a folder, an xl.meta, an xl.json, and what is not there. Throws metadata-corrupt where the file is none of them. */
+/** Undefined for a directory, xl.meta, xl.json or a missing file. Throws metadata-corrupt for an unrecognized file. */
 export async function inspectMetadata(path: string): Promise<MetadataReport | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isFile() !== true || /^xl\.(?:meta|json)/.test(basename(path))) return undefined;
@@ -92,7 +92,7 @@ export async function inspectMetadata(path: string): Promise<MetadataReport | un
     }
   }
   const json = parseJson(bytes);
-  // Configuration, users, policies: JSON of their own.
+  // Configuration, users and policies are plain JSON.
   if (json !== undefined && (named.length === 0 || isIamFormat(json)))
     return isOldObject(json) ? undefined : reportOf(path, 'json', bytes, json);
   if (named.length > 0 && failure instanceof Error) throw failure;
@@ -123,7 +123,7 @@ function isOldObject(json: unknown): boolean {
   return typeof json === 'object' && json !== null && 'erasure' in json && 'stat' in json;
 }
 
-/** DARE and sio begin so; a salt comes first in what the root credential seals. */
+/** Detects a DARE or sio header; data encrypted with the root credentials starts with a salt. */
 function isSealed(bytes: Uint8Array): boolean {
   return bytes.length >= 32 && (bytes[0] === 0x20 || bytes[0] === 0x10 || bytes[32] === 0 || bytes[32] === 1);
 }
@@ -131,7 +131,7 @@ function isSealed(bytes: Uint8Array): boolean {
 const SECRETS = /^(?:secretkey|sessiontoken|secret_key|secret|password|passphrase)$/i;
 const HIDDEN = '(not shown)';
 
-/** Values as JSON and tables can show them. */
+/** Converts a value for display as JSON or in a table. */
 function plain(value: unknown, name = ''): unknown {
   if (SECRETS.test(name) && typeof value === 'string' && value !== '') return HIDDEN;
   if (typeof value === 'bigint') return name.endsWith('Ns') ? timeText(value) : String(value);

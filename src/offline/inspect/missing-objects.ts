@@ -1,10 +1,10 @@
-/** What drives of a stopped server lack, as far as the others tell without a look at each object: changes that were noted, folders of buckets. */
+/** Finds what the drives of a stopped server are missing, from the heal journal and bucket directories alone. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DriveView } from '../../operations/index.js';
 import { isBucketName } from '../../store/index.js';
 
-/** The drives of one set, each with what it lacks. */
+/** Annotates the drives of one set with what they are missing. */
 export async function withMissingObjects(drives: readonly DriveView[]): Promise<DriveView[]> {
   const buckets = await Promise.all(
     drives.map(async ({ path }) => new Set((await namesIn(path)).filter((name) => isBucketName(name)))),

@@ -1,6 +1,6 @@
 /**
- * All that one drive holds of an object: its xl.meta decoded, its inline data checked against the bitrot hashes, the sizes
- * of its part files against what they must be. What `mts inspect` shows.
+ * `mts inspect` for an object on one drive: decodes its xl.meta, verifies inline data against the bitrot hashes, and
+ * checks the sizes of its part files.
  */
 import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
@@ -31,16 +31,16 @@ import {
 import { isErrno, readIfThere } from '../read-file.js';
 
 const XL_META = 'xl.meta';
-/** An xl.meta with 10,000 versions of 128 KiB inline data each would be larger; nobody looks at that one by hand. */
+/** An xl.meta with 10,000 versions of 128 KiB inline data each would be larger, but is not inspected by hand. */
 const XL_META_SIZE_MAX = 1024 * 1024 * 1024;
 
 interface PartReport {
   readonly number: number;
   readonly size: number;
   readonly actualSize: number;
-  /** Bytes that this drive's part file must have; undefined where the data is not in part files. */
+  /** Expected size of this drive's part file; undefined if the data is not in part files. */
   readonly fileSize?: number;
-  /** Bytes that it has; -1 where there is none. */
+  /** Actual size; -1 if the file is missing. */
   readonly foundSize?: number;
 }
 
@@ -61,7 +61,7 @@ export interface VersionReport {
 
 export interface ObjectSummary {
   readonly size: number;
-  /** Where the bytes that are kept are not the client's: how, and how many the client's are. */
+  /** For an encrypted or compressed object: its encodings and original size. */
   readonly kept?: { readonly as: readonly string[]; readonly clientSize: number };
   readonly dataDir: string;
   readonly dataShards: number;
@@ -90,15 +90,15 @@ export interface ObjectReport {
   readonly indexSize: number;
   /** Newest first. */
   readonly versions: readonly VersionReport[];
-  /** Entries of the object's folder that no version accounts for: data of unfinished writes, or other objects below it. */
+  /** Directory entries that belong to no version: data of unfinished writes, or other objects below this one. */
   readonly others: readonly string[];
   /** True where nothing wrong was found. */
   readonly isSound: boolean;
 }
 
 /**
- * Looks at an xl.meta, given its path or that of the object's folder on a drive. Throws metadata-corrupt where it cannot be
- * decoded at all, file-not-found where there is none.
+ * Inspects an xl.meta, given its path or the object's directory on a drive. Throws metadata-corrupt if it cannot be
+ * decoded at all, file-not-found if it does not exist.
  */
 export async function inspectObject(path: string): Promise<ObjectReport> {
   const file = (await isFolder(path)) ? await metaFileIn(path) : path;
@@ -107,7 +107,7 @@ export async function inspectObject(path: string): Promise<ObjectReport> {
   const meta = parseXlMeta(bytes);
   const inspected = await Promise.all(meta.versions.map((entry) => inspectVersion(entry, meta, dirname(file))));
   const fileVersion = xlMetaFileVersion(bytes);
-  // What an xl.json is read as names the release that it would be written by today.
+  // A record converted from xl.json names a current release, so the date is taken from the original file.
   const versions = fileVersion.startsWith('xl.json')
     ? inspected.map((version) => ({ ...version, writtenBy: releaseDate(decodeXlJson(bytes).release) }))
     : inspected;
@@ -203,7 +203,10 @@ function keptAs(version: ObjectVersion, faults: string[]): Pick<ObjectSummary, '
   }
 }
 
-/** Bytes that each part's file has and must have. Files of a legacy version lie in `legacy/` or in the object's folder; their hash is not in them. */
+/**
+ * Compares actual and expected part file sizes. Legacy part files are in `legacy/` or in the object's directory and do
+ * not contain their hash.
+ */
 async function inspectParts(version: ObjectVersion, folder: string, faults: string[]): Promise<PartReport[]> {
   const { dataDir, erasure, parts } = version;
   const isLegacy = dataDir === LEGACY_DATA_DIR;
@@ -223,7 +226,7 @@ async function inspectParts(version: ObjectVersion, folder: string, faults: stri
   );
 }
 
-/** Checks the inline shard; gives the number of its frames. */
+/** Verifies the inline shard and returns its number of frames. */
 function checkInline({ size, erasure }: ObjectVersion, inline: Uint8Array | undefined, faults: string[]): number {
   if (inline === undefined) {
     faults.push('inline data is missing');
@@ -240,7 +243,7 @@ function checkInline({ size, erasure }: ObjectVersion, inline: Uint8Array | unde
   }
 }
 
-/** The checksums kept with an object; none where they are sealed (encrypted objects) or damaged. */
+/** The object's checksums; empty if they are encrypted or corrupted. */
 function checksumsOf(metaSys: ReadonlyMap<string, Uint8Array>): readonly ChecksumRecord[] {
   const record = findName(metaSys, CHECKSUM_RECORD_KEY);
   if (record === undefined) return [];

@@ -1,4 +1,4 @@
-/** Which of their slots the lost drives had, each another one. */
+/** Assigns a distinct slot to each lost drive. */
 import { UsageError } from '../../base/index.js';
 import { fail } from './fail.js';
 import type { Option } from './options.js';
@@ -6,8 +6,8 @@ import { slotText } from './slots.js';
 import type { LostDrive, OpenSlot, RebuildPlan } from './types.js';
 
 /**
- * Gives each drive a slot of its own: those with one choice first. Gives the first drive for which more than one is left, where there is one. `places`: by drive
- * id, what the layout calls it.
+ * Assigns slots, starting with drives that have one candidate. Returns an OpenSlot for the first drive that still has
+ * several. `places` maps drive IDs to their names in the layout.
  */
 export function assign(
   lost: readonly LostDrive[],

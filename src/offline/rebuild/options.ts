@@ -1,4 +1,4 @@
-/** Which slots one lost drive can have had. */
+/** Finds the candidate slots of one lost drive. */
 import { UsageError } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
 import { sharesDrives } from '../format/report.js';
@@ -24,7 +24,7 @@ export interface Option {
   readonly because: string;
 }
 
-/** The slots that a lost drive can have had. Throws where it must not be touched. */
+/** The candidate slots of a lost drive. Throws if the drive must not be modified. */
 export function optionsOf(drive: LostDrive, { tables, pools, free, claims, places, silent }: Known): readonly Option[] {
   const { sighting, wanted, evidence = [], layoutName } = drive;
   const { path, format, failure } = sighting;
@@ -80,7 +80,7 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         'specify the directory of the lost drive, and drives of the same deployment with --from',
       );
     const [quiet] = silent;
-    // A peer that did not answer has one of the slots that look free.
+    // An unreadable peer occupies one of the slots that look free.
     if (quiet !== undefined && free.length <= silent.length) {
       throw new UsageError(
         `cannot determine the slot of ${path}: ${quiet.path} could not be read (${quiet.remark}), and ` +

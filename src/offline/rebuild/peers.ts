@@ -1,4 +1,4 @@
-/** What peers and the layout say of a deployment: its tables of drives, whose slots are taken, and where each place has its own. */
+/** Derives a deployment's drive tables, occupied slots and slot locations from the peers and the layout. */
 import { UsageError } from '../../base/index.js';
 import { generationName, type FormatJson } from '../../format/index.js';
 import { sharesDrives } from '../format/report.js';
@@ -7,10 +7,10 @@ import { fail } from './fail.js';
 import { slotsOf } from './slots.js';
 import type { FreeSlot, RebuildRequest } from './types.js';
 
-/** One format for each pool that the peers are of, in the order in which they were seen (see poolsOf). Throws where they disagree. */
+/** One format per pool among the peers, in the order seen (see poolsOf). Throws if the peers disagree. */
 export function peerTables(peers: readonly FormatObservation[]): readonly FormatJson[] {
   const readable = peers.flatMap(({ path, format }) => (format === undefined ? [] : [{ path, format }]));
-  // Among drives of 2017, one that 2025 spoilt says nothing that the others do not say better.
+  // Among 2017 drives, prefer those whose ID was not erased by a 2025 release.
   const named = readable.filter(({ format }) => format.driveId !== '');
   const formatted = named.length > 0 ? named : readable;
   const [first] = formatted;
@@ -52,8 +52,9 @@ export function peerTables(peers: readonly FormatObservation[]): readonly Format
 }
 
 /**
- * The pool of each table, from 0. No format.json says it: it is that of the layout in which the table's peers lie, and without a
- * layout of several pools the order in which they were seen. Throws where a layout of several has none of a table's peers.
+ * The pool index of each table, from 0, which format.json does not record. It is the layout's pool that contains the
+ * table's peers or, without a multi-pool layout, the order seen. Throws if a multi-pool layout has none of a table's
+ * peers.
  */
 export function poolsOf({ layout, peers }: RebuildRequest, tables: readonly FormatJson[]): readonly number[] {
   if (layout.length < 2) return tables.map((_, index) => index);
@@ -75,7 +76,7 @@ export function poolsOf({ layout, peers }: RebuildRequest, tables: readonly Form
   return pools;
 }
 
-/** Drive id -> where the drive that has it was seen. Throws where two have one. */
+/** Maps each drive ID to the location where it was seen. Throws if two drives have the same ID. */
 export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readonly FormatJson[]): Map<string, string> {
   const claims = new Map<string, string>();
   for (const peer of peers) {
@@ -102,8 +103,8 @@ export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readon
 }
 
 /**
- * Slots of the layout's places. A layout's order is trusted where the peers that it names lie where it says: 2018 and later
- * format in the order given, 2017 sorts first.
+ * Maps the layout's locations to slots. The layout's order is trusted if the peers that it names are in the matching
+ * slots. Releases since 2018 format drives in the given order; those of 2017 sort them first.
  */
 export function layoutPlaces(
   { layout, peers }: RebuildRequest,

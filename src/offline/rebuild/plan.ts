@@ -1,6 +1,6 @@
 /**
- * Who a lost drive was, from what its peers say: a pure function. It decides only what is certain, and throws a UsageError
- * that names the drives and says what to do otherwise.
+ * Derives a lost drive's identity from its peers: a pure function. If the result is not certain, it throws a UsageError
+ * that names the drives and says what to do.
  */
 import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../format/index.js';
 import { tableKey, type FormatObservation } from '../format/sighting.js';
@@ -11,7 +11,7 @@ import { claimsOf, hasErasedIds, layoutPlaces, peerTables, poolsOf } from './pee
 import { slotsOf } from './slots.js';
 import type { OpenSlot, RebuildPlan, RebuildRequest, RebuiltDrive } from './types.js';
 
-/** Throws a UsageError where anything is not certain but what somebody may be asked: which slot a drive had. */
+/** Returns an OpenSlot if the operator must choose a drive's slot. Throws a UsageError for any other uncertainty. */
 export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
   const { lost, peers } = request;
   const tables = peerTables(peers);
@@ -50,7 +50,7 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
 }
 
 function bytesFor(table: FormatJson, peers: readonly FormatObservation[], driveId: string): Uint8Array {
-  // What 2025 made of drives of 2017 serves no release: such drives get back what 2017 had written.
+  // No release can use a 2017 format as rewritten by a 2025 release, so the original 2017 format is restored.
   if (hasErasedIds(table)) return encodeXl1(driveId, table.sets.flat());
   const witness = peers.find(({ format }) => format !== undefined && tableKey(format) === tableKey(table));
   return withDriveId(witness?.bytes ?? fail(), driveId);

@@ -1,4 +1,4 @@
-/** Gives lost drives their identity back: looks, plans, and writes. */
+/** Restores the identity of lost drives: inspects, plans and writes. */
 import { realpath } from 'node:fs/promises';
 import { StorageError, UsageError } from '../../base/index.js';
 import { slotEvidence, type SlotEvidence } from '../../cluster/index.js';
@@ -18,17 +18,17 @@ export interface RebuildOptions {
   readonly from: readonly string[];
   /** One for each drive, `POOL/SET/DRIVE` from 1, or none. */
   readonly slots: readonly string[];
-  /** The server's arguments; empty where they are to be found. */
+  /** The server's drive arguments; empty to discover them. */
   readonly layout: readonly string[];
   /** This machine's name in the layout. */
   readonly host?: string | undefined;
   readonly access: Omit<SourceAccess, 'layout'>;
   readonly environment: NodeJS.ProcessEnv;
-  /** Asks a person which of several slots a drive had; without it that is refused. */
+  /** Prompts the operator to choose among several slots; without it, an ambiguous slot is an error. */
   readonly choose?: ((path: string, candidates: readonly SlotCandidate[]) => Promise<DriveSlot>) | undefined;
 }
 
-/** Looks at drives and peers and decides. Writes nothing. Throws a UsageError where anything is not certain. */
+/** Inspects drives and peers and returns a plan. Writes nothing. Throws a UsageError if anything is uncertain. */
 export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPlan> {
   const { slots, from, access } = options;
   const paths = expandPlaces(options.drives);
@@ -54,7 +54,7 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
   const seen = await seePlaces(from, { ...access, layout: options.layout });
   const all = eachOnce(seen.flatMap(({ sightings }) => sightings));
-  // `--from /mnt/drive{1...4}` may well name the lost drive itself, and so does a server that misses it.
+  // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
   const isOwn = await Promise.all(
     all.map(
       async (sighting) =>
@@ -83,7 +83,7 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   return planWith(options.choose, { lost: drives, peers, peerEvidence: await evidenceOf(peers), layout });
 }
 
-/** Asks until nothing is open any more. */
+/** Prompts until every drive has a slot. */
 async function planWith(choose: RebuildOptions['choose'], request: RebuildRequest): Promise<RebuildPlan> {
   const planned = planRebuild(request);
   if (!('candidates' in planned)) return planned;
@@ -95,7 +95,7 @@ async function planWith(choose: RebuildOptions['choose'], request: RebuildReques
   });
 }
 
-/** Carries the plan out: each drive's healing tracker first, then its identity, each whole or not at all. Gives the backups made. */
+/** Writes each drive's healing tracker and then its identity, each atomically. Returns the backup paths. */
 export async function applyRebuild(
   plan: RebuildPlan,
   nowMs: number,
@@ -121,7 +121,7 @@ async function rebuildOne(drive: RebuiltDrive, nowMs: number): Promise<string | 
   return writeIdentity({ ...drive, tracker: drive.hasTracker ? encodeHealingTracker(tracker) : undefined }, nowMs);
 }
 
-/** What the objects in a drive's folder say; undefined where they say nothing, or cannot be read. */
+/** Derives a drive's slot from its objects; undefined if they are inconclusive or unreadable. */
 async function evidenceOn(path: string, table: FormatJson): Promise<SlotEvidence | undefined> {
   const drive = new LocalDrive(path, { isReadOnly: true });
   try {
@@ -144,14 +144,14 @@ async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<Form
   return found;
 }
 
-/** As the server reads its arguments: with ranges each is a pool, without they are one. */
+/** Parses arguments as the server does: with ranges each is a pool, otherwise they form one pool. */
 export function layoutPools(args: readonly string[]): string[][] {
   const words = args.flatMap((argument) => argument.split(/\s+/)).filter((word) => word !== '');
   if (words.length === 0) return [];
   return words.some((word) => word.includes('...')) ? words.map((word) => expandPlaces([word])) : [words];
 }
 
-/** A server says of a URL that there is no identity, and the URL is that of one of these folders of this machine. */
+/** True if a server reports no identity for a URL that refers to one of these local directories. */
 async function isMissedHere(
   { path, failure }: FormatObservation,
   folders: readonly string[],
@@ -161,7 +161,7 @@ async function isMissedHere(
   return host === undefined ? isOnThisMachine(path) : hostOf(path) === host.toLowerCase();
 }
 
-/** The drive's place in the layout: by its path, and where several hosts have that, by the host that this machine is. */
+/** Finds the drive's name in the layout by path and, if several hosts have that path, by this machine's host. */
 async function nameInLayout(
   real: string,
   typed: string,

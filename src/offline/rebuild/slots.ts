@@ -1,4 +1,4 @@
-/** Slots of a deployment, as tables of drives have them and as people write them. */
+/** Lists, parses and formats the drive slots of a deployment. */
 import { UsageError } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
 import { fail } from './fail.js';
@@ -8,7 +8,7 @@ export function slotsOf(table: FormatJson, pool: number): FreeSlot[] {
   return table.sets.flatMap((ids, set) => ids.map((driveId, slot) => ({ pool, set, slot, driveId })));
 }
 
-/** As people count, and as --slot takes it. */
+/** Numbered from 1, as in --slot. */
 export function slotText({ pool, set, slot }: DriveSlot): string {
   return `${pool + 1}/${set + 1}/${slot + 1}`;
 }
@@ -24,12 +24,12 @@ export function parseSlot(text: string): DriveSlot {
   return { pool: Number(match[1]) - 1, set: Number(match[2]) - 1, slot: Number(match[3]) - 1 };
 }
 
-/** For a sentence or a list to choose from. */
+/** Formats a candidate for a message or a selection list. */
 export function candidateText(candidate: SlotCandidate): string {
   return `${slotText(candidate)} (${candidate.place === undefined ? '' : `${candidate.place}, `}${candidate.driveId})`;
 }
 
-/** For where there is nobody to ask. */
+/** The error for an ambiguous slot if prompting is not possible. */
 export function openSlotError({ path, candidates, silent }: OpenSlot): UsageError {
   const [first] = candidates;
   const unheard = silent.map((peer) => `; ${peer.path} could not be read (${peer.remark})`).join('');

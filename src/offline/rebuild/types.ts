@@ -1,4 +1,4 @@
-/** What is asked about lost drives, and what is to become of them. */
+/** Requests and plans for rebuilding the identity of lost drives. */
 import type { SlotEvidence } from '../../cluster/index.js';
 import type { FormatObservation } from '../format/sighting.js';
 
@@ -11,11 +11,11 @@ export interface DriveSlot {
 
 export interface LostDrive {
   readonly sighting: FormatObservation;
-  /** What the person said. */
+  /** The slot that the operator specified. */
   readonly wanted?: DriveSlot | undefined;
-  /** What the objects on it say, of each pool of the peers in the order of `peerTables`. */
+  /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
   readonly evidence?: readonly (SlotEvidence | undefined)[];
-  /** What the layout says: the drive's place in it, as URL or path. */
+  /** The drive's URL or path in the layout. */
   readonly layoutName?: string | undefined;
 }
 
@@ -31,9 +31,9 @@ export interface RebuildRequest {
 export interface RebuiltDrive extends DriveSlot {
   readonly path: string;
   readonly driveId: string;
-  /** The file as it will be. */
+  /** The new format.json. */
   readonly bytes: Uint8Array;
-  /** What is replaced; undefined where there was no file. */
+  /** The previous content; undefined if there was no file. */
   readonly replaces: Uint8Array | undefined;
   /** How the slot is known, as a clause. */
   readonly because: string;
@@ -47,7 +47,7 @@ export interface RebuildPlan {
   readonly deploymentId: string;
   readonly generation: string;
   readonly drives: readonly RebuiltDrive[];
-  /** Peers that said nothing of use, with the reason. */
+  /** Peers that could not be read, with the reason. */
   readonly silent: readonly { readonly path: string; readonly remark: string }[];
 }
 
@@ -57,13 +57,13 @@ export interface FreeSlot extends DriveSlot {
 
 /** A slot that a lost drive may have had. */
 export interface SlotCandidate extends FreeSlot {
-  /** Host and folder of the layout, where it is known. */
+  /** Host and directory in the layout, if known. */
   readonly place: string | undefined;
 }
 
-/** Nothing tells which of several slots a lost drive had: somebody must say. */
+/** A lost drive with several candidate slots, among which the operator must choose. */
 export interface OpenSlot {
-  /** Of `lost`. */
+  /** Index into `lost`. */
   readonly index: number;
   readonly path: string;
   readonly candidates: readonly SlotCandidate[];

@@ -1,4 +1,4 @@
-/** Writes a drive's identity: whole or not at all, and only where nothing has changed since it was looked at. */
+/** Writes a drive's identity atomically, and only if nothing has changed since it was inspected. */
 import { randomBytes } from 'node:crypto';
 import { chown, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,15 +10,18 @@ import { expandPlaces, lookAt } from '../format/sighting.js';
 export interface NewIdentity {
   readonly path: string;
   readonly driveId: string;
-  /** format.json as it will be. */
+  /** The new format.json. */
   readonly bytes: Uint8Array;
-  /** What is replaced; undefined where there was no file. */
+  /** The previous content; undefined if there was no file. */
   readonly replaces: Uint8Array | undefined;
   /** A healing tracker to be written too, before the identity. */
   readonly tracker?: Uint8Array | undefined;
 }
 
-/** Gives the path of the backup of what was replaced. Throws a UsageError where a server has the drive; none can take it meanwhile. */
+/**
+ * Locks the drive while writing. Returns the backup path of the replaced file. Throws a UsageError if a server is using
+ * the drive.
+ */
 export async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
   const drive = new LocalDrive(identity.path);
   const claims = new DriveClaims(silentLog);
@@ -46,7 +49,7 @@ async function writeClaimed(
       : join(system, `format.json.mts-${new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '')}`);
   if (backup !== undefined && replaces !== undefined) await writeWhole(backup, replaces, owner);
   if (tracker !== undefined) {
-    // The tracker first: a drive that carries the identity without it would pass for a whole one.
+    // The tracker is written first: a drive with an identity but no tracker would appear healthy.
     await makeFolder(join(system, 'buckets'), owner);
     await writeWhole(join(system, 'buckets', '.healing.bin'), tracker, owner);
   }
@@ -71,7 +74,7 @@ async function makeFolder(path: string, { uid, gid }: Owner): Promise<void> {
   await syncFolder(dirname(path));
 }
 
-/** A new file beside, synced, renamed over the old one, and the folder synced. */
+/** Writes and syncs a temporary file, renames it over the old one, and syncs the directory. */
 async function writeWhole(path: string, bytes: Uint8Array, { uid, gid }: Owner): Promise<void> {
   const fresh = `${path}.${randomBytes(6).toString('hex')}.new`;
   try {
@@ -100,7 +103,7 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Throws a UsageError where format.json is no longer what it was. */
+/** Throws a UsageError if format.json has changed. */
 export async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'path' | 'replaces'>): Promise<void> {
   const now = await lookAt(path);
   if (now.failure?.condition === 'unreadable' && now.bytes === undefined)
@@ -119,7 +122,7 @@ export async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'pat
     );
 }
 
-/** A server that has the drive among its arguments formats and heals it itself, and must not be surprised. */
+/** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
 export async function refuseRunningServer(path: string): Promise<void> {
   const pids = (await readdir('/proc').catch((): string[] => [])).filter((name) => /^\d+$/.test(name));
   for (const pid of pids) {
@@ -142,7 +145,7 @@ export async function refuseRunningServer(path: string): Promise<void> {
   }
 }
 
-/** Drives of a server's arguments; none where it could not have started with them. */
+/** The drives in a server's arguments; empty if the arguments are invalid. */
 function foldersIn(words: readonly string[]): readonly string[] {
   try {
     return expandPlaces(words.filter((word) => !word.startsWith('-') && !word.includes('://')));

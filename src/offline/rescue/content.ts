@@ -1,4 +1,4 @@
-/** The client's bytes of a version, and whether they are those that it once sent: their MD5 against the ETag. */
+/** Reads a version's original content and verifies its MD5 against the ETag. */
 import { isStorageError, StorageError } from '../../base/index.js';
 import { Content, isTransformed } from '../../content/index.js';
 import {
@@ -13,9 +13,9 @@ import type { KeysFor } from '../content/keys.js';
 
 /** A version that is to be read as its client wrote it. */
 export interface RescueRead extends StoredVersion {
-  /** Turns what is kept into what the client wrote; undefined where they are the same. */
+  /** Decrypts and decompresses the stored bytes; undefined if they need neither. */
   readonly content: Content | undefined;
-  /** Of the client's bytes, and those of its parts. */
+  /** Original sizes of the object and its parts. */
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
 }
@@ -32,7 +32,7 @@ export async function clientRead(
   return { ...read, content, size: content.size, parts: content.parts };
 }
 
-/** Each buffer is valid until the next is asked for. Throws read-quorum, content-corrupt, aborted. */
+/** Each buffer is valid until the next is requested. Throws read-quorum, content-corrupt, aborted. */
 export function clientBytes(
   read: RescueRead,
   options: {
@@ -46,13 +46,16 @@ export function clientBytes(
     : content.read((range) => readSalvaged(read, { range, signal: options.signal }), options.range);
 }
 
-/** Hands every buffer to `take` (it is valid until that resolves) and says whether they are the client's bytes. Throws read-quorum, aborted. */
+/**
+ * Passes each buffer to `take` (valid until that resolves) and returns whether the content is intact. Throws
+ * read-quorum, aborted.
+ */
 export async function readChecked(
   read: RescueRead,
   take: (bytes: Uint8Array) => Promise<void> | void,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  // What decrypts is right.
+  // Decryption already authenticates the content.
   const check = new EtagCheck(read.content?.encryption === undefined ? etagOf(read.version) : '', read);
   try {
     for await (const bytes of clientBytes(read, { signal })) {
@@ -67,8 +70,9 @@ export async function readChecked(
 }
 
 /**
- * Tries without one drive, then without two, until the bytes are right: a drive with another's shards has good hashes. Where the
- * shards all fit each other it is the ETag that is no MD5, as MinIO writes it with --no-compat. undefined where the bytes are wrong.
+ * Retries without one drive, then without two, until the content verifies: a drive with another drive's shards has
+ * valid hashes. If all shards are consistent, the ETag is not an MD5, as with MinIO's --no-compat. Undefined if the
+ * content is corrupted.
  */
 export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead | undefined> {
   for (const shards of alternativeShards(read)) {

@@ -1,4 +1,4 @@
-/** Takes objects off drives: of each key the best version that can be read, or all of them. */
+/** Copies objects from drives: the best readable version of each key, or all versions. */
 import { isStorageError, StorageError } from '../../base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
@@ -31,13 +31,16 @@ export interface CopyJob {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Where what is saved goes. */
+/** The destination of a copy. */
 export interface CopySink {
-  /** Stores the version whole; says where, and `present` where it was there already. Rejects with read-quorum or checksum-mismatch where the drives do not give it. */
+  /**
+   * Stores the whole version and returns its location and whether it already existed. Rejects with read-quorum or
+   * checksum-mismatch if the drives cannot supply it.
+   */
   write(job: CopyJob): Promise<{ readonly target: string; readonly isPresent: boolean }>;
-  /** Stores what can be read; absent where the sink takes whole objects only. */
+  /** Stores the readable ranges; absent if the sink accepts only whole objects. */
   writePartial?(job: CopyJob): Promise<{ readonly target: string; readonly holes: readonly Hole[] }>;
-  /** Notes a delete marker, in its turn among the versions. */
+  /** Writes a delete marker, in order among the versions. */
   writeMarker?(bucket: string, key: string): Promise<string>;
 }
 
@@ -53,7 +56,7 @@ export interface CopyResult {
   readonly metaUser: ReadonlyMap<string, string>;
   readonly target: string;
   readonly holes: readonly Hole[];
-  /** Why it is not simply `copied`; empty where it is. */
+  /** The reason for an outcome other than `copied`; otherwise empty. */
   readonly why: string;
 }
 
@@ -88,7 +91,7 @@ interface Candidate {
   readonly salvaged: SalvagedVersion;
 }
 
-/** Objects of a key, newest first; leftovers last, for they were never wanted or are no longer. */
+/** A key's object versions, newest first. Leftovers come last: they are incomplete, overwritten or deleted. */
 function objectsOf({ places }: RescuedKey): Candidate[] {
   const all = places.flatMap((place) =>
     place.versions.filter(({ version }) => version.kind === 'object').map((salvaged) => ({ place, salvaged })),
@@ -109,7 +112,7 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
   if (latest?.salvaged.version.kind === 'delete-marker') return [];
   const objects = objectsOf(key);
   const [newest] = objects;
-  // A key of which there is nothing but leftovers is not missed.
+  // A key with only leftovers is not reported as lost.
   if (newest === undefined || isLeftover(newest)) return unreadable(key);
   let first: CopyResult | undefined;
   for (const candidate of objects) {
@@ -161,7 +164,7 @@ async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<Copy
   return results;
 }
 
-/** It would take the place of the other deployment's object in the target. */
+/** Copying it would overwrite the other deployment's object in the target. */
 async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
   const latest = latestOf(key);
   if (latest?.salvaged.version.kind === 'delete-marker') return [];
@@ -263,7 +266,7 @@ function readOf({ place: { bucket, path }, salvaged }: Candidate): StoredVersion
   return { entry, version: withoutTier(version as ObjectVersion), volume: bucket, path, shards };
 }
 
-/** Throws what keys that are missing or wrong make of it. */
+/** Throws if an encryption key is missing or wrong. */
 async function jobOf(candidate: Candidate, isLatest: boolean, { signal, keysFor }: CopyOptions): Promise<CopyJob> {
   const { bucket, key } = candidate.place;
   return {
@@ -280,7 +283,7 @@ function timeOf({ entry }: SalvagedVersion): Date {
   return new Date(nsToMs(entry.header.modTimeNs));
 }
 
-/** As the client knows it, as far as there are keys. */
+/** The version's attributes as clients see them, as far as the available keys allow. */
 async function factsOf({ place: { bucket, key }, salvaged }: Candidate, { keysFor }: CopyOptions): Promise<Facts> {
   const { version } = salvaged;
   const facts = { bucket, key, versionId: version.versionId, modTime: timeOf(salvaged) };
@@ -303,7 +306,7 @@ async function etagFor(
   try {
     return await clientEtag(version, name, keysFor(version, name));
   } catch (error) {
-    // Metadata that makes no sense is told of where the bytes are asked for.
+    // Invalid metadata is reported when the content is read.
     if (isStorageError(error, 'content-unknown')) return etagOf(version);
     throw error;
   }

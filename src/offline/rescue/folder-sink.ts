@@ -1,4 +1,4 @@
-/** What is saved goes into a folder: a file for each object, named by its key. */
+/** Saves objects to a directory: one file per object, named by its key. */
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,7 @@ export interface FolderSinkOptions {
   readonly withBucket: boolean;
 }
 
-/** What is saved would lie among the buckets of a drive. Throws a UsageError. */
+/** Throws a UsageError if the output would end up among the buckets of a drive. */
 export async function refuseDriveAsTarget(folder: string, drives: readonly string[]): Promise<void> {
   const around = await driveAround(folder, drives);
   const isDrive =
@@ -34,7 +34,7 @@ export async function refuseDriveAsTarget(folder: string, drives: readonly strin
 }
 
 export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink {
-  /** Folders of files -> whether this run made them, so that nothing of an earlier one can be there. */
+  /** Maps parent directories to whether this run created them, in which case they hold no earlier output. */
   const parents = new Map<string, Promise<boolean>>();
   const pathOf = ({ bucket, key, isLatest, modTime, read }: CopyJob): string => {
     const name = isLatest
@@ -82,7 +82,7 @@ export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink 
   };
 }
 
-/** True where it was not there before. */
+/** Returns true if the directory was created. */
 async function makeFolder(path: string): Promise<boolean> {
   try {
     return (await mkdir(path, { recursive: true })) !== undefined;
@@ -95,7 +95,7 @@ async function makeFolder(path: string): Promise<boolean> {
   }
 }
 
-/** The file that an earlier run wrote: it has the object's time only once it is whole. */
+/** True if an earlier run wrote the file: it gets the object's mtime only once it is complete. */
 async function isThere(path: string, { read, modTime }: CopyJob): Promise<boolean> {
   try {
     const found = await stat(path);
@@ -108,7 +108,7 @@ async function isThere(path: string, { read, modTime }: CopyJob): Promise<boolea
 }
 
 async function storeAs(path: string, { modTime }: CopyJob, write: (fresh: string) => Promise<unknown>): Promise<void> {
-  // Not made of the file's name: that may be as long as names can be.
+  // Not derived from the file name, which may already have the maximum length.
   const fresh = join(dirname(path), `.${randomUUID()}.part.mts`);
   try {
     await write(fresh);

@@ -1,6 +1,7 @@
 /**
- * The format.json that each drive must have for a server to start on them, from what the objects say: a pure function. Where a
- * drive kept the table of its pool, that is used; else a new one is made with the drives in the places that their objects name.
+ * Derives from the objects the format.json that each drive needs for a server to start: a pure function. A pool's drive
+ * table is reused if any drive still has it; otherwise a new one is created, with each drive in the slot that its
+ * objects indicate.
  */
 import { randomUUID } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
@@ -33,24 +34,24 @@ export interface FormattedDrive {
 
 export interface FormatPlan {
   readonly deploymentId: string;
-  /** True where no drive remembers the deployment's id. */
+  /** True if no drive records the deployment ID. */
   readonly isNewDeployment: boolean;
   /** `sets` by pool, each with the paths by slot; undefined where the drive is not here. */
   readonly pools: readonly { readonly sets: readonly (readonly (string | undefined)[])[]; readonly isNew: boolean }[];
   readonly drives: readonly FormattedDrive[];
-  /** What the person should know; whole sentences. */
+  /** Notes for the operator, as complete sentences. */
   readonly notes: readonly string[];
 }
 
 export interface FormatPlanOptions {
   readonly sets: readonly IdentifiedSet[];
-  /** What the drives remember; empty where none does. */
+  /** The ID recorded on the drives; empty if there is none. */
   readonly deploymentId: string;
-  /** What the person knows of it. */
+  /** The deployment ID that the operator specified. */
   readonly knownId?: string | undefined;
 }
 
-/** Throws a UsageError where two folders stand in one place, or the id that is given does not fit the objects. */
+/** Throws a UsageError if two directories have the same slot, or the given ID is invalid or contradicts the drives. */
 export function planFormats({ sets, deploymentId: remembered, knownId }: FormatPlanOptions): FormatPlan {
   if (sets.length === 0)
     throw new UsageError('none of these drives could be identified', 'inspect them with `mts rescue scan`');
@@ -65,7 +66,7 @@ export function planFormats({ sets, deploymentId: remembered, knownId }: FormatP
   refuseForeign(sets);
   refuseDoubles(sets);
   const known = sets.filter(({ table }) => table !== undefined);
-  // Drives of before 2018-08 have no id; a server gives them one.
+  // Drives from before 2018-08 have no deployment ID; a server assigns one.
   const deploymentId = remembered !== '' ? remembered : (knownId ?? (known.length > 0 ? '' : randomUUID()));
   const unknown = sets.filter(({ table }) => table === undefined);
   const notes: string[] = [];
@@ -132,7 +133,7 @@ function identityOf(
   const { format } = sighting;
   const isDone =
     format?.driveId === driveId && format.deploymentId === table.deploymentId && tableKey(format) === tableKey(table);
-  // A peer's file with another id keeps what else its release wrote.
+  // Reusing a peer's file with a different drive ID preserves the other fields that its release wrote.
   const peer = drives.find(
     (other) =>
       other.sighting.bytes !== undefined &&
@@ -153,7 +154,7 @@ interface NewPool {
   readonly algorithm: FormatAlgorithm;
 }
 
-/** Pools for sets that no table is left of. */
+/** Creates pools for sets whose drive table is lost. */
 function newPools(sets: readonly IdentifiedSet[], deploymentId: string, notes: string[]): NewPool[] {
   if (sets.length === 0) return [];
   const isLegacy = sets.some((one) => one.isLegacy);

@@ -1,10 +1,10 @@
-/** Writes format.json back onto drives whose own is gone or wrong. The only thing of rescue that writes to a drive. */
+/** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
 import { realpath } from 'node:fs/promises';
 import { refuseIfChanged, refuseRunningServer, writeIdentity } from '../rebuild/write-identity.js';
 import { planFormats, type FormatPlan } from './format-plan.js';
 import { openRescue } from './open.js';
 
-/** Looks at the drives and decides. Writes nothing. Throws a UsageError where anything is not certain. */
+/** Inspects the drives and returns a plan. Writes nothing. Throws a UsageError if anything is uncertain. */
 export async function prepareFormats(places: readonly string[], knownId: string | undefined): Promise<FormatPlan> {
   const rescue = await openRescue(places);
   try {
@@ -17,7 +17,7 @@ export async function prepareFormats(places: readonly string[], knownId: string 
   }
 }
 
-/** Carries the plan out; gives the backups of what was replaced. */
+/** Applies the plan and returns the backup paths of the replaced files. */
 export async function applyFormats(
   plan: FormatPlan,
   nowMs: number,

@@ -1,4 +1,4 @@
-/** Which of some drives are of one set: those that have shards of the same versions. */
+/** Groups drives into erasure sets: drives of one set have shards of the same versions. */
 import type { Drive } from '../../drive/index.js';
 import { outcomeOf } from './outcome.js';
 import { samplesOf, type Samples } from './samples.js';
@@ -8,12 +8,12 @@ export interface SampledDrive {
   readonly samples: Samples;
 }
 
-/** Of what two drives could have in common, so much must be: an object or two copied to a wrong drive joins nothing. */
+/** Minimum fraction of shared samples, so that a few objects copied to the wrong drive do not merge two sets. */
 const SHARED_MIN_FRACTION = 0.1;
-/** Versions asked for by name where two drives show different objects first. */
+/** Number of versions looked up by name if the samples of two drives do not overlap. */
 const PROBES = 32;
 
-/** Groups of indexes; drives that no object tells about are each alone. */
+/** Returns groups of indexes; a drive without usable objects forms its own group. */
 export async function groupDrives(drives: readonly SampledDrive[]): Promise<number[][]> {
   const groups = new Groups(drives.length);
   const pairs = allPairs(drives.length)
@@ -41,7 +41,7 @@ function sharedOf(
   return { shared, possible: Math.min(a?.size ?? 0, b?.size ?? 0) };
 }
 
-/** Asks a drive for versions that another has. */
+/** Looks up one drive's sampled versions on another drive. */
 async function probe(
   holder: SampledDrive | undefined,
   asked: SampledDrive | undefined,

@@ -1,6 +1,6 @@
 /**
- * Which drive of which set each of some folders is, whatever became of their format.json: objects tell which drives belong
- * together and where each stands; what format.json is left tells the number of the set and the deployment.
+ * Identifies the erasure set and slot of each directory, even without format.json. The objects show which drives belong
+ * together and in which slots; any remaining format.json supplies the set number and the deployment.
  */
 import { setChooser } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -14,17 +14,17 @@ export interface IdentifiedDrive {
   readonly path: string;
   readonly drive: Drive;
   readonly sighting: FormatObservation;
-  /** From 0; undefined where nothing tells. */
+  /** From 0; undefined if unknown. */
   readonly slot: number | undefined;
   /** Objects looked at, and how many of them agree on the slot. */
   readonly sampled: number;
   readonly agreeing: number;
-  /** What is not as it should be; empty where all is. */
+  /** Problems found; empty if there are none. */
   readonly remark: string;
 }
 
 export interface IdentifiedSet {
-  /** From 0, where a format.json or the names of the objects tell. */
+  /** From 0, if a format.json or the object names determine it. */
   readonly pool: number | undefined;
   readonly set: number | undefined;
   readonly size: number;
@@ -34,17 +34,17 @@ export interface IdentifiedSet {
   readonly table: FormatJson | undefined;
   /** True where the set holds objects of before 2021. */
   readonly isLegacy: boolean;
-  /** In words, where its drives name another deployment than most of the drives that were given. */
+  /** A remark, set if its drives belong to a different deployment than most of the given drives. */
   readonly foreign: string | undefined;
-  /** Some of its objects' folders in their buckets: what its number can be checked against. */
+  /** Sampled object paths within their buckets, for verifying the set number. */
   readonly sampleKeys: readonly string[];
 }
 
 export interface Identified {
   readonly sets: readonly IdentifiedSet[];
-  /** Nothing tells what they are. */
+  /** Drives that could not be identified. */
   readonly strays: readonly IdentifiedDrive[];
-  /** Empty where no drive remembers it. */
+  /** Empty if no drive records it. */
   readonly deploymentId: string;
 }
 
@@ -68,7 +68,7 @@ export async function identify(
   const sets: IdentifiedSet[] = [];
   const strays: IdentifiedDrive[] = [];
   const isNamed = (group: readonly number[]): boolean => group.some((i) => looked[i]?.sighting.format !== undefined);
-  // Who has a name chooses a place before those who have none.
+  // Groups with a format.json are placed first.
   for (const group of groups.sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)) || b.length - a.length)) {
     const members = group.flatMap((i) => looked[i] ?? []);
     const foreign = foreignOf(members, tables);
@@ -144,7 +144,7 @@ interface Place {
 
 const NO_PLACE: Place = { table: undefined, pool: undefined, set: undefined };
 
-/** Whose format.json most drives of a group have, where it is not the deployment of these tables. */
+/** Returns a remark if most drives of a group belong to a different deployment than these tables. */
 function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): string | undefined {
   const formats = members.flatMap(({ sighting: { format } }) => format ?? []);
   const named = mostFrequent(formats.map(deploymentKey));
@@ -153,7 +153,10 @@ function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): 
   return `belongs to a different deployment than the majority of these drives${id === '' ? '' : `: ${id}`}`;
 }
 
-/** The pool that most of the drives name and the set that their keys hash to; without any format.json, the free place that the keys fit. */
+/**
+ * The pool that most of the drives name and the set that their keys hash to; without any format.json, the free position
+ * that matches the keys.
+ */
 function placeOf(members: readonly Looked[], tables: readonly FormatJson[], taken: Set<string>): Place {
   const named = mostFrequent(
     members
@@ -200,7 +203,7 @@ function setOf(
         : table.sets[set]?.indexOf(member.sighting.format?.driveId ?? '');
     const found = identified(
       member,
-      // Nearly all records name the shard: one of the others must not outweigh one of these.
+      // Nearly all records hold the shard index, so that interpretation gets twice the weight.
       mostFrequent([...member.samples.values()].flatMap(({ slot, slotInPlace }) => [slot, slot, slotInPlace])),
       formatSlot === -1 ? undefined : formatSlot,
     );
@@ -264,10 +267,10 @@ function joinRemarks(one: string, other: string): string {
   return [one, other].filter((text) => text !== '').join('; ');
 }
 
-/** Keys that could fall into the same sets by chance are no proof. */
+/** Fewer keys could hash to the same sets by chance. */
 const CRC_KEYS_MIN = 16;
 
-/** Sets of before 2021 are chosen by the CRC of the key, so that the objects alone can tell their order. */
+/** Before 2021, the CRC of the key selected the set, so the objects alone determine the order of the sets. */
 function numberByCrc(sets: readonly IdentifiedSet[]): IdentifiedSet[] {
   const isKnown = sets.some(({ table }) => table !== undefined);
   if (isKnown || sets.length === 0) return [...sets];

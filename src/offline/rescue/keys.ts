@@ -1,4 +1,4 @@
-/** The keys of a bucket over all sets, in order, with what is left of them: a merge of the sets' own sorted streams. */
+/** Lists a bucket's keys in order across all sets, with their surviving versions, by merging the sets' listings. */
 import { compareKeys } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { salvagedKeys, type SalvagedKey, type SalvagedVersion } from '../../store/index.js';
@@ -10,7 +10,7 @@ export interface KeysOptions {
   /** `deep` checks every bitrot hash of part files too. */
   readonly scan: 'normal' | 'deep';
   readonly signal?: AbortSignal | undefined;
-  /** Told once of a drive whose folders cannot be listed any further. */
+  /** Called once for a drive whose listing fails. */
   readonly onFailure?: ((path: string, error: unknown) => void) | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface RescuedKey {
   readonly bucket: string;
   readonly key: string;
   readonly places: readonly KeyInSet[];
-  /** True where it is of another deployment than most of the drives, and those have a key of that name themselves. */
+  /** True if the key is from a different deployment than most of the drives, and those have the same key. */
   readonly isNamesake: boolean;
 }
 
@@ -41,7 +41,7 @@ export async function bucketsOf({ sets }: Rescue): Promise<string[]> {
   return [...names].sort(compareKeys);
 }
 
-/** Prefixes of what servers keep for themselves and cannot make anew: users and policies, settings of buckets. */
+/** Prefixes of system data that a server cannot recreate: users, policies and bucket settings. */
 const SYSTEM_PREFIXES = ['buckets/', 'config/'] as const;
 
 /** Throws aborted. */
@@ -91,7 +91,7 @@ export async function* rescuedKeys(
   }
 }
 
-/** Only within a deployment does a newer version take the place of an older one. That of most drives comes first. */
+/** Groups by deployment, the majority's first: a newer version supersedes an older one only within a deployment. */
 function byDeployment(places: readonly KeyInSet[]): KeyInSet[][] {
   const others = [...new Set(places.flatMap(({ set }) => set.foreign ?? []))];
   return [undefined, ...others]
@@ -99,7 +99,7 @@ function byDeployment(places: readonly KeyInSet[]): KeyInSet[][] {
     .filter((own) => own.length > 0);
 }
 
-/** Pools may hold a version twice, as it was and as it was written again: nobody misses the older where the newer can be read. */
+/** Pools may hold a version twice after a rewrite. The older copy is a leftover if the newer one is readable. */
 function withoutDoubles(places: readonly KeyInSet[]): readonly KeyInSet[] {
   if (places.length === 1) return places;
   const newest = new Map<string, SalvagedVersion>();
@@ -137,7 +137,7 @@ async function* keysOfSet(
   }
 }
 
-/** Below `buckets/` servers also keep usage caches and lists, which they make anew. */
+/** Excludes the usage caches and listings below `buckets/`, which servers recreate. */
 function isWorthKeeping(key: string): boolean {
   return key.startsWith('config/') || /^buckets\/[^/]+\/(?:\.metadata\.bin|[a-z-]+\.(?:json|xml))$/.test(key);
 }
@@ -147,7 +147,7 @@ function newestOf({ versions }: KeyInSet): number {
   return latest === undefined ? 0 : Number(latest.entry.header.modTimeNs / 1_000_000n);
 }
 
-/** The version that a read of the key should give, and where; undefined where none can be read. */
+/** The version that a read of the key should return, and its location; undefined if none can be read. */
 export function latestOf({
   places,
 }: RescuedKey): { readonly place: KeyInSet; readonly salvaged: SalvagedVersion } | undefined {

@@ -19,7 +19,7 @@ export async function findObject(
   const everywhere = all.filter(({ salvaged }) =>
     versionId === undefined ? salvaged.verdict !== 'leftover' : salvaged.version.versionId === versionId,
   );
-  // An object of another deployment never stands for one that most of the drives had.
+  // Objects of the majority deployment take precedence over those of other deployments.
   const ofMost = everywhere.filter(({ set }) => set.foreign === undefined);
   const wanted = ofMost.length > 0 ? ofMost : everywhere;
   const chosen = wanted.find(({ salvaged: { good, needed } }) => good >= needed) ?? wanted[0];

@@ -1,4 +1,4 @@
-/** Folders of drives opened for reading, as the sets that they make. Nothing in them is ever written. */
+/** Opens drive directories read-only and groups them into erasure sets. */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/index.js';
 import { DriveThreads, LocalDrive, type Drive } from '../../drive/index.js';
@@ -7,7 +7,7 @@ import { expandPlaces, lookAt } from '../format/sighting.js';
 import { identify, type Identified, type IdentifiedDrive, type IdentifiedSet } from './identify.js';
 
 export interface RescueSet extends IdentifiedSet {
-  /** `pool 1, set 2`; `set A` where nothing tells its number. */
+  /** `pool 1, set 2`; `set A` if its number is unknown. */
   readonly name: string;
   readonly salvage: SalvageSet;
 }
@@ -16,18 +16,18 @@ export interface Rescue {
   readonly sets: readonly RescueSet[];
   readonly strays: readonly IdentifiedDrive[];
   readonly deploymentId: string;
-  /** Every folder that was given and is there, in that order. */
+  /** All given directories, in argument order. */
   readonly drives: readonly Drive[];
   close(): Promise<void>;
 }
 
-/** A bad sector may take a disk minutes; it is not given up for that. */
+/** A bad sector can stall a disk for minutes, which must not take the drive offline. */
 const DEADLINE_MS = 300_000;
 
-/** More of them would be no faster, and sixteen take 300 MB before they begin. */
+/** More threads would be no faster, and sixteen use 300 MB at startup. */
 const THREADS_MAX = 4;
 
-/** `/data{1...4}` stands for four folders. Throws a UsageError where a folder is not there or given twice. */
+/** Expands ranges such as `/data{1...4}`. Throws a UsageError if a directory does not exist or is given twice. */
 export async function openRescue(places: readonly string[]): Promise<Rescue> {
   const paths = expandPlaces(places);
   if (paths.length === 0)

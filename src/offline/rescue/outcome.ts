@@ -1,6 +1,6 @@
 import { StorageError } from '../../base/index.js';
 
-/** A drive's answer as a value. Rejects for bugs only. */
+/** Returns the result or error of a drive call as a value. Rejects for bugs only. */
 export async function outcomeOf<T>(
   call: Promise<T>,
 ): Promise<{ readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: StorageError }> {

@@ -1,6 +1,6 @@
 /**
- * What can be read of a lost object that is kept encrypted or compressed. Encrypted bytes come in packages of 64 KiB that open each by itself.
- * Compressed ones are read from the start of their part until something is missing; behind it, where the object has an index of that part.
+ * Recovers the readable ranges of a lost encrypted or compressed object. Encrypted packages of 64 KiB decrypt
+ * independently. A compressed part is read up to its first hole, and beyond that only if the part has an index.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { isStorageError, StorageError } from '../../base/index.js';
@@ -8,16 +8,16 @@ import { isCompressed, type Content } from '../../content/index.js';
 import type { RescueRead } from './content.js';
 import type { Hole } from './copy.js';
 
-/** What one package holds; parts begin with a package of their own. */
+/** Plaintext bytes per package; each part starts a new package. */
 const PACKAGE_BYTES = 64 * 1024;
-/** How far on it is tried again behind a hole in what is compressed. */
+/** Distance between attempts to resume after a hole in compressed data. */
 const RETRY_BYTES = 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Writes what opens, each byte in its place, and gives the ranges of the client's bytes that do not. Throws aborted.
+ * Writes the decodable content at its original offsets and returns the ranges that are not decodable. Throws aborted.
  *
- * @param stored the bytes as they are kept, zeros in `storedHoles`
+ * @param stored the stored bytes, with zeros in `storedHoles`
  */
 export async function writeOpened(
   file: FileHandle,
@@ -57,7 +57,7 @@ export async function writeOpened(
   return holes;
 }
 
-/** Gives where it ended. */
+/** Returns the offset at which it stopped. */
 async function writeUntilHole(
   file: FileHandle,
   content: Content,

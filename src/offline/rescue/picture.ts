@@ -1,6 +1,6 @@
 /**
- * The picture of drives x objects, of any number of objects in bounded memory: columns stand for one object each until there
- * are too many; then neighbours are put together, again and again.
+ * A drives-by-objects matrix for any number of objects, in bounded memory. Each column starts as one object; adjacent
+ * columns are merged whenever there are too many.
  */
 import type { SalvageState } from '../../store/index.js';
 
@@ -10,9 +10,9 @@ export interface PictureColumn {
   objects: number;
   lost: number;
   degraded: number;
-  /** Versions that the drive of each row has whole. */
+  /** Intact versions on each row's drive. */
   readonly good: number[];
-  /** Versions looked at, by row: its set holds them. */
+  /** Versions scanned in the set of each row's drive. */
   readonly seen: number[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the first objects on a drive say about it: the shard that their records name and the distribution of shards tell
- * where the drive stands in its set; versions that other drives have too tell which drives are of one set.
+ * Samples the first objects on a drive. Their shard indexes and distributions give the drive's slot; versions shared
+ * with other drives show which drives form a set.
  */
 import { isStorageError, StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -21,7 +21,9 @@ export interface Sample {
   readonly setSize: number;
   /** From 0, by the shard that the record names. */
   readonly slot: number;
-  /** By the record of an object whose metadata MinIO changed in place: that names the slot where the shard belongs. */
+  /**
+   * The slot if MinIO updated the object's metadata in place: such a record holds the slot instead of the shard index.
+   */
   readonly slotInPlace: number;
   /** True for a record of before 2021. */
   readonly isLegacy: boolean;
@@ -34,7 +36,7 @@ export type Samples = ReadonlyMap<string, Sample>;
 const SAMPLES_MAX = 512;
 const SYSTEM_SAMPLES_MAX = 64;
 
-/** Never rejects but for bugs: a drive that cannot be read any further has said what it can. */
+/** Rejects for bugs only: after a read error, it returns the samples collected so far. */
 export async function sampleDrive(drive: Drive): Promise<Samples> {
   const samples = new Map<string, Sample>();
   try {
@@ -71,7 +73,7 @@ async function sampleVolume(
   }
 }
 
-/** The versions in an xl.meta that tell something. */
+/** Returns the versions in an xl.meta that indicate a slot. */
 export function samplesOf(volume: string, path: string, meta: Uint8Array): Map<string, Sample> {
   const found = new Map<string, Sample>();
   try {

@@ -1,4 +1,4 @@
-/** Counts what is left: every version of every object of all sets, by what became of it. */
+/** Counts every version of every object in all sets by its state. */
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
@@ -18,7 +18,7 @@ export interface Counts {
   lostBytes: number;
 }
 
-/** One version that is not whole. */
+/** A version that is not fully intact. */
 export interface ScanProblem {
   readonly bucket: string;
   readonly key: string;
@@ -37,7 +37,7 @@ export interface DriveCounts {
 
 export interface ScanReport {
   readonly objects: Counts;
-  /** Of servers themselves: users, policies, settings of buckets. */
+  /** System data: users, policies and bucket settings. */
   readonly system: Counts;
   readonly buckets: ReadonlyMap<string, Counts>;
   /** Keys whose xl.meta no drive could read. */
@@ -50,7 +50,7 @@ export interface ScanReport {
 export interface ScanOptions {
   readonly scan: 'normal' | 'deep';
   readonly signal?: AbortSignal | undefined;
-  /** Told of each version that is not whole, as the scan comes to it. */
+  /** Called during the scan for each version that is not fully intact. */
   readonly onProblem: (problem: ScanProblem) => Promise<void> | void;
   readonly onFailure: (path: string, error: unknown) => void;
   readonly onKey?: () => void;

@@ -1,4 +1,4 @@
-/** What is saved goes to a server: with its metadata, and in the parts that it was uploaded in, so that its ETag stays. */
+/** Saves objects to a server with their metadata, and in their original parts to preserve their ETags. */
 import { withLock } from '../../bucket/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
 import type { RemotePlace } from '../../operations/index.js';
@@ -66,7 +66,7 @@ async function send(
   await sendPlain({ s3, bucket, protocol: 'plain', signal }, object);
 }
 
-/** Read once before it is sent: a server must never be given wrong bytes under the right name. */
+/** Verifies the content before it is sent: a server must never receive corrupted data under a valid key. */
 async function checked({ read, signal }: CopyJob): Promise<RescueRead> {
   if (await readChecked(read, () => undefined, signal)) return read;
   const right = await readAround(read, signal);

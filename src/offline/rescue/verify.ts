@@ -1,5 +1,5 @@
 /**
- * Every shard of every version against its hash, and every stripe against its parity: which drive is wrong, and about what.
+ * Verifies every shard against its hash and every stripe against its parity, and reports the faults of each drive.
  * One pass over the bytes; nothing is written.
  */
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -7,7 +7,7 @@ import { heldStripes, judgeStripe, whereOnTier, type SalvageState, type Salvaged
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
 
-/** `unfit`: its shard has a good hash and is of another write than the others. */
+/** `unfit`: the shard has a valid hash but comes from a different write than the others. */
 export type VerifiedState = SalvageState | 'unfit';
 
 export interface ShardMismatch {
@@ -17,7 +17,7 @@ export interface ShardMismatch {
   readonly set: string;
   readonly verdict: SalvagedVersion['verdict'];
   readonly drives: readonly { readonly path: string; readonly state: VerifiedState }[];
-  /** True where shards contradict each other and nothing tells which is wrong. */
+  /** True if shards are inconsistent and the faulty one cannot be identified. */
   readonly isUnclear: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface VerifySummary {
   readonly versions: number;
   readonly wrongVersions: number;
   readonly bytes: number;
-  /** Versions of which there are no more shards than are needed: their hashes are good, their parity could not be compared. */
+  /** Versions without redundant shards: their hashes are valid, but their parity could not be checked. */
   readonly unproven: number;
   /** Versions whose data is on a tier: only their records were checked. */
   readonly tiered: number;
