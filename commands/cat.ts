@@ -58,7 +58,7 @@ export default class Cat extends MtsCommand<typeof Cat> {
   }
 }
 
-/** As fast as the reader takes it. */
+/** Respects backpressure from the reader. */
 async function copyOut(body: Readable): Promise<void> {
   for await (const piece of body as AsyncIterable<Buffer>) {
     if (!process.stdout.write(piece)) await once(process.stdout, 'drain');

@@ -27,7 +27,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
         new Error(`Use \`mts cluster status ${alias} --watch\` instead`),
       );
     }
-    // A server that cannot be asked is said before the screen is taken; one that goes away later is waited for.
+    // Report an unreachable server before taking over the screen. Later outages are waited out.
     await admin.info(this.signal).catch((error: unknown) => {
       throw new Failure('Unable to get the cluster status.', error);
     });
@@ -40,7 +40,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
       onInterrupt: (cleanup) => this.onInterrupt(cleanup),
     });
     if (end === 'interrupted') process.exitCode = EXIT.interrupted;
-    // Not by an exit, at which Node sets the terminal's modes back and aborts where that is gone.
+    // On a normal exit Node restores the terminal modes, and aborts if the terminal is gone.
     if (end === 'hung-up') process.kill(process.pid, 'SIGHUP');
   }
 }

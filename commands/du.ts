@@ -56,7 +56,7 @@ export default class Du extends MtsCommand<typeof Du> {
     }
   }
 
-  /** A server's sum is that of its buckets; each is a level of its own, also when it is empty. */
+  /** A server's total is the sum of its buckets. Each bucket is a level, even if it is empty. */
   async #sumServer(place: RemotePlace, options: ListingOptions, depthMax: number): Promise<void> {
     let [sizeBytes, count] = [0, 0];
     for (const { name } of await place.s3.listBuckets(this.signal)) {
@@ -67,7 +67,7 @@ export default class Du extends MtsCommand<typeof Du> {
     this.#show('', { path: '', sizeBytes, count });
   }
 
-  /** Shows each folder down to the depth (none at depth 0) and gives the sum. */
+  /** Prints each directory or prefix down to `depthMax` (none at 0) and returns the total. */
   async #sum(place: Place, options: ListingOptions, depthMax: number): Promise<Usage> {
     const { sumFolders } = await loadDiskUsage();
     const inside =
@@ -95,7 +95,7 @@ export default class Du extends MtsCommand<typeof Du> {
   }
 }
 
-/** Delete markers are versions, but take no room. */
+/** Delete markers are versions, but use no space. */
 async function* withoutMarkers(entries: AsyncIterable<Listed>): AsyncGenerator<Listed> {
   for await (const entry of entries) if (entry.isDeleteMarker !== true) yield entry;
 }

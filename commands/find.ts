@@ -23,7 +23,7 @@ import {
   targetArguments,
 } from '../src/view/index.js';
 
-/** Links made by {url} live as long as S3 allows. */
+/** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;
 
 export default class Find extends MtsCommand<typeof Find> {
@@ -175,7 +175,7 @@ export default class Find extends MtsCommand<typeof Find> {
   }
 }
 
-/** The name with at most `depth` elements, the last one of the top counted; what is deeper shows as its folder. */
+/** Truncates the name to `depth` elements, counting the last one of `top`. Deeper entries show as their prefix. */
 function cut(full: string, top: string, depth: number): string {
   const below = full.slice(top.length + 1).split('/');
   if (depth === 0 || below.length < depth) return full;

@@ -45,7 +45,7 @@ export default class Head extends MtsCommand<typeof Head> {
   }
 }
 
-/** Ends when the lines are out; the rest of the source is left unread. */
+/** Returns after `count` lines; the rest of the source is left unread. */
 async function showLines(source: Readable, count: number): Promise<void> {
   const lines = new FirstLines(count);
   for await (const piece of source as AsyncIterable<Buffer>) {

@@ -58,7 +58,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
     }
   }
 
-  /** A target that is a folder is listed from within, also where its slash was left out. */
+  /** Lists the contents of a directory or prefix even if the target has no trailing slash. */
   async #asFolder(place: Place): Promise<Place> {
     if (place.text.endsWith('/')) return place;
     if (place.kind === 'remote' && place.key === '')

@@ -175,7 +175,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     await display.summarize(totals);
   }
 
-  /** A dry run says of each object what the real one would do. */
+  /** A dry run reports what a real run would do with each object. */
   async #pretending(listener: MirrorListener): Promise<MirrorListener> {
     const { placeName, sourceName } = await loadTransfers();
     const tell = (source: string, target: string, size: number, line: string): void => {
@@ -191,7 +191,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     };
   }
 
-  /** What a mirror tells besides its copies. */
+  /** Reports the mirror events other than copies. */
   async #otherWords(isWatching: boolean): Promise<Omit<MirrorListener, keyof TransferListener>> {
     const { placeName, sourceName } = await loadTransfers();
     return {
@@ -213,7 +213,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         this.flushOutput();
       },
       onRemoveFailed: (place, error) => this.itemFailed(`Failed to remove from \`${placeName(place)}\`.`, error),
-      // Whoever mirrors without --overwrite wants old objects kept.
+      // Without --overwrite, the user intends to keep existing objects.
       onConflict: (place, reason) =>
         this.mention(
           `Failed to perform mirroring, with error condition (${reason}).`,
@@ -268,7 +268,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
 
 const stamp = (): string => `[${new Date().toISOString()}]`;
 
-/** Mirroring is always of what is inside. */
+/** A mirror always applies to the contents of a directory or prefix. */
 function asFolder(place: Place): Place {
   return place.text.endsWith('/')
     ? place

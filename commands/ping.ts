@@ -133,7 +133,7 @@ export default class Ping extends MtsCommand<typeof Ping> {
   }
 }
 
-/** Nanoseconds of one answer, undefined for none. */
+/** Returns the latency in nanoseconds, or undefined if the request failed. */
 async function ping(tally: Tally): Promise<number | undefined> {
   const startedNs = process.hrtime.bigint();
   tally.count += 1;

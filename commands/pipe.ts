@@ -3,7 +3,7 @@ import { UsageError } from '../src/base/index.js';
 import { loadTransfers, type Place } from '../src/operations/index.js';
 import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
-/** Parts start at this size where none is asked for, and grow with the input. */
+/** The default initial part size. Parts grow with the input. */
 const PART_SIZE = 16 * 1024 * 1024;
 
 export default class Pipe extends TransferCommand<typeof Pipe> {

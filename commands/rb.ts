@@ -47,7 +47,7 @@ export default class Rb extends MtsCommand<typeof Rb> {
     }
   }
 
-  /** False where there is nothing to remove, which --force takes for well. */
+  /** False if there is nothing to remove, which --force treats as success. */
   async #check(place: Place): Promise<boolean> {
     const refused = `Unable to validate target \`${place.text}\`.`;
     if (place.kind === 'remote' && place.key !== '') throw new Failure(refused, new Error('Object does not exist'));

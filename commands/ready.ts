@@ -44,7 +44,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
     }
   }
 
-  /** A server that does not answer is not ready; that is what people wait for. */
+  /** An unreachable server counts as not ready: users run this command to wait for it. */
   async #ask(s3: S3): Promise<Health> {
     const { 'cluster-read': readOnly, maintenance } = this.flags;
     const plainPath = `/minio/health/cluster${readOnly ? '/read' : ''}`;

@@ -61,7 +61,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
     if (!flags.stdin) return;
     let isFirst = true;
     for await (const text of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
-      // Windows puts a mark before the first line.
+      // Windows puts a byte order mark before the first line.
       const line = isFirst ? text.replace(/^\uFEFF/, '') : text;
       isFirst = false;
       if (line !== '') await this.#remove(this.#checked(line), options);

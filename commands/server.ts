@@ -2,10 +2,10 @@ import { Args, Command, Flags } from '@oclif/core';
 
 import { lenient, spellBooleans, UsageError } from '../src/base/index.js';
 
-/** MINIO_OPTS and scripts may give a flag twice; the last one counts where there can be one only. */
+/** MINIO_OPTS and scripts may repeat a flag; for a single-valued flag the last one wins. */
 const lastOf = { multiple: true, multipleNonGreedy: true } as const;
 
-/** Flags of MinIO that say the same as a variable does, and are judged as that variable is. */
+/** MinIO flags that are equivalent to an environment variable, and are validated like it. */
 const ofVariables: object = Object.fromEntries(
   [
     'config',
@@ -27,7 +27,7 @@ const ofVariables: object = Object.fromEntries(
   ].map((name) => [name, Flags.string({ ...lastOf, hidden: true })]),
 );
 
-/** Runs until it is stopped; signals are the server's own business, so it does not stand on the base of the other commands. */
+/** Runs until stopped. The server handles signals itself, so this does not extend the other commands' base class. */
 export default class Server extends Command {
   static override summary = 'Start an S3 server on one machine or as a node of a cluster.';
   static override description =
@@ -101,7 +101,7 @@ export default class Server extends Command {
   override async run(): Promise<void> {
     const { runServer, withFiles, wordsOf } = await import('../src/server/index.js');
     const words = wordsOf(await withFiles(process.env), 'MINIO_OPTS');
-    // What is typed wins over MINIO_OPTS, as the last of a repeated flag does.
+    // The command line overrides MINIO_OPTS, because the last of a repeated flag wins.
     const { flags, argv } = await this.parse(
       { ...Server, flags: lenient(Server.flags) },
       spellBooleans([...words, ...this.argv], Server.flags),

@@ -25,7 +25,7 @@ import {
   readKeyFlags,
 } from '../src/view/index.js';
 
-/** Objects asked about at once. */
+/** Concurrent stat requests. */
 const STATS_PARALLEL = 16;
 
 export default class Stat extends MtsCommand<typeof Stat> {
@@ -122,7 +122,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
     this.#show(await statObject(place, basename(place.key), { versionId, signal: this.signal }));
   }
 
-  /** A name that is no object: the folders and objects whose names start with it. */
+  /** For a name that is not an object: shows the prefixes and objects that start with it. */
   async #statPrefix(place: RemotePlace): Promise<void> {
     let count = 0;
     for await (const entry of list(place, { signal: this.signal })) {

@@ -5,7 +5,7 @@ import { UsageError } from '../src/base/index.js';
 import { loadEvents, type RemoteEvent, type RemotePlace } from '../src/operations/index.js';
 import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
 
-/** Before a broken stream is opened again. */
+/** Delay before reconnecting a broken stream. */
 const AGAIN_MS = 2000;
 
 interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source'> {

@@ -4,7 +4,7 @@ import { isS3Error, type Admin } from '../../src/client/index.js';
 import { loadCluster } from '../../src/operations/index.js';
 import { AdminCommand, EXIT, EXIT_HELP, Failure, loadHealView, type AdminTarget } from '../../src/view/index.js';
 
-/** Redraws a second. */
+/** Interval between redraws. */
 const REDRAW_MS = 125;
 
 type HealView = Awaited<ReturnType<typeof loadHealView>>;
@@ -154,7 +154,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   }
 }
 
-/** Objects that will be looked at, where somebody counted them: for a percentage. */
+/** The number of objects to check, if it is known; used for the percentage. */
 async function objectsTotal(admin: Admin, path: string): Promise<number | undefined> {
   const usage = await admin.dataUsage().catch(() => undefined);
   const [bucket = '', ...prefix] = path.split('/');
@@ -163,7 +163,7 @@ async function objectsTotal(admin: Admin, path: string): Promise<number | undefi
   return total === 0 ? undefined : total;
 }
 
-/** The two lines at the bottom of a terminal that show how far it is. */
+/** The two progress lines at the bottom of a terminal. */
 class LiveHeal {
   readonly tally: InstanceType<HealView['HealTally']>;
   #frame = 0;

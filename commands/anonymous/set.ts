@@ -46,7 +46,7 @@ export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {
     );
   }
 
-  /** What everybody may do then: more than was asked for, where other rules say so. */
+  /** Returns the resulting anonymous access, which other statements may make broader than requested. */
   async #set(s3: S3, bucket: string, prefix: string, access: SettableAccess): Promise<Access> {
     const policy = withAccess(await getBucketPolicy(s3, bucket), bucket, prefix, access);
     await putBucketPolicy(s3, bucket, policy === undefined ? '' : JSON.stringify(policy));

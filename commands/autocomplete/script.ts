@@ -11,7 +11,7 @@ export default class AutocompleteScript extends MtsCommand<typeof AutocompleteSc
 
   async run(): Promise<void> {
     const [given] = await this.given(0, 1);
-    // What this command was given knows neither folders nor shell: only the framework's own does.
+    // `this.config` lacks the directories and the shell; only the framework's own Config has them.
     const config = await Config.load(this.config.root);
     const shell = shellOf(given, config.shell);
     const file = completionFile(config.cacheDir, shell);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { completePlace, loadFind } from '../../src/operations/index.js';
 import { expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
 
-/** Nobody waits longer for a TAB. */
+/** The longest acceptable delay after TAB. */
 const LOOKUP_MS = 2000;
 
 export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWords> {
@@ -17,7 +17,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     const table = JSON.parse(readFileSync(join(this.config.root, 'oclif.manifest.json'), 'utf8')) as CommandTable;
     const wanted = expected(words, table);
     const found = await this.#find(wanted).catch(() => []);
-    // Bash takes what follows a colon or an equals sign for a word of its own.
+    // Bash treats the text after a colon or an equals sign as a separate word.
     const begun = words.at(-1) ?? '';
     const passed = shell === 'bash' ? Math.max(begun.lastIndexOf(':'), begun.lastIndexOf('=')) + 1 : 0;
     this.print(wanted.kind === 'place' ? 'places' : 'words');
@@ -31,7 +31,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     return completePlace(this.session, begun, scope, AbortSignal.any([this.signal, AbortSignal.timeout(LOOKUP_MS)]));
   }
 
-  /** The last one may be unfinished: in an open quote, or not begun. */
+  /** The last word may be incomplete: inside an open quote, or still empty. */
   async #wordsOf(line: string): Promise<string[]> {
     const { splitCommand } = await loadFind();
     for (const end of ['', "'", '"']) {

@@ -53,7 +53,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
         admin.info(this.signal).catch((error: unknown) => {
           throw new Failure('Unable to get the cluster status.', error);
         }),
-        // A server with a single drive has no background healing, and old ones no storage info: the rest says enough.
+        // Optional: a single-drive server has no background healing, and old servers have no storage info.
         admin.storageInfo(this.signal).catch(() => undefined),
         admin.backgroundHeal(this.signal).catch(() => undefined),
       ]);
@@ -69,7 +69,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   async #show(state: ClusterState): Promise<void> {
     const { clusterObject, clusterText } = await loadClusterView();
     const text = this.flags.json ? undefined : clusterText(state, this.terminal.columns, this.paint);
-    // On a terminal each look takes the place of the one before.
+    // On a terminal, each refresh replaces the previous one.
     if (this.flags.watch && this.terminal.isTty && !this.flags.json) this.print(`\u001b[H\u001b[2J${text ?? ''}`);
     else this.say(clusterObject(state), this.flags.watch ? `${text ?? ''}\n` : text);
     this.flushOutput();

@@ -54,7 +54,7 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    // The bytes are the reader's: what the pipe does not take at once must be a copy.
+    // The reader owns the buffer, so copy it in case the pipe queues the write.
     if (!process.stdout.write(Uint8Array.from(bytes))) await once(process.stdout, 'drain');
   }
 }

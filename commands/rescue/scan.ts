@@ -3,7 +3,7 @@ import { Args, Flags } from '@oclif/core';
 import { loadRescue, type ScanProblem } from '../../src/offline/index.js';
 import { EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/view/index.js';
 
-/** Of the problems that the page shows. */
+/** The most problems that the page shows. */
 const PAGE_PROBLEMS_MAX = 1000;
 
 export default class RescueScan extends RescueCommand<typeof RescueScan> {

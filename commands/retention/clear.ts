@@ -57,7 +57,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     const { s3, bucket, text } = asBucket(this.place(target, 'target'));
     const { getObjectLock, putObjectLock } = await loadObjectLock();
     const fail = failWith('Unable to apply bucket lock configuration.');
-    // Amazon would give it object lock, which cannot be taken back.
+    // Amazon S3 would enable object lock on the bucket, which is irreversible.
     if ((await getObjectLock(s3, bucket).catch(fail)) === undefined)
       throw new UsageError(`Object lock is not enabled on bucket \`${text}\`.`);
     await putObjectLock(s3, bucket, undefined).catch(fail);

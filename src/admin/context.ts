@@ -1,4 +1,4 @@
-/** What admin calls may use, and how they are asked and answer. */
+/** The dependencies of admin calls, and their request and response types. */
 import type { IncomingMessage } from 'node:http';
 import type { Clock, Random, Tracer } from '../base/index.js';
 import type { BatchTools } from '../batch/index.js';
@@ -19,9 +19,9 @@ import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
 import type { Nodes } from './node-report.js';
 
-/** What the server can do to itself. */
+/** Service actions on this server. */
 export interface ServiceControl {
-  /** Begins after the answer is out. */
+  /** Starts after the response is sent. */
   restart(): void;
   stop(): void;
   /** S3 requests wait until `unfreeze`. */
@@ -29,12 +29,12 @@ export interface ServiceControl {
   unfreeze(): void;
 }
 
-/** What administrators set, as it is on the drives. */
+/** The server configuration stored on the drives. */
 interface StoredDocument {
   read(): Promise<StoredSettings>;
-  /** `typed` is kept as a change that can be repeated. Throws what `edit` does, with nothing changed. */
+  /** `typed` is saved in the history for replay. If `edit` throws, the error propagates and nothing changes. */
   change(edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>, typed?: string): Promise<void>;
-  /** The last changes, the oldest first; 0: all. A text that nobody can open is undefined. */
+  /** The latest changes, oldest first; 0 for all. `text` is undefined if it cannot be decrypted. */
   history(
     countMax: number,
   ): Promise<{ readonly id: string; readonly madeMs: number; readonly text: string | undefined }[]>;
@@ -49,7 +49,7 @@ export interface AdminContext {
   readonly locker: Locker;
   readonly store: Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
   readonly kms: Kms | undefined;
-  /** Whom rules of buckets may name. */
+  /** The targets that bucket notification rules may use. */
   readonly events: Pick<EventDispatcher, 'targets'>;
   readonly replication: Replication;
   readonly deadLetters: ClusterDeadLetters;
@@ -60,17 +60,17 @@ export interface AdminContext {
   readonly jobs: Jobs;
   readonly pools: Pools;
   readonly authority: Authority;
-  /** What is known of users, groups, policies and access keys, and how it changes. */
+  /** Reads and updates users, groups, policies and access keys. */
   readonly changes: Changes;
-  /** Takes over what lies on the drives under keys that the root user had before. */
+  /** Migrates the data on the drives that is encrypted with the previous root credentials. */
   readonly adoptRoot: (former: RootUser) => Promise<{ readonly documents: number; readonly accessKeys: number }>;
   readonly sites: Sites;
   readonly settings: StoredDocument;
-  /** What counts more than those. */
+  /** Overrides `settings`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** PEM, beside the usual ones: who stands behind the certificates of other servers. */
+  /** Additional CA certificates (PEM) for verifying other servers. */
   readonly authorities: readonly string[];
-  /** undefined where no drive has others that it could be healed from. */
+  /** undefined if there is no redundancy to heal from. */
   readonly sequences: HealSequences | undefined;
   readonly statuses: () => readonly DriveStatus[];
   readonly service: ServiceControl;
@@ -95,11 +95,11 @@ export interface AdminRequest {
   readonly rest: string;
   readonly query: Query;
   readonly who: Requester;
-  /** Of the credentials that signed: bodies are sealed with it. undefined where they go as they are. */
+  /** The signer's secret key, which encrypts bodies. undefined if bodies are unencrypted. */
   readonly secretKey: string | undefined;
   /**
-   * Throws AccessDenied unless one of these actions is allowed. `unlessDenied`: what somebody does to himself he may do where no policy
-   * forbids it.
+   * Throws AccessDenied unless one of these actions is allowed. `unlessDenied`: users may act on their own account
+   * unless a policy denies it.
    */
   demand(actions: readonly string[], options?: OnDemandHealOptions): void;
   /**
@@ -107,7 +107,7 @@ export interface AdminRequest {
    * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
    */
   demandForKeysOf(user: string | undefined, action: string): void;
-  /** True where an action on a bucket as a whole is allowed: `s3:ListBucket`. */
+  /** True if a bucket-level action such as `s3:ListBucket` is allowed. */
   readonly may: (action: string, bucket: string) => boolean;
   /** Aborted when the client hangs up. */
   readonly signal: AbortSignal;

@@ -19,7 +19,7 @@ export class DraftedBuckets implements Settings {
     return changed === undefined ? settings : withDocuments(settings, changed);
   }
 
-  /** Throws as the store's, and writes nothing yet. */
+  /** Throws like the store's `updateBucket`, but writes nothing yet. */
   async updateBucket(bucket: string, documents: BucketSettings['documents']): Promise<void> {
     checkObjectLock(bucket, await this.bucketSettings(bucket), documents);
     this.#changes.set(bucket, new Map([...(this.#changes.get(bucket) ?? []), ...documents]));

@@ -55,7 +55,7 @@ export class AdminError extends Error {
   override readonly name = 'AdminError';
   readonly status: number;
 
-  /** @param message the table's sentence where the code says all. */
+  /** @param message defaults to the table's message for the code */
   constructor(
     readonly code: AdminErrorCode,
     message?: string,
@@ -91,6 +91,6 @@ export function describeError(error: unknown): {
     return describeError(new AdminError(POOL_ERRORS[error.code], error.message));
   }
   const s3 = toS3Error(error);
-  // A storage error's own sentence says more to an operator than S3's.
+  // A storage error's own message is more useful to an operator than S3's.
   return { code: s3.code, status: s3.status, text: isStorageError(error) ? error.message : s3.message };
 }

@@ -1,6 +1,6 @@
 /**
- * The admin API: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. A request's life: route, signature, call,
- * answer; failures are JSON here.
+ * The admin API: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. Each request is routed,
+ * authenticated and passed to its call. Errors are returned as JSON.
  */
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -19,32 +19,32 @@ export interface AdminHandlerOptions {
   /** MINIO_PROMETHEUS_AUTH_TYPE is `public`: metrics without a token. */
   readonly arePublicMetrics: boolean;
   readonly serverName: string;
-  /** Aborted when the server closes: streams end then. */
+  /** Aborted when the server closes, which ends the streams. */
   readonly closing: AbortSignal;
 }
 
 const ADMIN = '/minio/admin/';
 const KMS = '/minio/kms/';
-/** What calls are below, and whose actions they need. */
+/** The path prefix, routes and policy action namespace of each API. */
 const VERSIONS = [
   { start: `${ADMIN}v3/`, rows: ADMIN_CALLS, family: 'admin' },
   { start: `${KMS}v1/`, rows: KMS_CALLS, family: 'kms' },
 ] as const;
 const METRICS_V2 = '/minio/v2/metrics/';
 const METRICS_V3 = '/minio/metrics/v3';
-/** Smaller answers gain nothing from being compressed. */
+/** Smaller responses gain nothing from compression. */
 const GZIP_SIZE_MIN = 1024;
-/** What a slow listener may have waiting before it loses events. */
+/** Bytes buffered for a slow client before events are dropped. */
 const STREAM_BUFFER_MAX = 4 * 1024 * 1024;
-/** What is left of a refused body is thrown away up to this long. */
+/** How long the rest of a rejected request's body is drained. */
 const LINGER_MS = 1000;
 
-/** True where a path belongs to the admin API. */
+/** True if the path belongs to the admin API. */
 export function isAdminPath(url: string): boolean {
   return [ADMIN, KMS, METRICS_V2, METRICS_V3].some((start) => url.startsWith(start));
 }
 
-/** `isUnsealed`: bodies with secrets go as they are, both ways, for one who has no key of his own to seal them with. */
+/** `isUnsealed`: bodies with secrets are unencrypted in both directions, for a caller without its own secret key. */
 export type AdminHandler = (
   message: IncomingMessage,
   response: ServerResponse,
@@ -146,7 +146,7 @@ class AdminApi {
       run: async () => {
         const signed = await this.#authenticate(message, response);
         const { room } = this.#options;
-        // Policies about keys name them where others name buckets.
+        // KMS policies name keys where other policies name buckets.
         const key = isAboutKey === true ? target.query.get('key-id') || room.kms?.defaultKey : undefined;
         const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, details } = {}) => {
           const decisions = actions.map((action) =>
@@ -262,7 +262,7 @@ class AdminApi {
       ...(!message.complete && { Connection: 'close' }),
     });
     response.end(body);
-    // The client may still be sending: it sees the answer only when somebody reads on.
+    // The client may still be sending, and sees the response only if the body is drained.
     message.resume();
     if (!message.complete) setTimeout(() => message.destroy(), LINGER_MS).unref();
   }
@@ -298,5 +298,5 @@ function hangUpSignal(response: ServerResponse, closing: AbortSignal): AbortSign
 }
 
 function ignore(): void {
-  // Heard so that it does not end the process.
+  // An unhandled error would end the process.
 }

@@ -1,14 +1,14 @@
 /**
- * Heals that admin clients started: each runs by itself, keeps its results until they are fetched, and waits when nobody
- * fetches them. One path is healed by one sequence at a time.
+ * Heals started by admin clients. Each runs in the background, buffers its results until they are fetched, and pauses
+ * if they are not. Only one sequence heals a path at a time.
  */
 import type { Clock, Log, Random } from '../base/index.js';
 import type { HealItem, HealOptions, HealTarget, Healing } from '../store/index.js';
 import { AdminError } from './errors.js';
 
-/** Results that may wait for a client; a sequence pauses then. As MinIO. */
+/** A sequence pauses at this many unread results, as in MinIO. */
 const UNREAD_MAX = 1000;
-/** A sequence whose results nobody fetches for this long gives up. */
+/** A sequence aborts if its results stay unread for this long. */
 const UNREAD_LIMIT_MS = 24 * 3_600_000;
 /** An ended sequence is remembered this long. */
 const KEPT_MS = 10 * 60_000;
@@ -26,7 +26,7 @@ export interface SequenceStart {
   readonly startedMs: number;
 }
 
-/** A sequence that runs, beside another one that is wanted. */
+/** A running sequence that overlaps a requested one. */
 export interface RunningSequence extends SequenceStart {
   readonly path: string;
   readonly isSamePath: boolean;
@@ -34,7 +34,7 @@ export interface RunningSequence extends SequenceStart {
 
 export interface SequenceStatus extends SequenceStart {
   readonly state: 'running' | 'finished' | 'stopped';
-  /** Why it stopped; empty where it did not fail. */
+  /** Why it stopped; empty unless it failed. */
   readonly detail: string;
   readonly settings: unknown;
   readonly items: readonly NumberedItem[];
@@ -53,8 +53,8 @@ export class HealSequences {
   ) {}
 
   /**
-   * Starts healing below a target; a sequence that already runs there is given instead, unless `isForced` ends it first.
-   * @param settings as the client sent them, given back with each status
+   * Starts healing below a target. If a sequence already runs there, returns it, unless `isForced` stops it first.
+   * @param settings as the client sent them; echoed in each status
    * @throws AdminError XMinioHealOverlappingPaths
    */
   async start(
@@ -79,7 +79,7 @@ export class HealSequences {
     return sequence;
   }
 
-  /** The sequence of this path, or of one above or below it, that runs. */
+  /** The running sequence on this path, or on one above or below it. */
   overlapping(target: HealTarget): RunningSequence | undefined {
     const path = pathOf(target);
     const found = [...this.#sequences].find(
@@ -108,7 +108,7 @@ export class HealSequences {
     return sequence;
   }
 
-  /** Ends all. */
+  /** Stops all sequences. */
   async close(): Promise<void> {
     await Promise.all([...this.#sequences.values()].map((sequence) => sequence.stop()));
   }
@@ -127,7 +127,7 @@ export function overlapRefusal(running: RunningSequence, target: HealTarget): Ad
   );
 }
 
-/** True for a folder's own path too, and for none that merely begins so: `b/live-10` is not within `b/live-1`. */
+/** Compares whole path elements: a prefix is within itself, but `b/live-10` is not within `b/live-1`. */
 const isWithin = (path: string, folder: string): boolean =>
   path === folder || folder === '' || path.startsWith(folder.endsWith('/') ? folder : `${folder}/`);
 

@@ -1,4 +1,4 @@
-/** This node's report: its drives asked now, its counters as they stand. */
+/** Builds this node's report from a fresh query of its drives and its current counters. */
 import { sanitize, withLimit, type Clock } from '../base/index.js';
 import type { Kms, KmsCounts } from '../content/index.js';
 import type { DriveStatus } from '../cluster/index.js';
@@ -24,7 +24,7 @@ export interface LocalNodeInfo {
   readonly kms: Kms | undefined;
   readonly eventTargets: Pick<EventTargets, 'states'>;
   readonly recordTargets: Pick<LogTargets, 'states'>;
-  /** Of the request workers, where this process has any. */
+  /** Reports of this process's request workers, if any. */
   readonly workers: () => Promise<readonly WorkerReport[]>;
   readonly healing: Healing;
   readonly resources: ResourceMeter;
@@ -34,7 +34,7 @@ export interface LocalNodeInfo {
   readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'connections' | 'tiering' | 'tierReads'>;
 }
 
-/** A drive that does not say within this time how it is is told without its space. */
+/** A drive that does not respond within this time is reported without its capacity. */
 const DRIVE_ANSWER_MS = 1000;
 
 /** Never rejects. */
@@ -96,7 +96,7 @@ function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): Dri
     : { ...drive, trouble: trouble.kind, remark: trouble.reason };
 }
 
-/** One drive as this node sees it. Never rejects; asks the drive for at most a second. */
+/** One drive as this node sees it. Never rejects; waits for the drive for at most a second. */
 export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   const { drive, condition } = status;
   return describeDrive(status, drive === undefined || condition === 'missing' ? undefined : await soon(drive.info()));
@@ -106,7 +106,7 @@ export async function driveReport(status: DriveStatus): Promise<DriveReport> {
 export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'): DriveReport {
   const { drive, condition } = status;
   const info = answer === 'late' ? undefined : answer;
-  // By being asked it may have found out that it is not what it was.
+  // The query may have changed the drive's state.
   const isOnline = status.isOnline && drive?.state === 'online';
   return {
     endpoint: drive?.endpoint ?? status.path,
@@ -116,7 +116,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     slot: status.slot ?? -1,
     state: wordFor({ ...status, isOnline }),
     condition,
-    // What is said of a good drive is that it must be healed.
+    // The only remark on a healthy drive is that it needs healing.
     remark: condition === 'ok' && isOnline && !status.isHealing ? '' : status.remark,
     id: drive?.id ?? '',
     isHealing: status.isHealing,
@@ -127,7 +127,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
   };
 }
 
-/** What drives answer, `late` where they take longer than they have, undefined where they fail. */
+/** Returns the drive's response, `late` on a timeout, or undefined on an error. */
 async function soon<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
   let answer: T | 'late' | undefined = 'late';
   const asked = work.then(
@@ -140,7 +140,7 @@ async function soon<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
 
 function spaceOf(info: DriveInfo): DriveSpace {
   const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice } = info;
-  // As MinIO: what the file system keeps for root belongs neither to the used nor to the free space, so not to the whole.
+  // As in MinIO, blocks reserved for root are neither used nor free, so the total excludes them.
   return {
     totalBytes: usedBytes + freeBytes,
     usedBytes,

@@ -1,6 +1,5 @@
 /**
- * What a node says of itself, as one value that can travel: every admin call that is about the cluster is a view of the
- * reports of its nodes.
+ * A node's status as one serializable value. Every cluster-wide admin call is a view of its nodes' reports.
  */
 import type { DriveCondition } from '../cluster/index.js';
 import type { KmsCounts } from '../content/index.js';
@@ -32,37 +31,37 @@ export interface DriveSpace {
   readonly isRootDevice: boolean;
 }
 
-/** MinIO's words for what a drive is. */
+/** MinIO's drive states. */
 export type WireDriveState = 'ok' | 'offline' | 'unformatted' | 'corrupt' | 'faulty' | 'unknown';
 
 export interface DriveReport {
   /** Path, or URL in a cluster. */
   readonly endpoint: string;
-  /** Folder on its node. */
+  /** Directory on its node. */
   readonly path: string;
-  /** -1 where its place is not known. */
+  /** -1 if the drive's position is unknown. */
   readonly poolIndex: number;
   readonly setIndex: number;
   readonly slot: number;
   readonly state: WireDriveState;
-  /** Our own, finer word: `foreign` and `doubled` drives are `unknown` to MinIO. */
+  /** mts's more detailed state: `foreign` and `doubled` drives are `unknown` to MinIO. */
   readonly condition: DriveCondition;
   /** What is wrong and what to do; empty for a healthy drive. */
   readonly remark: string;
-  /** UUID; empty where it has none. */
+  /** UUID; empty if it has none. */
   readonly id: string;
   readonly isHealing: boolean;
   readonly isMisplaced: boolean;
-  /** Why it does not get what it lacks; `remark` says what to do. */
+  /** Why the drive cannot be healed; `remark` says what to do. */
   readonly trouble?: DriveProblem['kind'];
-  /** So long it was asked without an answer; only where it gave none. */
+  /** How long the query waited; set only if the drive did not respond. */
   readonly unansweredMs?: number;
-  /** undefined where the drive did not answer. */
+  /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
 }
 
-/** The node's process and machine, as far as its system tells. */
+/** The node's process and machine, as far as the operating system reports them. */
 export interface ProcessReport extends MachineInfo {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -72,7 +71,7 @@ export interface ProcessReport extends MachineInfo {
   readonly heapTotalBytes: number;
   readonly openFiles: number | undefined;
   readonly openFilesMax: number | undefined;
-  /** By read and write calls of any kind, of files and sockets. */
+  /** All read and write system calls, on files and sockets. */
   readonly readBytes: number | undefined;
   readonly writtenBytes: number | undefined;
   /** From and to block devices. */
@@ -87,7 +86,7 @@ export interface ProcessReport extends MachineInfo {
 /** What a request worker adds to its node's report. */
 export interface WorkerReport {
   readonly traffic: TrafficReport;
-  /** undefined for one that has ended. */
+  /** undefined if the worker has exited. */
   readonly process: ProcessReport | undefined;
   readonly kms: KmsCounts;
   readonly tierReads: readonly TierReadCounts[];
@@ -104,17 +103,17 @@ export interface NodeReport {
   /** `host:port`. */
   readonly endpoint: string;
   readonly state: 'online' | 'offline' | 'initializing';
-  /** Why it is not online, or what it could not tell; empty where all is well. */
+  /** Why the node is offline or its report is incomplete; otherwise empty. */
   readonly reason: string;
   readonly version: string;
   /** By its own clock, milliseconds since 1970. */
   readonly startedMs: number;
   readonly nowMs: number;
-  /** Its clock minus that of the node that asked; undefined where nobody measured. */
+  /** Its clock minus that of the requesting node; undefined if not measured. */
   readonly clockOffsetMs: number | undefined;
-  /** How long a message to it and back takes at best, lately; undefined where nobody measured. */
+  /** The lowest recent round-trip time; undefined if not measured. */
   readonly roundTripMs: number | undefined;
-  /** Its own drives. Those of a node that did not answer are as the asking node sees them. */
+  /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
   readonly drives: readonly DriveReport[];
   /** MINIO_* variables, secrets hidden. */
   readonly environment: Readonly<Record<string, string>>;
@@ -128,9 +127,9 @@ export interface NodeReport {
   readonly locks?: { readonly read: number; readonly write: number };
   /** Whether it is connected to each of the other nodes. */
   readonly connections?: Readonly<Record<string, boolean>>;
-  /** Targets of events, by name: `primary:webhook`. */
+  /** Notification targets, by name: `primary:webhook`. */
   readonly eventTargets?: Readonly<Record<string, DeliveryState>>;
-  /** Who is given a record of each request, or the log: `main:audit_webhook`. */
+  /** Audit and log targets, by name: `main:audit_webhook`. */
   readonly recordTargets?: Readonly<Record<string, DeliveryState>>;
   readonly traffic: TrafficReport | undefined;
   readonly process: ProcessReport | undefined;
@@ -138,41 +137,41 @@ export interface NodeReport {
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
   readonly journal: readonly JournalStatus[];
-  /** Absent where the node did not answer. */
+  /** Absent if the node did not respond. */
   readonly unreadable?: readonly UnreadableObject[];
   readonly peerTraffic: InternodeTraffic;
 }
 
 export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';
 
-/** What can be followed on a node: values come as they happen. */
+/** The live streams that a node offers. */
 export type StreamKind = 'trace' | 'log';
 
-/** What can be asked of the node that runs a heal; `overlap`: which of its heals overlaps the target. */
+/** A request to the node that runs a heal. `overlap` finds its heal that overlaps the target. */
 export interface HealQuery {
   readonly kind: 'poll' | 'stop' | 'overlap';
   readonly target: HealTarget;
-  /** Empty but for `poll`. */
+  /** Empty except for `poll`. */
   readonly token: string;
 }
 
-/** The nodes of the deployment, this one first. Nothing here rejects: a node that does not answer is told as such. */
+/** The nodes of the deployment, this one first. No method rejects: an unreachable node is reported as such. */
 export interface Nodes {
   /** `host:port` of this node. */
   readonly self: string;
-  /** False where this server is alone: it then calls itself what the client calls it. */
+  /** False for a single-node server, which uses the host name that the client used. */
   readonly isDistributed: boolean;
   ownReport(): Promise<NodeReport>;
   reports(): Promise<readonly NodeReport[]>;
-  /** Tells the other nodes what this one is about to do; `error` where one could not be told. */
+  /** Sends a service action to the other nodes before this one performs it. `error` is set if sending failed. */
   announce(action: ServiceAction): Promise<readonly { readonly host: string; readonly error?: string }[]>;
-  /** Follows the other nodes until the signal aborts; one that goes away is followed again when it is back. */
+  /** Streams from the other nodes until the signal aborts, reconnecting to nodes that go offline. */
   follow(what: StreamKind, wish: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
-  /** The first good answer of another node; undefined where none runs that heal. */
+  /** The first successful response from another node; undefined if none runs that heal. */
   askHeal(question: HealQuery): Promise<unknown>;
 }
 
-/** The report of a node that did not answer, with its drives as this node sees them. */
+/** The report of a node that did not respond, with its drives as this node sees them. */
 export function offlineNode(
   endpoint: string,
   reason: string,
@@ -200,7 +199,7 @@ export function offlineNode(
   };
 }
 
-/** The nodes of a server that is alone. */
+/** `Nodes` for a single-node server. */
 export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes {
   return {
     self,

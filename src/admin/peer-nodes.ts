@@ -1,6 +1,6 @@
 /**
- * The nodes of a cluster, over the connections between them: what each answers to the others, and how they are asked. A
- * node that does not answer in time is told as offline; nothing here waits for one longer than that.
+ * The client and server sides of internode admin requests. A node that does not respond within the timeout is reported
+ * as offline; no request waits longer.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StorageError, type Tracer } from '../base/index.js';
@@ -20,10 +20,10 @@ import {
   type ServiceAction,
 } from './node-report.js';
 
-/** A report asks drives for at most a second; more is a node in trouble. */
+/** A report waits for drives for at most a second, so a slower node is unhealthy. */
 const REPORT_MS = 3000;
 const ANNOUNCE_MS = 3000;
-/** A node that stops hangs up at once: its answer goes out first. */
+/** Delays a service action until the response is sent, because a stopping node disconnects at once. */
 const ANSWERED_MS = 100;
 const HEAL_MS = 10_000;
 const FOLLOW_AGAIN_MS = 2000;
@@ -39,7 +39,7 @@ interface ServedFacts {
   readonly log: RecentLog;
 }
 
-/** Lets the other nodes ask this one. */
+/** Serves the admin requests of the other nodes. */
 export function serveAdmin({ service, report, control, sequences, tracer, log }: ServedFacts): void {
   service.handle('admin.report', () => report());
   service.handle('admin.service', ({ payload }) => {
@@ -103,7 +103,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
   const ask = async (peer: Peer): Promise<NodeReport> => {
     try {
       const answer = (await peer.call('admin.report', null, { deadlineMs: REPORT_MS })) as NodeReport;
-      // A peer may be known by another name than it calls itself.
+      // A peer's own name may differ from the one that this node uses for it.
       return { ...answer, endpoint: peer.node, clockOffsetMs: peer.clockOffsetMs, roundTripMs: peer.roundTripMs };
     } catch (error) {
       const own = statuses().filter(
@@ -163,7 +163,7 @@ async function followPeer(
     try {
       for await (const value of peer.open(`admin.${what}`, wish, { signal })) push(peer.node, value);
     } catch {
-      // The node is away, or went away: it is followed again when it is back.
+      // The node is offline; the stream resumes when it is back.
     }
     await sleep(FOLLOW_AGAIN_MS, undefined, { signal }).catch(() => undefined);
   }

@@ -46,7 +46,7 @@ export async function processReport(): Promise<ProcessReport> {
   };
 }
 
-/** A node's processes as one; what they say of their machine is the first one's. */
+/** Sums a node's processes. The machine's values come from the first. */
 export function sumProcesses([first, ...others]: readonly [ProcessReport, ...ProcessReport[]]): ProcessReport {
   const sum = { ...first };
   const internode = { ...first.internode };

@@ -1,4 +1,4 @@
-/** The log with a memory: passes everything on, keeps the last lines, and shows new ones to who listens. */
+/** A log wrapper that forwards every record, keeps the latest ones, and sends new ones to subscribers. */
 import { logFieldText, sanitize, type Clock, type Log } from '../base/index.js';
 
 export interface LogRecord {
@@ -41,7 +41,7 @@ export class RecentLog implements Log {
     return count <= 0 ? [...this.#records] : this.#records.slice(-count);
   }
 
-  /** Records from now on, until the result is called. */
+  /** Subscribes to new records. Returns the unsubscribe function. */
   listen(listener: (record: LogRecord) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

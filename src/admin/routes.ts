@@ -1,4 +1,4 @@
-/** Every admin call: method, path below `/minio/admin/v3/`, MinIO's name of its handler, and what answers it. */
+/** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
 import type { AdminCall } from './context.js';
 import {
   accessKeyInfo,
@@ -84,13 +84,13 @@ import { addUser, deleteUser, listUsers, setStatusOfUser, userInfo } from './cal
 
 interface Row {
   readonly method: string;
-  /** A path that ends in a slash takes what follows it. */
+  /** A path that ends in a slash matches as a prefix. */
   readonly path: string;
   readonly name: string;
-  /** One of these must be allowed; none: the call itself asks, since it depends on what is wanted. */
+  /** One of these actions must be allowed. If empty, the handler authorizes, because it depends on the request. */
   readonly needs: readonly string[];
   readonly call: AdminCall;
-  /** They must be allowed for the key that the call names. */
+  /** The actions must be allowed on the KMS key that the request names. */
   readonly isAboutKey?: true;
 }
 
@@ -348,7 +348,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'kms/key/create', name: 'KMSCreateKey', needs: ['KMSCreateKey'], call: createKey },
   { method: 'GET', path: 'kms/key/status', name: 'KMSKeyStatus', needs: ['KMSKeyStatus'], call: keyStatus },
   ...SITE_CALLS,
-  // What MinIO has no call for.
+  // mts extensions.
   {
     method: 'GET',
     path: 'mts/replication/status',

@@ -1,20 +1,20 @@
-/** Bodies with secrets in them: JSON or text, sealed with the secret key of whoever asks. */
+/** Bodies that contain secrets: JSON or text, encrypted with the requester's secret key. */
 import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
 import type { AdminResponse, AdminRequest } from './context.js';
 import { parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
 import { AdminError } from './errors.js';
 
-/** What clients may send sealed: 256 KiB and the seal. */
+/** The largest encrypted body: 256 KiB plus the encryption overhead. */
 const SEALED_BYTES_MAX = 262_272;
 const PLAIN_BYTES_MAX = 256 * 1024;
 
 export type Members = Readonly<Record<string, unknown>>;
 
-/** Throws XMinioAdminConfigBadJSON for what is no JSON object, or sealed with another key. */
+/** Throws XMinioAdminConfigBadJSON if the body is not a JSON object or is encrypted with another key. */
 export const readSealed = async (request: AdminRequest): Promise<Members> =>
   parseMembers(await readSealedText(request));
 
-/** Throws XMinioAdminConfigBadJSON for what is sealed with another key. */
+/** Throws XMinioAdminConfigBadJSON if the body is encrypted with another key. */
 export async function readSealedText(request: AdminRequest): Promise<string> {
   const body = await request.body(SEALED_BYTES_MAX);
   if (request.secretKey === undefined) return body.toString('utf8');
@@ -65,7 +65,7 @@ function asBadJson<T>(read: () => T): T {
   }
 }
 
-/** Throws XMinioAdminConfigBadJSON where it is something else; undefined where it is left out or empty. */
+/** Returns undefined if the field is missing or empty. Throws XMinioAdminConfigBadJSON if it is not a string. */
 export function textIn(members: Members, name: string): string | undefined {
   const value = members[name];
   if (value === undefined || value === null || value === '') return undefined;
@@ -80,14 +80,14 @@ export function textsIn(members: Members, name: string): readonly string[] {
   return value;
 }
 
-/** A parameter that a call cannot do without. Throws XMinioAdminInvalidArgument. */
+/** Throws XMinioAdminInvalidArgument if the parameter is missing. */
 export function requiredParameter({ query }: AdminRequest, name: string): string {
   const value = query.get(name) ?? '';
   if (value === '') throw new AdminError('XMinioAdminInvalidArgument', `The parameter "${name}" is missing.`);
   return value;
 }
 
-/** `enabled` or `disabled`, and what older clients write. Throws XMinioAdminInvalidArgument. */
+/** Accepts `enabled`, `disabled` and the spellings of older clients. Throws XMinioAdminInvalidArgument. */
 export function isEnabledBy(status: string): boolean {
   if (status === 'enabled' || status === 'on') return true;
   if (status === 'disabled' || status === 'off') return false;

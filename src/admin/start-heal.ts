@@ -1,4 +1,4 @@
-/** Starts a heal where no node of the cluster runs one that overlaps it. */
+/** Starts a heal unless an overlapping one runs on any node. */
 import type { Locker } from '../cluster/index.js';
 import type { HealTarget } from '../store/index.js';
 import {
@@ -10,7 +10,7 @@ import {
 } from './heal-sequences.js';
 import type { Nodes } from './node-report.js';
 
-/** Held while the other nodes are asked and the heal is started: of two starts at once one sees the other. */
+/** Held while querying the other nodes and starting the heal, so that one of two concurrent starts sees the other. */
 const START_LOCK = '.minio.sys/mts/heal-start';
 const LOCK_WAIT_MS = 10_000;
 
@@ -21,8 +21,8 @@ export interface HealStarter {
 }
 
 /**
- * A heal of the same path that runs on any node is given instead, unless `isForced` ends it first.
- * @throws AdminError XMinioHealOverlappingPaths; StorageError where the cluster has no quorum for locks
+ * If any node is already healing the same path, returns that heal, unless `isForced` stops it first.
+ * @throws AdminError XMinioHealOverlappingPaths; StorageError if the cluster has no lock quorum
  */
 export async function startHeal(
   { sequences, nodes, locker }: HealStarter,

@@ -4,7 +4,7 @@ import type { AdminContext } from './context.js';
 
 export const NO_TIER_USAGE: TierUsage = { size: 0, versions: 0, objects: 0 };
 
-/** What is on no tier counts as STANDARD. */
+/** Data that is not on a remote tier counts as STANDARD. */
 export function usageByTier(healing: AdminContext['healing']): Map<string, TierUsage> {
   const totals = new Map<string, TierUsage>();
   for (const bucket of healing.usage().buckets.values()) {

@@ -25,7 +25,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     path: drive.path,
     state: drive.state,
     ...(drive.id !== '' && { uuid: drive.id }),
-    // MinIO uses no drive on the root device; clients count those that say so as lost.
+    // MinIO does not use drives on the root device, so clients count drives with `rootDisk` as lost.
     ...(space?.isRootDevice === true && drive.state !== 'ok' && { rootDisk: true }),
     ...(drive.isHealing && { healing: true }),
     ...(space !== undefined && {
@@ -43,7 +43,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     pool_index: drive.poolIndex,
     set_index: drive.setIndex,
     disk_index: drive.slot,
-    // What MinIO has no word for.
+    // mts extensions.
     mts: {
       condition: drive.condition,
       ...(drive.remark !== '' && { remark: drive.remark }),
@@ -56,7 +56,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
   };
 }
 
-/** Mean time of recent calls; where the drive does not answer, at least as long as it has not. */
+/** Mean latency of recent calls; for an unresponsive drive, at least the time waited for it. */
 function latencyOf({ calls, unansweredMs = 0 }: DriveReport): { latency?: number } {
   const counts = Object.values(calls?.recent ?? {});
   const count = counts.reduce((sum, call) => sum + call.count, 0);

@@ -4,9 +4,9 @@ import { execute, handle } from '@oclif/core';
 import { needsNormalizing, normalizeArguments, type CommandTable } from './cli/arguments.js';
 import { findCommand } from './cli/find-command.js';
 
-/** @param root folder of package.json */
+/** @param root the directory of package.json */
 export async function main(root: string, argv: readonly string[]): Promise<void> {
-  // Nothing was asked for: the help that follows is a reminder, not a result.
+  // Without a command, the help that follows is a usage error.
   if (argv.length === 0) process.exitCode = 1;
   const args = needsNormalizing(argv)
     ? normalizeArguments(argv, createRequire(import.meta.url)(`${root}/oclif.manifest.json`) as CommandTable)

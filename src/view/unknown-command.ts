@@ -1,16 +1,16 @@
-/** What is said where no command has the name that was typed: oclif's hook `command_not_found`. */
+/** The message for an unknown command: oclif's hook `command_not_found`. */
 import type { Hook } from '@oclif/core';
 import { closest, UsageError } from '../base/index.js';
 import { EXIT } from './cli/exit-codes.js';
 import { failureObject, failureSentence } from './cli/failure.js';
 
-/** Never guessed: who follows a hint at 3 a.m. should lose nothing by it. */
+/** Never suggested, so that following a hint cannot delete data. */
 const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
 
 /** Commands that only mc has. */
 const MC_ONLY = ['od'];
 
-/** Names that mc gave up. */
+/** Command names that mc has retired. */
 const RENAMED: Readonly<Record<string, string>> = {
   policy: 'anonymous',
   'config host': 'alias',

@@ -16,7 +16,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** Nothing from elsewhere, nothing written into the page, and no page around it. */
+/** No external resources, no inline scripts or styles, and no framing. */
 const PAGE_HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; media-src 'self'; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
@@ -32,7 +32,7 @@ export class Files {
   /** @param root the public path of the console */
   constructor(private readonly root: string) {}
 
-  /** A file below `assets/`, or the page, whatever the view that its address names. Rejects where the build is missing. */
+  /** Sends a file below `assets/`, or the page for any view's URL. Rejects if the build is missing. */
   async send(path: string, message: IncomingMessage, response: ServerResponse): Promise<void> {
     const files = await (this.#files ??= readFiles(this.root));
     const isAsset = path.startsWith('assets/');

@@ -29,7 +29,7 @@ import { API, RETURN } from './paths.js';
 
 export interface ConsoleOptions extends AddressOptions {
   readonly s3: RequestHandler;
-  /** Takes bodies as they are, and gives them so: a browser has no key to seal them with. */
+  /** Uses unencrypted bodies in both directions, because a browser has no secret key to encrypt them with. */
   readonly admin: RequestHandler;
   readonly authority: Authority;
   readonly changes: Changes;
@@ -40,7 +40,7 @@ export interface ConsoleOptions extends AddressOptions {
   readonly version: string;
 }
 
-/** What views need. A page shows what somebody may do; the doors see to it. */
+/** The actions that views check to decide what to show. The API handlers enforce the permissions. */
 const ASKED = [
   's3:CreateBucket',
   'admin:ServerInfo',
@@ -224,7 +224,7 @@ export class ConsoleHandler {
       );
     send(response, 200, {
       url: endpoint.origin + link,
-      // Credentials of the session end with it.
+      // Temporary credentials expire with the session.
       expires: new Date(
         Math.min(clock.now() + seconds * 1000, secretKey === undefined ? session.expiresMs : Infinity),
       ).toISOString(),
@@ -275,7 +275,7 @@ function toKnown(error: unknown): ConsoleError | S3Error {
   return isStorageError(error, ...OF_OUTSIDERS) ? new ConsoleError('LoginRefused') : toS3Error(error);
 }
 
-/** What people call somebody whose user name his source has made. */
+/** The display name of a user whose user name an identity provider generated. */
 function nameOf({ user, claims }: Requester, { providerOf }: Sources): string {
   const role = claims['roleArn'];
   const nameClaim = providerOf(typeof role === 'string' ? role : '')?.nameClaim ?? '';
@@ -300,12 +300,12 @@ async function readMembers(message: IncomingMessage): Promise<Readonly<Record<st
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>;
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new ConsoleError('CallMalformed');
 }
 
-/** Throws CallMalformed where it is longer, or does not say how long it is. */
+/** Throws CallMalformed if Content-Length is missing or exceeds `lengthMax`. */
 async function readBody(message: IncomingMessage, lengthMax: number): Promise<string> {
   const length = Number(message.headers['content-length'] ?? Number.NaN);
   if (!(length <= lengthMax))
@@ -314,5 +314,5 @@ async function readBody(message: IncomingMessage, lengthMax: number): Promise<st
 }
 
 function ignore(): void {
-  // Heard so that it does not end the process.
+  // An unhandled error would end the process.
 }

@@ -5,13 +5,13 @@ export const ROOT = '/minio/console/';
 /** Below the root. */
 export const API = 'api/';
 
-/** Where OpenID providers send browsers back to: the address that they know of MinIO's console. */
+/** The OpenID redirect path. It is the one that providers have registered for MinIO's console. */
 export const RETURN = '/oauth_callback';
 
-/** What people type. */
+/** Paths that users type to reach the console. */
 const ENTRANCES = new Set(['/', '/minio', '/minio/', '/minio/console']);
 
-/** True for the console's own paths, and for a browser that asks for nothing in particular: S3 clients sign, and want no HTML. */
+/** True for the console's own paths, and for a browser at an entry path. S3 clients sign and do not ask for HTML. */
 export function isForConsole({ url = '', method, headers }: IncomingMessage): boolean {
   if (url.startsWith(ROOT)) return true;
   return (

@@ -4,7 +4,7 @@ import type { Admin, ServiceResult } from '../../../src/client/index.js';
 import { AdminCommand, EXIT_HELP, Failure, restartObject, restartText } from '../../../src/view/index.js';
 
 const POLL_MS = 200;
-/** A server that has not come back by then needs to be looked at. */
+/** A server that is not back by then needs an operator's attention. */
 const RETURN_LIMIT_MS = 120_000;
 
 export default class AdminServiceRestart extends AdminCommand<typeof AdminServiceRestart> {
@@ -33,7 +33,7 @@ export default class AdminServiceRestart extends AdminCommand<typeof AdminServic
     if (result.results?.some(({ err }) => err !== undefined) === true) process.exitCode = 1;
   }
 
-  /** It is back when it answers with less time behind it than before, or with less than this wait has taken. */
+  /** The server is back when its uptime is lower than before, or no longer than this wait. */
   async #waitForReturn(admin: Admin, uptimeBefore: number, startedMs: number): Promise<void> {
     while (performance.now() - startedMs < RETURN_LIMIT_MS) {
       await sleep(POLL_MS, undefined, { signal: this.signal });

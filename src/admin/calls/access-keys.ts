@@ -30,7 +30,7 @@ import {
 } from '../sealed.js';
 import { wireTime } from '../wire.js';
 
-/** Where clients expect a time and there is none: for ever. */
+/** Means "never expires" in fields where clients expect a time. */
 const NEVER = '1970-01-01T00:00:00Z';
 
 /** A misspelt `policy` or `expiration` would give a key with its user's full permissions, or one that never expires. */
@@ -57,7 +57,7 @@ export const createAccessKey = (room: AdminContext, request: AdminRequest): Prom
     return isThere ? { user: name, groups: [], claims: {} } : undefined;
   });
 
-/** @param find another user than who asks; undefined where there is none */
+/** @param find looks up a user other than the requester; returns undefined if there is none */
 export async function issueAccessKey(
   { changes, clock }: AdminContext,
   request: AdminRequest,
@@ -143,7 +143,7 @@ export async function temporaryInfo({ changes }: AdminContext, request: AdminReq
   return sealedJson(request, infoOf(directory, account));
 }
 
-/** Of either kind. */
+/** Describes an access key or temporary credentials. */
 export async function accessKeyInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
   const accessKey = request.query.get('accessKey') || request.who.accessKey;
@@ -190,11 +190,11 @@ export const listAccessKeys = async (room: AdminContext, request: AdminRequest):
 };
 
 interface KeyHolders {
-  /** Names some of them, and can be repeated. */
+  /** The repeatable query parameter that selects users. */
   readonly parameter: string;
   readonly all: readonly string[];
   readonly find: (name: string) => Promise<string | undefined>;
-  /** How clients see a name. */
+  /** Formats a name for clients. */
   readonly shown?: (name: string) => string;
 }
 
@@ -220,13 +220,13 @@ export async function listKeysOf(
 interface KeyListOptions {
   readonly named: readonly string[];
   readonly isAll: boolean;
-  /** True where somebody asks for his own. */
+  /** True if the requester lists their own keys. */
   readonly isOwn: boolean;
   readonly hasKeys: boolean;
   readonly hasTemporary: boolean;
 }
 
-/** What a list of access keys is asked to have, once it is clear that who asks may see it. */
+/** Parses the options of an access key listing and authorizes the request. */
 export function keyListOptions(request: AdminRequest, parameter: string): KeyListOptions {
   const { query, who } = request;
   const named = query.pairs.flatMap(([name, value]) => (name === parameter ? [value] : []));
@@ -246,7 +246,7 @@ export function keyListOptions(request: AdminRequest, parameter: string): KeyLis
   return { named, isAll, isOwn, hasKeys: isOf('svcacc-only'), hasTemporary: isOf('sts-only') };
 }
 
-/** Ends temporary credentials: all of a user, or those of one kind. */
+/** Revokes a user's temporary credentials: all of them, or those of one token type. */
 export async function revokeTokens(
   { authority, changes }: AdminContext,
   request: AdminRequest,
@@ -331,7 +331,7 @@ function factsIn(
   };
 }
 
-/** Policies may limit for how long access keys are made. */
+/** Policies may limit the lifetime of new access keys. */
 const lastingSeconds = (ms: number | undefined, nowMs: number): RequestDetails =>
   ms === undefined ? {} : { durationSeconds: Math.floor((ms - nowMs) / 1000) };
 

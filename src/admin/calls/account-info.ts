@@ -1,4 +1,4 @@
-/** `accountinfo`: what whoever asks may do, and the buckets that he may use. */
+/** `accountinfo`: the requester's permissions and accessible buckets. */
 import { isStorageError } from '../../base/index.js';
 import { bucketQuota, parseTagging, type BucketSettings } from '../../bucket/index.js';
 import { policyOf, policyOfUser } from '../../iam/index.js';
@@ -47,7 +47,7 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
   };
 }
 
-/** Somebody may remove a bucket while the others are looked at. */
+/** A bucket may be deleted while the others are being read. */
 function undefinedWhereGone(error: unknown): undefined {
   if (!isStorageError(error, 'bucket-not-found')) throw error;
 }

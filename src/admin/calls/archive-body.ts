@@ -1,9 +1,9 @@
-/** Zip archives that admin calls take and give. */
+/** Zip archives in admin requests and responses. */
 import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
 import type { AdminResponse, AdminRequest } from '../context.js';
 import { AdminError } from '../errors.js';
 
-/** 100,000 access keys with policies of their own are half of it. */
+/** 100,000 access keys with inline policies take half of this. */
 const ARCHIVE_BYTES_MAX = 128 * 1024 * 1024;
 
 export const archiveResponse = (entries: readonly ZipEntry[]): AdminResponse => ({
@@ -11,7 +11,7 @@ export const archiveResponse = (entries: readonly ZipEntry[]): AdminResponse => 
   contentType: 'application/zip',
 });
 
-/** Throws XMinioAdminInvalidArgument for what is no archive, or damaged. */
+/** Throws XMinioAdminInvalidArgument if the body is not an archive or is corrupted. */
 export async function readArchiveBody(request: AdminRequest): Promise<readonly ZipEntry[]> {
   const bytes = await request.body(ARCHIVE_BYTES_MAX);
   try {

@@ -24,7 +24,7 @@ import { parseMembers } from '../sealed.js';
 import { archiveResponse, readArchiveBody } from './archive-body.js';
 import { quotaDocuments } from './quota.js';
 
-/** Members of a bucket's report, in the order in which clients are used to them. */
+/** Fields of a bucket's report, in the order that clients expect. */
 const REPORTED = [
   'olock',
   'versioning',
@@ -41,11 +41,11 @@ type ReportedPart = (typeof REPORTED)[number];
 
 interface ArchivedFile {
   readonly name: string;
-  /** undefined where a bucket has nothing of it. */
+  /** Returns undefined if the bucket does not have this setting. */
   readonly give: (settings: BucketSettings) => Uint8Array | string | undefined;
-  /** undefined: it is for people to read. */
+  /** undefined if the file is informational and not imported. */
   readonly take?: ApplyDocument;
-  /** Of others only failures are told. */
+  /** The file's field in the report. Without one, only failures are reported. */
   readonly reported?: ReportedPart;
   /** Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported. */
   readonly needsSetup?: true;
@@ -60,8 +60,9 @@ const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
   store.updateBucket(bucket, quotaDocuments(parseMembers(await read())));
 
 /**
- * In the order in which they need each other. MinIO has the first ten, takes what has a place in its report, and passes over the others:
- * rules of replication are nothing without their targets, which it does not take. Their secrets are not written out here.
+ * In dependency order. MinIO exports the first ten, imports those that have a field in its report, and ignores the
+ * rest: replication rules are useless without their targets, which it does not import. Target secrets are not exported
+ * here.
  */
 const FILES: readonly ArchivedFile[] = [
   {
@@ -111,7 +112,7 @@ const FILES: readonly ArchivedFile[] = [
   { name: 'replication.xml', give: stored('ReplicationConfigXML') },
   { name: 'bucket-targets.json', give: () => '<BucketTargets></BucketTargets>' },
   { name: 'cors.xml', give: stored('CorsConfigXML'), take: APPLY_DOCUMENT.CorsConfigXML, reported: 'cors' },
-  // MinIO takes no policy with a word on services in it, and would lose what users may do.
+  // MinIO rejects a policy with service principals, and would lose the users' permissions too.
   {
     name: 'policy-with-services.json',
     give: (settings) => (settings.documents.has('ServicePolicyJSON') ? wholePolicy(settings) : undefined),
@@ -123,7 +124,7 @@ const FILES: readonly ArchivedFile[] = [
     take: APPLY_DOCUMENT.OwnershipControlsXML,
   },
   { name: 'public-access-block.xml', give: stored('PublicAccessBlockXML'), take: APPLY_DOCUMENT.PublicAccessBlockXML },
-  // Its target must have said in its policy that it takes them.
+  // The target bucket's policy must allow log delivery.
   { name: 'logging.xml', give: stored('LoggingConfigXML'), take: APPLY_DOCUMENT.LoggingConfigXML, needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);
@@ -136,7 +137,7 @@ export async function exportBuckets({ store }: AdminContext, { query }: AdminReq
     try {
       entries.push(...filesOf(name, await store.bucketSettings(name)));
     } catch (error) {
-      // It was removed meanwhile.
+      // The bucket was deleted in the meantime.
       if (!isStorageError(error, 'bucket-not-found')) throw error;
     }
   }
@@ -180,7 +181,7 @@ export async function importBuckets(room: AdminContext, request: AdminRequest): 
   return { json: report.json };
 }
 
-/** The files of each bucket. Throws XMinioAdminInvalidArgument where a bucket is wanted that has none. */
+/** Groups the files by bucket. Throws XMinioAdminInvalidArgument if the requested bucket has none. */
 function archivedBuckets(
   entries: readonly ZipEntry[],
   wanted: string,
@@ -189,7 +190,7 @@ function archivedBuckets(
   const buckets = new Map<string, Map<string, Uint8Array>>();
   for (const { name, bytes } of entries) {
     const [bucket = '', file, ...deeper] = name.split('/');
-    // Settings of others may have objects expire that nobody spoke of.
+    // Importing other buckets' settings could expire objects unintentionally.
     if (wanted !== '' && bucket !== wanted) continue;
     // Directory entries and hidden files come from repacking an archive.
     if (name.endsWith('/') || file?.startsWith('.') === true) continue;
@@ -202,7 +203,7 @@ function archivedBuckets(
   return buckets;
 }
 
-/** Gives the reason if the file is refused. */
+/** Returns the reason if the file is rejected. */
 async function takeFile(
   context: SettingsContext,
   bucket: string,
@@ -219,7 +220,7 @@ async function takeFile(
   return error;
 }
 
-/** What somebody who imports can mend; throws what is a fault of this server. */
+/** Returns the message of an error that the user can fix; rethrows internal errors. */
 async function failureOf(work: () => Promise<void>): Promise<string | undefined> {
   try {
     await work();
@@ -231,7 +232,7 @@ async function failureOf(work: () => Promise<void>): Promise<string | undefined>
   }
 }
 
-/** What became of the files of each bucket, in the form that clients of MinIO read. */
+/** The import result for each bucket's files, in the format that MinIO clients read. */
 class ImportReport {
   readonly #buckets = new Map<string, Record<string, unknown>>();
 

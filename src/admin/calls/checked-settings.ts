@@ -1,4 +1,4 @@
-/** What only asking and counting tell of settings: whether a provider can be used, whether the sets carry a parity. */
+/** Validation that needs a connection or the drive count: whether a provider works, whether a parity fits the sets. */
 import { UsageError } from '../../base/index.js';
 import { storageClasses } from '../../cluster/index.js';
 import { nameOf, Settings, type Place, type StoredSettings } from '../../config/index.js';
@@ -7,7 +7,7 @@ import { externalAuthorizer, openSources, sourceSettings } from '../../iam/index
 import type { AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 
-/** Throws XMinioConfigError where the server could not do what is set in one of these places. */
+/** Throws XMinioConfigError if the server could not apply the settings in one of `places`. */
 export async function checkSettings(
   room: AdminContext,
   stored: StoredSettings,
@@ -53,7 +53,7 @@ async function checkSource(room: AdminContext, settings: Settings, place: Place)
   if (place.subsystem.name === 'identity_openid') await providers.get(place.target)?.check();
 }
 
-/** Tried now, since nobody would look for its fault when events do not come. */
+/** Tests the connection now, because missing events would go unnoticed later. */
 async function checkTarget({ authorities }: AdminContext, settings: Settings, place: Place): Promise<void> {
   try {
     await tryTarget(settings, place.subsystem.name, place.target, authorities);

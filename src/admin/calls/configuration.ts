@@ -1,4 +1,4 @@
-/** `mc admin config`: what administrators set, how it is described, and what it was before. */
+/** `mc admin config`: server settings, their help and their history. */
 import { UsageError } from '../../base/index.js';
 import {
   COMMENT,
@@ -25,7 +25,7 @@ import { checkSettings } from './checked-settings.js';
 
 const IDLE = 'stored for MinIO only: mts ignores it';
 
-/** All subsystems, or the settings of one, by their names or by those that they have in the environment. */
+/** Describes all subsystems, or the settings of one, by key or by environment variable name. */
 export function describeSettings(_room: AdminContext, { query }: AdminRequest): AdminResponse {
   const name = query.get('subSys') ?? '';
   if (name === '') {
@@ -77,7 +77,7 @@ function describe({ meaning, default: value, isIdle, key }: Setting): string {
   return `${meaning}${otherwise}${isIdle === true && key !== COMMENT.key ? ` (${IDLE})` : ''}`;
 }
 
-/** Of a subsystem with all its targets, or of one of them. */
+/** Returns the settings of a subsystem with all its targets, or of one target. */
 export async function showSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = request.query.get('key') ?? '';
   const settings = await latest(room);
@@ -102,11 +102,11 @@ export async function resetSettings(room: AdminContext, request: AdminRequest): 
   return changed(await edit(room, (stored) => resetLines(stored, text)));
 }
 
-/** With secrets, so that another server can be given it. */
+/** Includes secrets, so that another server can import the result. */
 export const exportSettings = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
   sealedText(request, exportedLines(await latest(room)));
 
-/** What is not in it has its default again. */
+/** Settings missing from the import are reset to their defaults. */
 export async function importSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
   return changed(await edit(room, () => setLines({}, text), text));
@@ -154,7 +154,7 @@ async function edit(room: AdminContext, make: (stored: StoredSettings) => Edit, 
   return done;
 }
 
-/** Says whether it counts already, and what of it counts nowhere here. */
+/** Reports whether the change is already applied, and which of its settings have no effect in mts. */
 function changed({ places, idle }: Edit): AdminResponse {
   const isLive = places.every(({ subsystem }) => subsystemNamed(subsystem.name)?.isLive === true);
   return {

@@ -1,4 +1,4 @@
-/** `mts/former-root`: the root user had other keys, and what lies on the drives under those is to open with his of now. */
+/** `mts/former-root`: makes data encrypted with the previous root credentials readable with the current ones. */
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealed, textIn } from '../sealed.js';

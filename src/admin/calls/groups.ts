@@ -17,7 +17,7 @@ export async function groupInfo({ changes }: AdminContext, request: AdminRequest
   return { json: { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt } };
 }
 
-/** Adds members, and makes the group where there is none; removes members, and without any the group. */
+/** Adds members, creating the group if needed, or removes them. Removing no members deletes an empty group. */
 export async function updateMembers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const update = await readPlain(request);
   const group = textIn(update, 'group');

@@ -43,7 +43,7 @@ export async function heal(room: AdminContext, request: AdminRequest): Promise<A
   };
 }
 
-/** Any node answers for a heal, also one that another node runs. */
+/** Falls back to the other nodes, so that any node can respond for any heal. */
 async function here<T>(ask: () => Promise<T> | T, room: AdminContext, question: HealQuery): Promise<T> {
   try {
     return await ask();
@@ -67,7 +67,7 @@ interface Settings {
   readonly dryRun: boolean;
   readonly remove: boolean;
   readonly recreate: boolean;
-  /** 1 normal, 2 deep: here parity is compared, too. */
+  /** 1 normal, 2 deep; in mts a deep scan also verifies parity. */
   readonly scanMode: number;
   readonly updateParity: boolean;
   readonly nolock: boolean;
@@ -128,7 +128,7 @@ function wireStatus(status: SequenceStatus): object {
 }
 
 const TYPES = { metadata: 'bucket-metadata', bucket: 'bucket', object: 'object' } as const;
-/** What MinIO calls the states of a drive; another state of the version than the quorum's is "missing" to it. */
+/** MinIO's drive states. It reports a version that differs from the quorum's as "missing". */
 const STATES: Readonly<Record<HealDriveState, string>> = {
   ok: 'ok',
   offline: 'offline',

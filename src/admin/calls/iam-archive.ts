@@ -1,4 +1,4 @@
-/** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets in clear. */
+/** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets unencrypted. */
 import { shortened, suggestion } from '../../base/index.js';
 import { SchemaError } from '../../schema/index.js';
 import type { ZipEntry } from '../../zip/index.js';
@@ -28,7 +28,7 @@ export async function exportIam({ changes }: AdminContext): Promise<AdminRespons
   return archiveResponse(entries);
 }
 
-/** Says what became of each entry. */
+/** Reports the result of each entry. */
 export async function importIam(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const all = await take(room, request);
   const listed = (isMeant: (entry: Imported) => boolean, form: (entry: Imported) => unknown): object => {
@@ -46,7 +46,7 @@ export async function importIam(room: AdminContext, request: AdminRequest): Prom
   };
 }
 
-/** As older clients ask, who hear nothing of single entries: one that cannot be taken in fails the call. */
+/** For older clients, which get no per-entry results: an entry that cannot be imported fails the call. */
 export async function importIamV1(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const failed = (await take(room, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };

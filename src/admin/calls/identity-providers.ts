@@ -1,4 +1,4 @@
-/** `mc idp openid` and `mc idp ldap`: where users come from. What is changed counts when the server starts again, as mc says. */
+/** `mc idp openid` and `mc idp ldap`: identity providers. Changes take effect after a restart, as mc says. */
 import { UsageError } from '../../base/index.js';
 import {
   COMMENT,
@@ -20,7 +20,7 @@ type ProviderType = keyof typeof SUBSYSTEMS;
 
 interface Asked {
   readonly type: ProviderType;
-  /** Empty where all of the type are meant. */
+  /** Empty for all providers of the type. */
   readonly name: string;
   readonly place: Place;
 }
@@ -38,7 +38,7 @@ function askedBy({ rest }: AdminRequest): Asked {
   return { type, name, place: placeNamed(`${SUBSYSTEMS[type]}:${name}`) };
 }
 
-/** All of a type, or what is set for one. */
+/** Lists the providers of a type, or returns the settings of one. */
 export async function showProviders(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { type, name, place } = askedBy(request);
   const settings = new Settings(room.environment, await room.settings.read());
@@ -67,7 +67,7 @@ export async function showProviders(room: AdminContext, request: AdminRequest): 
   return sealedJson(request, { type, name, info: info.sort((a, b) => (a.key < b.key ? -1 : 1)) });
 }
 
-/** What somebody has set, but for secrets and what would be so anyway. */
+/** The configured values, except secrets and defaults. */
 function saidOf(
   settings: Settings,
   { subsystem, target }: Place,

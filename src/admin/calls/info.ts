@@ -1,4 +1,4 @@
-/** `info`, `storageinfo`, `datausageinfo`: what the cluster is, has and holds. */
+/** `info`, `storageinfo`, `datausageinfo`: the cluster's status, drives and usage. */
 import { arnOf } from '../../bucket/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../store/index.js';
@@ -64,7 +64,7 @@ interface TargetStatus {
   readonly status: object;
 }
 
-/** A target is offline where one node at least cannot tell it anything. */
+/** A target is offline if at least one node cannot deliver to it. */
 function targetStatuses(reports: readonly NodeReport[], of: 'eventTargets' | 'recordTargets'): TargetStatus[] {
   const all = reports.flatMap((report) =>
     Object.entries(report[of] ?? {}).map(([name, state]) => ({ endpoint: report.endpoint, name, ...state })),
@@ -96,7 +96,7 @@ function notifications(reports: readonly NodeReport[]): object {
   };
 }
 
-/** By the names that MinIO gives them. */
+/** The audit and log targets, with MinIO's names. */
 function records(reports: readonly NodeReport[]): object {
   const all = targetStatuses(reports, 'recordTargets');
   const listOf = (wanted: string, nameOf: (id: string) => string): object[] =>
@@ -152,7 +152,7 @@ function networkOf(room: AdminContext, request: AdminRequest, report: NodeReport
   return Object.fromEntries([[nameOf(room, request, report.endpoint), report.state], ...others]) as object;
 }
 
-/** A server that is alone calls itself what the client calls it: clients build URLs from the name. */
+/** A single-node server uses the host name that the client used, because clients build URLs from it. */
 function nameOf(room: AdminContext, request: AdminRequest, endpoint: string): string {
   return room.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
 }

@@ -1,6 +1,6 @@
 /**
- * `inspect-data`: what each drive keeps of a file, as a zip: `xl.meta` of an object, or `format.json`. The answer is MinIO's
- * container: a byte 1, an AES-256 key, then the zip sealed with it.
+ * `inspect-data`: a zip of each drive's copy of a file (an object's `xl.meta`, or `format.json`). The response is
+ * MinIO's container: a byte 1, an AES-256 key, then the zip encrypted with it.
  */
 import { isStorageError } from '../../base/index.js';
 import { allSets } from '../../cluster/index.js';
@@ -11,7 +11,7 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 
 const FORM_SIZE_MAX = 64 * 1024;
-/** Files of all drives together: the answer is made in memory. */
+/** Limit on the files of all drives together, because the response is built in memory. */
 const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 
 export async function inspectData(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
@@ -46,7 +46,7 @@ async function wantedFile(request: AdminRequest): Promise<{ readonly volume: str
   return { volume: value('volume'), file: value('file').replace(/^\//, '') };
 }
 
-/** All drives that were given, those without a place too: their identity is what is asked for. */
+/** All configured drives, including those without a slot, whose `format.json` is of particular interest. */
 function drivesOf({ statuses, deployment }: AdminContext): Drive[] {
   const all = [
     ...statuses().flatMap(({ drive }) => drive ?? []),
@@ -66,7 +66,7 @@ async function readFrom(drive: Drive, volume: string, file: string): Promise<Rea
   }
 }
 
-/** Unique, readable, and without anything that could lead out of the folder it is unpacked in. */
+/** A unique, readable name that cannot escape the directory in which the zip is extracted. */
 function nameOf(drive: string, index: number, volume: string, file: string): string {
   const safe = (text: string): string =>
     text

@@ -1,4 +1,4 @@
-/** The keys of the KMS: whether they work, which there are, and new ones. */
+/** KMS keys: status, listing and creation. */
 import { matchesWildcard } from '../../base/index.js';
 import { requireKms } from '../../content/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -10,7 +10,7 @@ export async function kmsStatus(room: AdminContext): Promise<AdminResponse> {
   return { json: { name: kms.name, 'default-key-id': kms.defaultKey, endpoints: Object.fromEntries(endpoints) } };
 }
 
-/** As `admin info` has it: undefined where there is no KMS. */
+/** The KMS status for `admin info`; undefined without a KMS. */
 export async function kmsServers({ kms }: AdminContext): Promise<readonly object[] | undefined> {
   const servers = kms && [...(await kms.status())];
   return servers?.map(([endpoint, fault]) => ({
@@ -22,7 +22,7 @@ export async function kmsServers({ kms }: AdminContext): Promise<readonly object
 
 const wordFor = (fault: string | undefined): string => (fault === undefined ? 'online' : 'offline');
 
-/** Seals something with the key, and opens it again. */
+/** Tests the key by encrypting and decrypting with it. */
 export async function keyStatus(room: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const kms = requireKms(room.kms);
   const keyName = query.get('key-id') || kms.defaultKey;

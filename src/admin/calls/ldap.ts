@@ -1,4 +1,4 @@
-/** Policies and access keys of users and groups of an LDAP directory, who are named as the directory or they themselves do. */
+/** Policies and access keys of LDAP users and groups, identified by DN or login name. */
 import { StorageError } from '../../base/index.js';
 import { holdersOf, normalName, readableName, type Directory, type LdapSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -21,7 +21,7 @@ export const attachToExternalUser = (room: AdminContext, request: AdminRequest):
   });
 };
 
-/** Who has left the directory can still be named by his entry. */
+/** A user who was removed from the directory can still be identified by DN. */
 export const detachFromExternalUser = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(room);
   return associate(room, request, DETACH, async (named) => {

@@ -1,4 +1,4 @@
-/** Access keys and temporary credentials of users of OpenID providers: what the provider said of them is in their tokens. */
+/** Access keys and temporary credentials of OpenID users. Their tokens hold the provider's claims. */
 import { MAIN_TARGET } from '../../config/index.js';
 import { tokenClaims, type Account, type Claims, type OpenIdSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -14,7 +14,7 @@ export async function listProvidersKeys(room: AdminContext, request: AdminReques
   const { accessKeys, temporary } = await room.changes.latest();
   const answer = asked.sort().map((configName) => {
     const provider = providers.get(configName);
-    // The one without a name counts as there also while nothing is set up.
+    // The default provider counts as existing even if it is not configured.
     if (provider === undefined && configName === MAIN_TARGET) return { configName, users: [] };
     if (provider === undefined)
       throw new AdminError(

@@ -1,4 +1,4 @@
-/** Policies with names, and whom they are attached to. */
+/** Named policies and their attachments. */
 import {
   attachPolicies,
   detachPolicies,
@@ -51,7 +51,7 @@ export async function deletePolicy({ changes }: AdminContext, request: AdminRequ
   return { empty: 200 };
 }
 
-/** The old form: a list in place of all that were attached. */
+/** The legacy call: replaces all attached policies with a list. */
 export async function replacePolicies({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'userOrGroup');
   const holder = request.query.get('isGroup') === 'true' ? { group: name } : { user: name };
@@ -66,14 +66,14 @@ export const detachPolicy = (room: AdminContext, request: AdminRequest): Promise
   associate(room, request, DETACH, (holder) => holder);
 
 interface Association {
-  /** Of the answer, for the policies that were not so before. */
+  /** The response field that lists the policies whose attachment changed. */
   readonly member: string;
   readonly change: (draft: Draft, holder: PolicyHolder, names: readonly string[]) => Promise<readonly string[]>;
 }
 export const ATTACH: Association = { member: 'policiesAttached', change: attachPolicies };
 export const DETACH: Association = { member: 'policiesDetached', change: detachPolicies };
 
-/** @param find who is meant by a name */
+/** @param find resolves a name to a user or group */
 export async function associate(
   { changes }: AdminContext,
   request: AdminRequest,
@@ -106,7 +106,7 @@ interface Entities {
   readonly holdersOf: (policy: string) => { readonly users: readonly string[]; readonly groups: readonly string[] };
 }
 
-/** Who has which policies: of the users, groups and policies that are named, or by all policies. */
+/** Policy mappings of the named users, groups and policies, or of all policies if none is named. */
 export async function entitiesResponse(
   room: AdminContext,
   request: AdminRequest,

@@ -1,4 +1,4 @@
-/** How many bytes a bucket may hold. */
+/** Bucket quotas. */
 import { bucketQuota, type BucketSettings, type Quota } from '../../bucket/index.js';
 import { defineSchema } from '../../schema/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -16,7 +16,7 @@ export async function setBucketQuota({ store }: AdminContext, request: AdminRequ
   return { empty: 200 };
 }
 
-/** What a bucket keeps of a quota that was sent. Throws XMinioAdminConfigBadJSON, XMinioAdminInvalidArgument. */
+/** Converts a quota request to bucket settings. Throws XMinioAdminConfigBadJSON, XMinioAdminInvalidArgument. */
 export function quotaDocuments(members: Members): BucketSettings['documents'] {
   const quota = quotaIn(members);
   const isSet = quota.quota > 0 || quota.size > 0;

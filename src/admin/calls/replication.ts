@@ -24,7 +24,7 @@ export async function replicationStatusCall(
   return { json: await replication.status(bucket) };
 }
 
-/** The versions of which a target lacks something, from the drives. */
+/** The versions that are not fully replicated to a target, read from the drives. */
 export async function replicationDiff(
   { replication, store }: AdminContext,
   request: AdminRequest,

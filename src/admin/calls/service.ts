@@ -1,4 +1,4 @@
-/** `service`: restart, stop, freeze and unfreeze. The answer goes out first. */
+/** `service`: restart, stop, freeze and unfreeze. The response is sent first. */
 import { AdminError } from '../errors.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { ServiceAction } from '../node-report.js';

@@ -1,4 +1,4 @@
-/** `trace`, `log` and `metrics`: JSON values one after the other for as long as the client listens. */
+/** `trace`, `log` and `metrics`: streams of JSON values that last until the client disconnects. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer } from '../../base/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -11,7 +11,7 @@ const STREAM_TYPE = 'text/event-stream';
 const TRACE_KEEPALIVE_MS = 1000;
 const LOG_KEEPALIVE_MS = 500;
 
-/** Query flags and MinIO's bit of each kind of event; flags without one here are accepted and give nothing. */
+/** The query flag and MinIO's bit for each event kind. Other flags are accepted but produce no events. */
 const KINDS: Readonly<Record<Exclude<TraceKind, RecordKind>, { readonly flag: string; readonly bit: number }>> = {
   storage: { flag: 'storage', bit: 2 },
   http: { flag: 's3', bit: 4 },
@@ -20,14 +20,14 @@ const KINDS: Readonly<Record<Exclude<TraceKind, RecordKind>, { readonly flag: st
   healing: { flag: 'healing', bit: 64 },
 };
 
-/** Which events somebody wants. */
+/** Selects the events to trace. */
 export interface TraceOptions {
   readonly kinds: readonly TraceKind[];
   readonly onlyErrors: boolean;
   readonly thresholdMs: number;
 }
 
-/** How many lines of before somebody wants. */
+/** Selects how many past lines to send. */
 export interface LogOptions {
   readonly limit: number;
 }
@@ -54,7 +54,7 @@ export function trace(room: AdminContext, request: AdminRequest): AdminResponse 
   };
 }
 
-/** Events of this node that are wished for, until the result is called. */
+/** Subscribes to this node's matching events. Returns the unsubscribe function. */
 export function listenTrace(
   tracer: Tracer,
   { kinds, onlyErrors, thresholdMs }: TraceOptions,
@@ -139,13 +139,13 @@ export function consoleLog(room: AdminContext, request: AdminRequest): AdminResp
   };
 }
 
-/** Records of this node, those of before first, until the result is called. */
+/** Subscribes to this node's log, past records first. Returns the unsubscribe function. */
 export function listenLog(log: RecentLog, { limit }: LogOptions, listener: (record: LogRecord) => void): () => void {
   log.last(limit).forEach(listener);
   return log.listen(listener);
 }
 
-/** A line of the log, as MinIO tells it. */
+/** A log entry in MinIO's format. */
 export function logEntry(deploymentId: string, node: string, record: LogRecord): object {
   const { level, timeMs, message, fields } = record;
   const texts = Object.entries(fields).flatMap(([name, value]) =>
@@ -279,8 +279,8 @@ function driveOperations(reports: Awaited<ReturnType<AdminContext['nodes']['repo
 }
 
 /**
- * Writes what `listen` pushes, and a blank as often as nothing was pushed for a while. A client that does not read as fast
- * loses what does not fit: nobody's requests wait for somebody who watches.
+ * Writes what `listen` pushes, and a space after each idle `keepAliveMs`. A slow client loses the events that overflow
+ * its buffer, so that it never delays requests.
  */
 async function pushed(
   write: (text: string) => boolean,
@@ -314,7 +314,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** `1m30s`, `5ms`; 0 for what is none. */
+/** `1m30s`, `5ms`; 0 if the text is not a duration. */
 export function parseGoDurationMs(text: string): number {
   return sum(
     [...text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)].map(

@@ -1,4 +1,4 @@
-/** `mts/traffic`: what all nodes served since they started, by operation. Two answers make a rate. */
+/** `mts/traffic`: all nodes' request counters since startup, by operation. Clients derive rates from two samples. */
 import { FIRST_BYTE_BOUNDS_SECONDS, sumTraffic } from '../../s3/index.js';
 import type { AdminResponse, AdminContext } from '../context.js';
 

@@ -12,7 +12,7 @@ export async function listUsers({ changes }: AdminContext, request: AdminRequest
   return sealedJson(request, Object.fromEntries(names.sort().map((name) => [name, wireUser(directory, name)])));
 }
 
-/** Everybody may see himself. */
+/** Users may view their own account. */
 export async function userInfo({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   request.demand(['GetUser'], { unlessDenied: name === request.who.accessKey });
@@ -21,7 +21,7 @@ export async function userInfo({ changes }: AdminContext, request: AdminRequest)
   return { json: wireUser(directory, name) };
 }
 
-/** Everybody may change his own secret, but not by an access key of his. */
+/** Users may change their own secret key, but not with one of their access keys. */
 export async function addUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   const { who } = request;

@@ -1,4 +1,4 @@
-/** Who may read the metrics: a JSON Web Token signed with an identity's secret key, as `mc admin prometheus generate` makes. */
+/** Metrics authentication: a JWT signed with an identity's secret key, as from `mc admin prometheus generate`. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/index.js';

@@ -1,4 +1,4 @@
-/** The base of commands that ask a server's admin API. */
+/** The base of commands that call a server's admin API. */
 import type { Command } from '@oclif/core';
 import {
   loadAdmin,
@@ -21,21 +21,21 @@ export interface AdminTarget {
 }
 
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an alias nobody knows. */
+  /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
   protected async target(text: string, use: PlaceUse = 'look'): Promise<AdminTarget> {
     const { s3, alias, bucket, key } = this.server(text, use);
     const { Admin: AdminClient } = await loadAdmin();
     return { admin: new AdminClient(s3), alias, path: key === '' ? bucket : `${bucket}/${key}` };
   }
 
-  /** Who may use that server. */
+  /** The IAM client for that server. */
   protected async identities(text: string): Promise<Identities> {
     const { s3 } = this.server(text);
     const { Identities: IdentitiesClient } = await loadIdentities();
     return new IdentitiesClient(s3);
   }
 
-  /** What that server is set to. */
+  /** The configuration client for that server. */
   protected async configuration(text: string): Promise<Configuration> {
     const { s3 } = this.server(text);
     const { Configuration: ConfigurationClient } = await loadConfiguration();

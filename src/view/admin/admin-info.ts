@@ -11,7 +11,7 @@ interface InfoOptions {
   readonly paint: Palette;
 }
 
-/** Servers, pools, what they hold, and the sentence that operators know. */
+/** Servers, pools, usage, and mc's summary of online and offline drives. */
 export async function infoText(info: ServerInfo, { onlyOffline, paint }: InfoOptions): Promise<string> {
   const servers = (info.servers ?? []).toSorted((a, b) => (a.endpoint < b.endpoint ? -1 : 1));
   const shown = onlyOffline ? servers.filter(hasTrouble) : servers;
@@ -30,7 +30,7 @@ export async function infoText(info: ServerInfo, { onlyOffline, paint }: InfoOpt
     .join('\n\n');
 }
 
-/** Of servers that do not give their keys. */
+/** One line for each KMS server that is not online. */
 function kmsLines({ services }: ServerInfo, paint: Palette): string[] {
   return (services?.kmsStatus ?? [])
     .filter(({ status }) => status !== 'online')

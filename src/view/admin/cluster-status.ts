@@ -1,4 +1,4 @@
-/** `cluster status`: a cluster as text for a terminal of some width, and as an object. */
+/** `cluster status` as text for a given terminal width, and as a JSON object. */
 import stringWidth from 'string-width';
 import { sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
@@ -7,9 +7,9 @@ import { formatCallTime, formatRemaining, formatRoughDuration, plural } from '..
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
 
-/** Clocks that differ by this much are named. */
+/** Clock skew of this size is reported. */
 const CLOCK_WARNING_MS = 1000;
-/** From this width on remarks stand in the drive's own line. */
+/** From this width on, remarks go on the drive's own line. */
 const WIDE_COLUMNS = 120;
 
 /** Lines of at most `width` columns. */
@@ -123,7 +123,7 @@ function driveLines(drives: readonly DriveView[], width: number, paint: Palette)
   return withNotes(columns(rows, width), isWide ? [] : drives.map(noteOf), width);
 }
 
-/** Each line with its note below, where there is one. */
+/** Each line followed by its note, if any. */
 function withNotes(lines: readonly string[], notes: readonly string[], width: number): string[] {
   return lines.flatMap((line, index) => [
     line,
@@ -167,7 +167,7 @@ function healthPaint(health: SetHealth, paint: Palette): Paint {
   return health === 'healthy' ? paint.good : health === 'degraded' ? paint.size : paint.bad;
 }
 
-/** Letters beside the colour: a screen without colours says the same. */
+/** Each state has a symbol, so that the output is readable without colour. */
 const DOTS: Readonly<Record<DriveState, string>> = {
   online: '●',
   offline: '✖',
@@ -189,7 +189,7 @@ function dot(state: DriveState, paint: Palette): string {
   return statePaint(state, paint)(DOTS[state]);
 }
 
-/** Cells under each other, two blanks apart, empty columns left out; lines too long are cut. */
+/** Aligns cells in columns two spaces apart. Omits empty columns and truncates long lines. */
 function columns(rows: readonly (readonly string[])[], width: number): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column] ?? ''))));
   return rows.map((row) => {
@@ -200,7 +200,7 @@ function columns(rows: readonly (readonly string[])[], width: number): string[] 
   });
 }
 
-/** Cuts a line at a column, colours and all: what is cut is plain remark text, which stands last. */
+/** Truncates a coloured line. Only the plain remark text at its end is cut. */
 function cut(line: string, width: number): string {
   if (stringWidth(line) <= width) return line;
   const characters = [...line];
@@ -214,7 +214,7 @@ function shorten(text: string, width: number): string {
   return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }
 
-/** Parts joined to as few lines as they fit in. */
+/** Joins the parts into as few lines as possible. */
 function wrap(parts: readonly string[], width: number, separator = '; '): string[] {
   const lines: string[] = [];
   for (const part of parts) {
@@ -225,7 +225,7 @@ function wrap(parts: readonly string[], width: number, separator = '; '): string
   return lines;
 }
 
-/** The same as one object. */
+/** The status as a JSON object. */
 export function clusterObject(state: ClusterState): object {
   return { status: 'success', ...state };
 }

@@ -1,14 +1,14 @@
-/** The sentences about a cluster that stand above every view of it. */
+/** The summary lines at the top of every cluster view. */
 import type { ClusterState } from '../../operations/index.js';
 import { formatRoughDuration, plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 
-/** `5 drives online, 1 drive offline`: the sentence that operators know. */
+/** `5 drives online, 1 drive offline`, as in mc. */
 export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): string {
   return `${plural(drivesOnline, 'drive')} online, ${plural(drivesOffline, 'drive')} offline`;
 }
 
-/** What the worst set still bears. */
+/** The failure tolerance of the worst erasure set. */
 export function verdict({ sets, health }: ClusterState): string {
   if (sets.length === 0) return 'The server did not report its erasure set layout.';
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
@@ -26,7 +26,7 @@ export function verdict({ sets, health }: ClusterState): string {
   return `Writes tolerate ${plural(writes, 'more drive failure')}, reads ${reads}.`;
 }
 
-/** `19 MiB in 7 objects, 3 buckets; drives 25% full`; empty where nothing is known of it. */
+/** `19 MiB in 7 objects, 3 buckets; drives 25% full`; empty if the usage is unknown. */
 export function usageSentence(state: ClusterState): string {
   const { buckets = 0, objects, usedByObjectsBytes = 0 } = state;
   const counted =
@@ -39,7 +39,7 @@ export function usageSentence(state: ClusterState): string {
   return [...usage, ...space].join('; ');
 }
 
-/** The worst target in a few words; empty where nothing is replicated. */
+/** Summarizes the worst target; empty without replication. */
 export function replicationSentence({ replication = [] }: ClusterState): string {
   if (replication.length === 0) return '';
   const lag = Math.max(...replication.map(({ oldestAgeSeconds }) => oldestAgeSeconds));

@@ -1,4 +1,4 @@
-/** How heals look: mc's colours for what an item was and became, the live lines, and the summary. */
+/** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
 import type { HealResultDrive, HealResultItem } from '../../client/index.js';
 import type { ClusterState, DriveView } from '../../operations/index.js';
 import { formatRemaining, plural } from '../output/short-time.js';
@@ -7,7 +7,7 @@ import type { Paint, Palette } from '../output/terminal.js';
 
 export type HealColour = 'green' | 'yellow' | 'red' | 'grey';
 
-/** Green: all drives have it. Yellow: enough of them have it. Red: too few have it. Grey: nobody knows. */
+/** Green: all drives have the item. Yellow: enough have it. Red: too few have it. Grey: unknown. */
 export function healColour(item: HealResultItem, drives: readonly HealResultDrive[]): HealColour {
   if (drives.length === 0) return 'grey';
   const good = drives.filter(({ state }) => state === 'ok').length;
@@ -24,7 +24,7 @@ export function healItemName({ bucket, object, versionId }: HealResultItem): str
   return versionId === undefined || versionId === '' || versionId === 'null' ? name : `${name} (${versionId})`;
 }
 
-/** True where there was something to heal that is not healed. */
+/** True if the item needed healing and was not healed. */
 export function hasFailed(item: HealResultItem): boolean {
   const outcome = item.mts?.outcome;
   if (outcome !== undefined) return outcome === 'failed' || outcome === 'dangling';
@@ -35,19 +35,19 @@ export function hasFailed(item: HealResultItem): boolean {
   );
 }
 
-/** True where the heal brought something to a drive. */
+/** True if the heal repaired the item on a drive. */
 export function wasHealed(item: HealResultItem): boolean {
   return item.mts?.outcome === undefined ? goodOf(after(item)) > goodOf(before(item)) : item.mts.outcome === 'healed';
 }
 
-/** Nothing was to be done, as far as anybody knows: a dry run of MinIO says nothing about buckets. */
+/** True unless the item is known to need healing. MinIO's dry run reports no state for buckets. */
 export function wasHealthy(item: HealResultItem): boolean {
   return item.mts?.outcome === undefined
     ? ['green', 'grey'].includes(healColour(item, before(item)))
     : item.mts.outcome === 'ok';
 }
 
-/** `[Yellow -> Green] photos/cat.jpg`; where something is left to be done, what it is. */
+/** `[Yellow -> Green] photos/cat.jpg`, followed by any remaining problem. */
 export function healItemLine(item: HealResultItem, paint: Palette): string {
   const [from, to] = [healColour(item, before(item)), healColour(item, after(item))];
   const outcome = item.mts?.outcome;
@@ -64,7 +64,7 @@ function lackText(drives: readonly HealResultDrive[]): string {
     if (state !== 'ok')
       byState.set(state, [...(byState.get(state) ?? []), endpoint === '' ? `drive ${index + 1}` : endpoint]);
   });
-  // MinIO's unknown states hold the whole answer of a node.
+  // MinIO's unknown states contain a node's whole response.
   return [...byState]
     .map(([state, endpoints]) => `${state.replace(/\s+/g, ' ')} on ${endpoints.join(', ')}`)
     .join('; ');
@@ -80,7 +80,7 @@ function painted(colour: HealColour, paint: Palette): string {
   return paints[colour](colour.charAt(0).toUpperCase() + colour.slice(1));
 }
 
-/** mc's object of an item. */
+/** An item in mc's JSON format. */
 export function healItemObject(item: HealResultItem): object {
   const side = (drives: readonly HealResultDrive[]): object => ({
     color: healColour(item, drives),
@@ -106,7 +106,7 @@ export function healItemObject(item: HealResultItem): object {
 const countOf = (drives: readonly HealResultDrive[], state: string): number =>
   drives.filter((drive) => drive.state === state).length;
 
-/** Counts of a heal as it goes on. */
+/** Running totals of a heal. */
 export class HealTally {
   items = 0;
   itemsHealed = 0;
@@ -118,7 +118,7 @@ export class HealTally {
   bytes = 0;
   bytesHealed = 0;
   current = '';
-  /** By endpoint: what was missing or damaged on the drive, and how much of it is so still. */
+  /** By endpoint: the items that were missing or corrupted on the drive, and how many still are. */
   readonly drives = new Map<string, { bad: number; left: number }>();
 
   add(item: HealResultItem): void {
@@ -136,7 +136,7 @@ export class HealTally {
     if (isObject && wasHealthy(item)) this.objectsWhole++;
     if (hasFailed(item)) this.failed++;
     if (item.mts?.outcome === 'quarantined') {
-      // It is no more among the objects: no drive lacks it.
+      // A quarantined item is no longer an object, so it is not missing from any drive.
       this.quarantined++;
       return;
     }
@@ -153,7 +153,7 @@ export class HealTally {
 interface ProgressFacts {
   readonly elapsedMs: number;
   readonly bytesPerSecond: number;
-  /** Objects there are; undefined where nobody counted them. */
+  /** undefined if the object count is unknown. */
   readonly objectsTotal: number | undefined;
   readonly width: number;
   readonly frame: number;
@@ -161,7 +161,7 @@ interface ProgressFacts {
 
 const FRAMES = '◐◓◑◒';
 
-/** The line that changes while a heal goes on. */
+/** The live progress line. */
 export function healProgressLine(tally: HealTally, facts: ProgressFacts): string {
   const { objectsTotal, elapsedMs } = facts;
   const fraction =
@@ -180,7 +180,7 @@ export function healProgressLine(tally: HealTally, facts: ProgressFacts): string
   return characters.length < facts.width ? line : `${characters.slice(0, facts.width - 2).join('')}…`;
 }
 
-/** One block for each drive: green where nothing was missing, yellow where all was brought back, red where something is missing still. */
+/** One block per drive: green if nothing was missing, yellow if all was healed, red if something is still missing. */
 export function healDrivesLine(tally: HealTally, paint: Palette): string {
   const blocks = [...tally.drives.values()].map(({ bad, left }) =>
     bad === 0 ? paint.good('●') : left === 0 ? paint.size('◐') : paint.bad('✖'),
@@ -191,12 +191,12 @@ export function healDrivesLine(tally: HealTally, paint: Palette): string {
 interface SummaryOptions {
   readonly durationMs: number;
   readonly isDryRun: boolean;
-  /** Why the heal did not come to its end; empty where it did. */
+  /** Why the heal stopped early; empty if it completed. */
   readonly detail: string;
   readonly paint: Palette;
 }
 
-/** What a heal did, and by drive what it found where anything was missing. */
+/** The heal's totals and, if anything was missing, its findings by drive. */
 export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, paint }: SummaryOptions): string {
   const healable = tally.objects - tally.objectsWhole;
   const drives = [...tally.drives]
@@ -237,7 +237,7 @@ export function healSummaryObject(tally: HealTally, durationMs: number, detail: 
   };
 }
 
-/** The healing that goes on by itself, by drive. */
+/** The background healing status, by drive. */
 export function backgroundHealText(
   state: ClusterState,
   background: { readonly itemsHealed: number; readonly bytesHealed: number },

@@ -8,7 +8,7 @@ const V2_TYPES: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'
 const V3_TYPES = 'api audit cluster debug ilm logger notification replication scanner system'.split(' ');
 const V3_BUCKET_TYPES = ['api', 'replication'];
 
-/** Whose metrics, and which. */
+/** The alias and the metrics type. */
 export const metricArguments = {
   target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
   kind: Args.string({
@@ -51,7 +51,7 @@ export function chooseMetrics(
 
 interface ScrapeFacts extends MetricsChoice {
   readonly url: URL;
-  /** undefined for metrics that need none. */
+  /** undefined for public metrics. */
   readonly token: string | undefined;
 }
 
@@ -78,7 +78,7 @@ export function scrapeObject({ endpoint, job, url, token }: ScrapeFacts): object
   };
 }
 
-/** mc's array of families; values are texts. */
+/** mc's array of metric families; values are strings. */
 export function metricsObject(families: Iterable<MetricFamily>): object[] {
   return [...families].map(({ name, help, type, samples }) => ({
     name,

@@ -1,4 +1,4 @@
-/** What is in the quarantine, as a table. */
+/** The quarantined items as a table. */
 import type { QuarantinedItem } from '../../client/index.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';

@@ -3,7 +3,7 @@ import type { LogLine } from '../../client/index.js';
 import { formatTime } from '../output/time.js';
 import type { Palette } from '../output/terminal.js';
 
-/** One line for what the server said, a block for what went wrong. */
+/** One line for an informational message, a block for an error. */
 export function logText(line: LogLine, paint: Palette): string {
   const node = line.node === undefined || line.node === '' ? '' : `${line.node} `;
   if (line.ConsoleMsg !== undefined && line.ConsoleMsg !== '')

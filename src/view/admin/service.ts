@@ -1,4 +1,4 @@
-/** What `admin service` says. */
+/** The output of `admin service`. */
 import type { ServiceResult } from '../../client/index.js';
 import { formatRemaining, plural } from '../output/short-time.js';
 import type { Palette } from '../output/terminal.js';

@@ -1,11 +1,11 @@
-/** What the commands about settings of a server share. */
+/** The base of the server configuration commands. */
 import type { Command } from '@oclif/core';
 import type { Applied, SettingsHelp } from '../../client/index.js';
 import { AdminCommand } from './admin-command.js';
 import { failWith } from '../cli/failure.js';
 
 export abstract class SettingsCommand<T extends typeof Command> extends AdminCommand<T> {
-  /** What there is to set. */
+  /** Prints the help for the available settings. */
   protected async describe(
     alias: string,
     [subsystem = '', key = '']: readonly string[],
@@ -18,7 +18,7 @@ export abstract class SettingsCommand<T extends typeof Command> extends AdminCom
     this.say({ status: 'success', help }, settingsHelp(help));
   }
 
-  /** That it is done, and what it does not do yet, or ever. `restart` is said where the server wants one. */
+  /** Prints the result and the settings that the server ignores, and `restart` if a restart is required. */
   protected sayApplied({ isApplied, idle }: Applied, result: object, text: string, restart: string): void {
     const lines = [
       text,

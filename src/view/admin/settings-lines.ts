@@ -1,4 +1,4 @@
-/** Settings that a file gives to a command. */
+/** Reads a command's settings from a file. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { readSettings } from '../../operations/index.js';

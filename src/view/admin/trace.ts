@@ -19,7 +19,7 @@ export function traceText(line: TraceLine, paint: Palette): string {
   return `${time} ${status} ${paint.strong(line.funcname)} ${line.nodename}${line.path}${query} ${http.request.client ?? ''}  ${duration(line.dur)}  ⇣  ${duration(timetofirstbyte)}  ↑ ${formatSize(inputbytes)} ↓ ${formatSize(outputbytes)}`;
 }
 
-/** Request and answer with their headers, each line led by the node. */
+/** The request and response with their headers, each line prefixed with the node. */
 export function traceVerboseText(line: TraceLine, paint: Palette): string {
   const { http } = line;
   if (http === undefined) return traceText(line, paint);
@@ -52,7 +52,7 @@ function bodyRows(base64: string | undefined): string[] {
     : ['', ...Buffer.from(base64, 'base64').toString('utf8').split('\n')];
 }
 
-/** mc's object of an event; `isVerbose` keeps the headers. */
+/** An event in mc's JSON format; `isVerbose` keeps the headers. */
 export function traceObject(line: TraceLine, isVerbose: boolean): object {
   const { http } = line;
   const callStats = {

@@ -1,11 +1,11 @@
-/** What the commands about access without keys share. */
+/** Helpers for the anonymous access commands. */
 import { UsageError } from '../../base/index.js';
 import type { Access, Place, RemotePlace } from '../../operations/index.js';
 import { argument } from '../cli/command.js';
 
 export const bucketArgument = argument('ALIAS/BUCKET[/PREFIX]');
 
-/** Throws a UsageError for what is no bucket or prefix of one. */
+/** Throws a UsageError unless the place is a bucket or a prefix in one. */
 export function asBucket(place: Place): RemotePlace {
   if (place.kind === 'remote' && place.bucket !== '') return place;
   throw new UsageError(
@@ -14,7 +14,7 @@ export function asBucket(place: Place): RemotePlace {
   );
 }
 
-/** The same where the whole bucket is meant. Throws a UsageError for a prefix, too. */
+/** Like `asBucket`, but also throws a UsageError for a prefix. */
 export function asWholeBucket(place: Place): RemotePlace {
   const found = asBucket(place);
   if (found.key === '') return found;
@@ -24,7 +24,7 @@ export function asWholeBucket(place: Place): RemotePlace {
   );
 }
 
-/** As lists of rules call it. */
+/** The name of each access level in rule listings. */
 export const ACCESS_RULES = {
   private: 'none',
   download: 'readonly',

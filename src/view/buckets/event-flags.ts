@@ -1,4 +1,4 @@
-/** Which events of a bucket are meant, as its commands ask. */
+/** Flags that select bucket events. */
 import { Flags } from '@oclif/core';
 
 export const eventFilterFlags = {

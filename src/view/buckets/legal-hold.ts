@@ -14,7 +14,7 @@ export function holdObject(place: RemotePlace, version: NamedVersion, legalhold:
   };
 }
 
-/** From the last folder of the target on. */
+/** The key relative to the last slash in the target. */
 export function shortKey({ text, bucket, key: target }: RemotePlace, key: string): string {
   const path = target === '' && !text.endsWith('/') ? bucket : `${bucket}/${target}`;
   return `${bucket}/${key}`.slice(path.lastIndexOf('/') + 1);
@@ -26,7 +26,7 @@ export function holdRow(place: RemotePlace, version: NamedVersion, hold: LegalHo
   return `[ ${centered(hold ?? 'Not set', 8)} ] ${id} ${shortKey(place, version.key)}`;
 }
 
-/** The commands that change legal holds: they differ in the state that they set, and in its word. */
+/** The base of the commands that set and clear legal holds. They differ only in the status and the verb. */
 export abstract class HoldCommand<T extends typeof Command> extends LockCommand<T> {
   protected async putHolds(flags: VersionFlags, status: 'ON' | 'OFF'): Promise<void> {
     const [target = ''] = await this.given(1, 1);

@@ -1,4 +1,4 @@
-/** Lifecycle rules: how they are asked for, and how they are shown. */
+/** Flags and output for lifecycle rules. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import {
@@ -58,7 +58,7 @@ export const ruleFlags = {
   }),
 };
 
-/** @param prefix of the place that was typed: older scripts write it there */
+/** @param prefix from the target argument, where older scripts put it */
 export function ruleOptions(flags: FlagValues<typeof ruleFlags>, prefix: string): RuleOptions {
   const { 'expire-days': expireDays, 'expire-date': expireDate, 'expire-delete-marker': expireDeleteMarker } = flags;
   if ([expireDays, expireDate, expireDeleteMarker || undefined].filter((one) => one !== undefined).length > 1)
@@ -98,7 +98,7 @@ function dayOf(text: string): Date {
 const DAY_MS = 24 * 3_600_000;
 type Row = readonly (string | number | boolean)[];
 
-/** Up to four tables: what is moved and what expires, each of the latest versions and of older ones. */
+/** Up to four tables: transition and expiration, each for current and noncurrent versions. */
 export function ruleTables({ rules }: Lifecycle, nowMs: number): string {
   const rowsOf = (cells: (rule: LifecycleRule) => readonly Row[]): Row[] =>
     rules.flatMap((rule) => cells(rule).map((row) => [...whichObjects(rule), ...row]));

@@ -1,4 +1,4 @@
-/** What the commands about retention and legal hold share: which versions they mean, and how locks look. */
+/** Version selection and output for the retention and legal hold commands. */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import {
@@ -32,7 +32,7 @@ export interface VersionFlags {
 }
 
 export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** Runs `work` for each version meant. One that fails is told, and the others come all the same. */
+  /** Runs `work` for each selected version. Reports failures and continues. */
   protected async forEachVersion(
     named: Place,
     flags: VersionFlags,
@@ -76,7 +76,7 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
   }
 }
 
-/** Throws a UsageError where flags that name versions come with `--default`, which is about a bucket. */
+/** Throws a UsageError if version flags are combined with `--default`, which applies to a bucket. */
 export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': versionId }: VersionFlags): void {
   if (recursive || versions || rewind !== undefined || versionId !== undefined)
     throw new UsageError(
@@ -86,11 +86,11 @@ export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': 
 
 export const nameOf = ({ alias, bucket }: RemotePlace, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;
 
-/** ` (version-id=...)` where one is named. */
+/** ` (version-id=...)` if there is a version ID. */
 export const versionNote = ({ versionId }: NamedVersion): string =>
   versionId === undefined ? '' : ` (version-id=${versionId})`;
 
-/** Text in the middle of so many characters; what is odd comes before it. */
+/** Centers text in `width` characters; an odd space goes on the left. */
 export function centered(text: string, width: number): string {
   const padding = Math.max(0, width - text.length) / 2;
   return ' '.repeat(Math.ceil(padding)) + text + ' '.repeat(Math.floor(padding));

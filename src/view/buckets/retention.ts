@@ -63,7 +63,7 @@ function spanText(ms: number): string {
   return minutes > 0 ? plural(minutes, 'minute') : plural(Math.floor(ms / 1000), 'second');
 }
 
-/** One version's, after a change. */
+/** The JSON result of changing one version's retention. */
 export function retentionChange(op: 'set' | 'clear', place: RemotePlace, version: NamedVersion, mode: string): object {
   return {
     op,

@@ -1,7 +1,7 @@
 /** Versioning of buckets as `version` shows it. */
 import type { VersioningState } from '../../client/index.js';
 
-/** Without a state: what a change answers, which tells none. */
+/** `state` is omitted for the result of a change, which reports none. */
 export function versioningObject(Op: 'enable' | 'suspend' | 'info', url: string, state?: VersioningState): object {
   const { status = '', mfaDelete = '', excludedPrefixes = [], excludesFolders = false } = state ?? {};
   return {

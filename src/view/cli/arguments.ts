@@ -1,6 +1,6 @@
 /**
- * mc's way of writing a command line, turned into oclif's: global flags may come before the command, long names may have a
- * single dash, and `-h` asks for help. Needs the command table of oclif.manifest.json.
+ * Converts mc's command-line syntax to oclif's: global flags may precede the command, long names may have a single
+ * dash, and `-h` means help. Needs the command table of oclif.manifest.json.
  */
 
 /** The part of the manifest that matters here. */
@@ -79,7 +79,7 @@ function splitCommand(
   return { id: ids.get(words.join(':')), words, rest: [...rest, ...argv.slice(index)] };
 }
 
-/** Names and letters of flags that take a value in every command that has them: what may stand before a command. */
+/** Long and short names of the flags that take a value in every command that has them, and may precede a command. */
 function valuedFlags(table: CommandTable): ReadonlySet<string> {
   const all = Object.values(table.commands).map(({ flags = {} }) => flags);
   const common = Object.entries(all[0] ?? {}).filter(

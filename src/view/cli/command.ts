@@ -12,7 +12,7 @@ import { Failure, failureObject, failureSentence, parserMessage } from './failur
 import { Output } from '../output/output.js';
 import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
 
-/** Clean-ups after Ctrl-C that take longer are given up. */
+/** Time limit for cleanup after Ctrl-C. */
 const CLEANUP_TIMEOUT_MS = 5000;
 
 const globalFlags = {
@@ -66,7 +66,7 @@ const globalFlags = {
 
 type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalFlags & T['flags']>;
 
-/** What was given for such flags. */
+/** The parsed values of a set of flags. */
 export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.InferredFlags<T>, 'json'>;
 
 /** An argument as the help shows it. */
@@ -83,7 +83,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   static override strict = false;
 
   protected flags!: FlagsOf<T>;
-  /** What this process's results go to. */
+  /** Describes standard output. */
   protected terminal!: Terminal;
   protected paint!: Palette;
   protected session!: Session;
@@ -100,7 +100,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   override async init(): Promise<void> {
     await super.init();
     this.#watchProcess();
-    // Every request under way listens to it.
+    // Every request in flight listens to it.
     setMaxListeners(0, this.signal);
     const flags = this.ctor.flags ?? {};
     const all = { ...globalFlags, ...flags };
@@ -116,7 +116,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
         `See \`mts ${this.words} --help\`.`,
       );
     }
-    // In the order typed: `argv` is sorted by where each text stands first, be it as a flag's value.
+    // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
     this.terminal = describeTerminal(this.flags['no-color']);
     this.paint = await loadPalette(this.terminal.hasColour && !this.flags.json);
@@ -128,7 +128,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 
-  /** The arguments. With fewer than `least` or more than `most` of them the help is shown and the command fails. */
+  /** Returns the arguments. Shows the help and fails if there are fewer than `least` or more than `most`. */
   protected async given(least: number, most = Infinity): Promise<string[]> {
     if (this.#arguments.length >= least && this.#arguments.length <= most) return this.#arguments;
     const config = await Config.load(this.config.root);
@@ -137,7 +137,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return this.exit(EXIT.failed);
   }
 
-  /** Every command gets its places here. What it does with them decides which slips are refused. */
+  /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
   protected place(text: string, use: PlaceUse = 'look', isDangerous = false): Place {
     return this.session.place(text, use, isDangerous);
   }
@@ -148,7 +148,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     else if (line !== undefined) this.#output.line(line);
   }
 
-  /** A result that is JSON in any case: on one line, but for people's eyes. */
+  /** Prints a result that is always JSON: indented on a terminal, otherwise on one line. */
   protected document(value: object): void {
     this.#output.line(JSON.stringify(value, undefined, this.terminal.isTty ? ' ' : undefined));
   }
@@ -163,12 +163,12 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     await this.#output.ready();
   }
 
-  /** True where a person sits at the terminal. */
+  /** True if the command can prompt the user. */
   protected get canAsk(): boolean {
     return this.terminal.isTty && process.stdin.isTTY === true && !this.flags.json;
   }
 
-  /** Asks whether identities of drives are to be written. Throws a UsageError where nobody can be asked. */
+  /** Asks for confirmation to write drive identities. Throws a UsageError if it cannot prompt. */
   protected async mayWriteIdentities(count: number): Promise<boolean> {
     if (!this.canAsk)
       throw new UsageError(
@@ -183,17 +183,17 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     });
   }
 
-  /** For commands that write bytes to standard output themselves: first what was said so far. */
+  /** Flushes buffered output. Call it before writing to standard output directly. */
   protected flushOutput(): void {
     this.#output.flush();
   }
 
-  /** Reports the failure of one item; the command goes on and ends with exit code 1. */
+  /** Reports the failure of one item; the command continues and exits with code 1. */
   protected itemFailed(what: string, cause?: unknown): void {
     this.#report(new Failure(what, cause), 'error');
   }
 
-  /** Registers what must still happen after Ctrl-C, e.g. aborting uploads; call the result when it is no longer needed. */
+  /** Registers cleanup for Ctrl-C, such as aborting uploads. Returns a function that unregisters it. */
   protected onInterrupt(cleanup: () => Promise<void>): () => void {
     this.#cleanups.add(cleanup);
     return () => this.#cleanups.delete(cleanup);
@@ -239,7 +239,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     if (this.flags?.debug === true && error instanceof Error) process.stderr.write(`${error.stack ?? ''}\n`);
   }
 
-  /** How servers are to encrypt objects; of commands that have flags for it. */
+  /** The server-side encryption options, for commands that have encryption flags. */
   protected encryption(): Encryption | undefined {
     return undefined;
   }
@@ -261,7 +261,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   #watchProcess(): void {
     process.once('SIGINT', () => void this.#interrupted(EXIT.interrupted));
     process.once('SIGTERM', () => void this.#interrupted(EXIT.terminated));
-    // The framework's own listener would throw it, stack and all.
+    // The framework's own listener would throw the error with a stack trace.
     process.stdout.removeAllListeners('error');
     process.stdout.on('error', (error: NodeJS.ErrnoException) => {
       if (this.signal.aborted) return;

@@ -1,4 +1,7 @@
-/** What shells run at TAB: they ask the program itself, by the line up to the cursor. The first line of its answer says what the others are. */
+/**
+ * Shell completion scripts. They run mts with the line up to the cursor; the first line of its output is the kind of
+ * the candidates that follow.
+ */
 import { join } from 'node:path';
 import { UsageError } from '../../base/index.js';
 
@@ -6,7 +9,7 @@ export const SHELLS = ['bash', 'zsh', 'powershell'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 export const completionScripts: Readonly<Record<Shell, string>> = {
-  // Bash adds blanks, quotes and slashes to what are files to it; words it leaves alone.
+  // Bash adds spaces, quotes and slashes to file names, but leaves other words unchanged.
   bash: `_mts() {
   local kind= line
   COMPREPLY=()
@@ -38,13 +41,13 @@ compdef _mts mts
 `,
 };
 
-/** Where shells were told to look by every release. */
+/** The path that every release has told shells to load. */
 export const completionFile = (cacheDir: string, shell: Shell): string =>
   shell === 'powershell'
     ? join(cacheDir, 'autocomplete', 'functions', 'powershell', 'mts.ps1')
     : join(cacheDir, 'autocomplete', `${shell}_setup`);
 
-/** @param own the shell that this runs in, as its path */
+/** @param own the path of the current shell */
 export function shellOf(given: string | undefined, own: string): Shell {
   const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '');
   const shell = SHELLS.find((known) => known === name);

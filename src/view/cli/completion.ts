@@ -1,6 +1,6 @@
 /**
- * What may stand where the cursor is in a command line: found from the table of commands alone. Places (files, aliases,
- * buckets, keys) are for who asks to look up.
+ * Determines the completions at the cursor from the command table alone. The caller looks up places (files, aliases,
+ * buckets, keys).
  */
 import type { CommandTable } from './arguments.js';
 
@@ -11,7 +11,7 @@ export type Expected =
   /** `isLocal`: on this machine only. */
   | { readonly kind: 'place'; readonly begun: string; readonly isLocal: boolean };
 
-/** Commands that want drives or files of this machine; all others take what is on servers, too. */
+/** Commands that take only local drives or files; all others also accept remote paths. */
 const LOCAL = /^(server|inspect|rescue:.*|format:rebuild)$/;
 const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|idp:.*|dashboard|ping|ready)$/;
 

@@ -1,8 +1,8 @@
 import { UsageError } from '../../base/index.js';
 
 /**
- * For flags that narrow what a command removes: with an empty variable in one, all would go. Throws a UsageError that names it.
- * @param names those that count, of all flags
+ * Throws a UsageError naming an empty filter flag: an unset shell variable would make a command remove everything.
+ * @param names the flags to check
  */
 export function refuseEmptyFlags<F extends Readonly<Record<string, unknown>>>(
   flags: F,

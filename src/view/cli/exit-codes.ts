@@ -1,26 +1,26 @@
-/** What a command's exit status says; the same numbers as mc's. */
+/** Exit codes, the same as mc's. */
 export const EXIT = {
   ok: 0,
-  /** Anything failed: the whole command, one of its items, or the way it was called. */
+  /** The command or one of its items failed, or the usage was wrong. */
   failed: 1,
   /** Ctrl-C. */
   interrupted: 130,
-  /** The reader of a pipe went away. */
+  /** The reader closed the pipe. */
   brokenPipe: 141,
   /** SIGTERM. */
   terminated: 143,
 } as const;
 
-/** For the help of commands that can give no other. */
+/** Help text for commands that have no other exit codes. */
 export const EXIT_HELP = 'Exit status: 0 success, 1 failure, 130 interrupted.';
 
-/** `cluster status` says how the cluster is; what made it impossible to tell must be told apart from that, so it is not 1 here. */
+/** The exit code of `cluster status` is the cluster's health, so a failure to determine it is not 1. */
 export const CLUSTER_EXIT = {
   healthy: 0,
   degraded: 1,
   'no-writes': 2,
   'no-reads': 3,
-  /** Not reachable, refused, or called the wrong way. */
+  /** Unreachable server, rejected request or usage error. */
   unknown: 4,
 } as const;
 

@@ -1,8 +1,8 @@
-/** How failures look: one sentence on stderr, or mc's error object on stdout. */
+/** Failure output: one sentence on stderr, or mc's error object on stdout. */
 import { UsageError } from '../../base/index.js';
 import { S3Error } from '../../client/index.js';
 
-/** What failed, as a sentence, and why. Commands throw it, or report it and go on with the next item. */
+/** What failed, as a sentence, and why. Commands throw it, or report it and continue with the next item. */
 export class Failure extends Error {
   override readonly name = 'Failure';
   constructor(message: string, cause?: unknown) {
@@ -17,9 +17,9 @@ export const failWith =
     throw new Failure(what, error);
   };
 
-/** Server answers that people know under other words. */
+/** Replaces some server error messages with the familiar wording. */
 function reasonOf(error: S3Error): { readonly message: string; readonly fields: object } {
-  // Admin calls name no bucket beside their sentence.
+  // Admin API errors have no BucketName field.
   if (error.code === 'NoSuchBucket' && error.fields.BucketName) {
     return {
       message: `Bucket \`${error.fields.BucketName}\` does not exist.`,
@@ -61,14 +61,14 @@ function describe(error: unknown): Described {
   };
 }
 
-/** Node's word for an answer whose end never came says little. */
+/** Node's message for a truncated response, "aborted", is unhelpful. */
 const plainWords = ({ message }: Error): string =>
   message === 'aborted' ? 'the server closed the connection before the response was complete' : message;
 
-/** System errors of files, in words. */
+/** Describes file system errors. */
 function fileReason(error: unknown): string | undefined {
   const { code, path } = error as { code?: unknown; path?: unknown };
-  // Writing goes by a descriptor, so that the error knows no path.
+  // Writes use a file descriptor, so the error has no path.
   if (code === 'ENOSPC') return 'The disk is full: free some space or inodes';
   if (code === 'EDQUOT') return 'The disk quota is exceeded: free some space or increase the quota';
   if (typeof path !== 'string') return undefined;
@@ -86,7 +86,7 @@ function fileReason(error: unknown): string | undefined {
   }
 }
 
-/** What oclif says of a command line, on one line and without its pointer to the help. */
+/** oclif's parse error on one line, without its pointer to the help. */
 export const parserMessage = (error: Error): string =>
   error.message
     .replace(/\nSee more help with.*$/s, '')

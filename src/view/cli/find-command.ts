@@ -1,13 +1,13 @@
 /**
- * The short way to a command: its file has the name that was typed. The framework reads a table of all commands and their flags first, twice,
- * which takes a small command half of its time.
+ * Fast path that loads a command from the file named after it. The framework first reads the table of all commands and
+ * flags twice, which takes half of a small command's run time.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Config, type Command } from '@oclif/core';
 
-/** undefined where the framework must look: for help, aliases, topics, and what is no command. */
+/** Returns undefined if the framework must resolve it: help, aliases, topics and unknown commands. */
 export function findCommand(root: string, args: readonly string[]): (() => Promise<void>) | undefined {
   const end = args.indexOf('--');
   if (args.slice(0, end < 0 ? args.length : end).includes('--help')) return undefined;
@@ -25,14 +25,14 @@ export function findCommand(root: string, args: readonly string[]): (() => Promi
   return async () => {
     const { default: Found } = (await import(pathToFileURL(file).href)) as { default: FoundCommand };
     Found.id = words.join(':');
-    // The framework's own way of running it, but for the config, which it would load.
+    // Runs the command as the framework does, but without loading the config.
     await new Found(args.slice(words.length), configOf(root))['_run']();
   };
 }
 
 type FoundCommand = Omit<typeof Command, 'prototype'> & (new (argv: string[], config: Config) => Command);
 
-/** A config that knows of no other commands: what a command asks it for. */
+/** A minimal config with only what a command needs, and no command table. */
 function configOf(root: string): Config {
   return Object.assign(new Config({ root }), {
     root,

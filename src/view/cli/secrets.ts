@@ -1,10 +1,10 @@
-/** Secrets for commands: asked for, or read from a file or standard input, so that they stand neither in `ps` nor in the history of a shell. */
+/** Reads secrets from a prompt, a file or standard input, to keep them out of `ps` and the shell history. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { readSettings } from '../../operations/index.js';
 import type { FlagValues } from './command.js';
 
-/** `password` is typed unseen. */
+/** `password` input is not echoed. */
 export interface Question {
   readonly type: 'input' | 'password';
   readonly message: string;
@@ -13,7 +13,7 @@ export interface Question {
 export const ACCESS_KEY_PROMPT: Question = { type: 'input', message: 'Enter Access Key:' };
 export const SECRET_KEY_PROMPT: Question = { type: 'password', message: 'Enter Secret Key:' };
 
-/** The answers of who sits at the terminal; without one the lines of standard input. */
+/** Prompts on a terminal; otherwise reads lines from standard input. */
 export async function ask(questions: readonly Question[]): Promise<string[]> {
   const answers: string[] = [];
   if (questions.length === 0) return answers;

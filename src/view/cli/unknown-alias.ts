@@ -1,4 +1,4 @@
-/** The failure that names an alias nobody knows. */
+/** The error for an unknown alias. */
 import { UsageError } from '../../base/index.js';
 import { Failure } from './failure.js';
 

@@ -1,4 +1,4 @@
-/** What a conversion says at its end. */
+/** The final report of a conversion. */
 import type { ConvertReport } from '../../offline/index.js';
 import { formatPreciseSize } from '../output/size.js';
 

@@ -1,4 +1,4 @@
-/** The base of commands that look at drives of this machine, of servers, and of other machines over SSH. */
+/** The base of commands that inspect drives locally, through a server, or over SSH. */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { Session, SshOptions } from '../../operations/index.js';
@@ -35,7 +35,7 @@ type FormatFlags = {
 };
 
 export abstract class FormatCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** How places of other machines are looked at. Throws a UsageError where only one half of the keys is set. */
+  /** Options for accessing remote drives. Throws a UsageError if only one of the root user and password is set. */
   protected access(flags: FormatFlags, layout: readonly string[] = []): PlaceAccess {
     const {
       MINIO_ROOT_USER: user,

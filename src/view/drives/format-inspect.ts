@@ -5,7 +5,7 @@ import type { Palette } from '../output/terminal.js';
 
 const COLUMNS = ['Drive', 'State', 'Position', 'Drive ID', 'Deployment', 'Format', 'Note'];
 
-/** The table of drives, those that are not there at its end, and the sentence below. */
+/** The table of drives, with the missing ones last, followed by the summary. */
 export async function formatReportText(
   { drives, missing, summary, isWhole }: FormatReport,
   paint: Palette,
@@ -37,7 +37,7 @@ export function formatReportObject({ drives, deploymentId, pools, missing, isWho
   return { status: isWhole ? 'success' : 'error', isWhole, summary, deploymentId, pools, drives, missing };
 }
 
-/** Of a drive, or of a slot that no drive has. */
+/** The position of a drive or of an empty slot. */
 function positionText({ pool, set, slot }: Partial<DriveSlot>): string {
   if (pool === undefined || set === undefined || slot === undefined) return '';
   return `pool ${pool + 1}, set ${set + 1}, drive ${slot + 1}`;

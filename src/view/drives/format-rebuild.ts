@@ -1,9 +1,9 @@
-/** How `format rebuild` shows its plan and what it did, and `format verify` its answer. */
+/** The output of `format rebuild` (plan and result) and `format verify`. */
 import type { RebuildPlan, VerifyReport } from '../../offline/index.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 
-/** The plan, as it is asked for. */
+/** The plan, as shown for confirmation. */
 export async function rebuildText(
   { deploymentId, generation, drives, silent }: RebuildPlan,
   paint: Palette,

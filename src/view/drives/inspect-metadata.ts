@@ -1,4 +1,4 @@
-/** How `inspect` shows a file of metadata that is no xl.meta: every value by its name. */
+/** The output of `inspect` for metadata files other than xl.meta: each value with its name. */
 import type { MetadataReport } from '../../offline/index.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
@@ -30,7 +30,7 @@ function rowsOf(value: unknown, name: string): string[][] {
     : entries.flatMap(([key, item]) => rowsOf(item, key));
 }
 
-/** Text of a file must not drive the terminal. */
+/** File content must not send control sequences to the terminal. */
 function harmless(value: unknown): string {
   const text = typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
   return text.replace(/[^\P{C}\n\t]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);

@@ -5,7 +5,7 @@ import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
 
-/** A heading, then for each version a table of its facts and, where it has part files, one of those. */
+/** A heading, then for each version a table of its properties and one of its part files, if any. */
 export async function objectReportText(report: ObjectReport, paint: Palette): Promise<string> {
   const { path, fileVersion, size, versions, others, isSound } = report;
   const count = `${versions.length} version${versions.length === 1 ? '' : 's'}`;
@@ -18,7 +18,7 @@ export async function objectReportText(report: ObjectReport, paint: Palette): Pr
   return blocks.join('\n');
 }
 
-/** All of it as one object; byte strings as text where they are text, else as `hex:...`. */
+/** The report as a JSON object. Byte strings that are not text appear as `hex:...`. */
 export function objectReportObject(report: ObjectReport): object {
   const { path, fileVersion, size, indexSize, versions, others, isSound } = report;
   return {

@@ -1,4 +1,4 @@
-/** The base of commands that work on the folders of drives: their arguments, and the source named after them. */
+/** The base of commands that work on drive directories: the drive arguments and the source that follows them. */
 import { stat } from 'node:fs/promises';
 import { setFlagsFromString } from 'node:v8';
 import { Flags, type Command } from '@oclif/core';
@@ -11,11 +11,11 @@ export interface RescueSource {
   readonly prefix: string;
 }
 
-/** A full collection comes when the heap has grown by this much since the last one: else a scan of millions of objects lets 100 MB of garbage pile up. */
+/** Heap growth that triggers a full GC. Without it, a scan of millions of objects accumulates 100 MB of garbage. */
 const HEAP_GROWING_PERCENT = 20;
 
 export abstract class RescueCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** Of commands that read what clients wrote. */
+  /** Flags of commands that read object data. */
   static readonly keyFlags = {
     'enc-c': Flags.string({
       multiple: true,
@@ -32,7 +32,7 @@ export abstract class RescueCommand<T extends typeof Command> extends MtsCommand
     await super.init();
   }
 
-  /** Throws a UsageError for what can be no bucket. */
+  /** Throws a UsageError for an invalid bucket name. */
   protected source(text: string): RescueSource {
     const [bucket = '', ...rest] = text.replace(/^\/+/, '').split('/');
     if (bucket === '') return { bucket: undefined, prefix: '' };
@@ -44,7 +44,7 @@ export abstract class RescueCommand<T extends typeof Command> extends MtsCommand
     return { bucket, prefix: rest.join('/') };
   }
 
-  /** The drives, and the last argument as a source where it is no folder. */
+  /** The drives, and the last argument as the source if it is not a directory. */
   protected async drivesAndSource(
     words: readonly string[],
   ): Promise<{ readonly drives: readonly string[]; readonly source: RescueSource }> {

@@ -1,4 +1,4 @@
-/** The report of `rescue scan` as one HTML page that needs nothing else: the counts, and a picture of drives x objects. */
+/** The report of `rescue scan` as a self-contained HTML page: the counts, and a chart of drives x objects. */
 import type { PictureColumn } from '../../offline/index.js';
 import { rescueSentence, type ShownProblem, type ShownScan } from './rescue.js';
 import { formatSize } from '../output/size.js';
@@ -6,7 +6,7 @@ import { formatTime } from '../output/time.js';
 
 export interface RescuePage extends ShownScan {
   readonly columns: readonly PictureColumn[];
-  /** The first of those that are lost or degraded. */
+  /** The first lost or degraded versions. */
   readonly problems: readonly ShownProblem[];
   readonly problemCount: number;
   readonly madeAt: Date;

@@ -7,7 +7,7 @@ import type { Palette } from '../output/terminal.js';
 
 type ShownDrive = Pick<IdentifiedDrive, 'path' | 'slot' | 'remark'>;
 
-/** Drives that were looked at, and what was found on them. */
+/** The scanned drives and their findings. */
 export interface ShownScan {
   readonly sets: readonly { readonly name: string; readonly size: number; readonly drives: readonly ShownDrive[] }[];
   readonly strays: readonly ShownDrive[];
@@ -17,7 +17,7 @@ export interface ShownScan {
 
 export type ShownProblem = Omit<ScanProblem, 'set' | 'good' | 'needed'>;
 
-/** One version that is not whole: `LOST bucket/key (1.2 MiB): why`. */
+/** One unhealthy version: `LOST bucket/key (1.2 MiB): why`. */
 export function rescueProblemLine(
   { bucket, key, versionId, verdict, size, why }: ShownProblem,
   paint: Palette,

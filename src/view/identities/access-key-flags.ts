@@ -1,4 +1,4 @@
-/** What can be said of access keys on the command line: when they are made, changed and listed. */
+/** Flags for creating, editing and listing access keys. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import {
@@ -75,7 +75,7 @@ export const keyListFlags = {
   'svcacc-only': Flags.boolean({ description: 'list only permanent access keys (service accounts)' }),
 };
 
-/** Which keys the flags mean, and whose: without a word of that `everybody`, or the caller where he may see no others. */
+/** The owners and key type that the flags select. Default: all users, or the caller if it may not list others. */
 export function keyChoice(
   names: readonly string[],
   flags: FlagValues<typeof keyListFlags>,

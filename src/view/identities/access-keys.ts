@@ -1,4 +1,4 @@
-/** How access keys are shown: by `admin user svcacct` and by `accesskey`, which say the same in other words. */
+/** Access key output for `admin user svcacct` and `accesskey`, which word the same information differently. */
 import { UsageError } from '../../base/index.js';
 import type {
   AccessKeyDetails,
@@ -56,7 +56,7 @@ export const listedServiceAccount = ({ accessKey, expiration }: ListedAccessKey)
   ...(!isNever(expiration) && { expiration }),
 });
 
-/** The policy that is kept with a key, for people and files. Throws a UsageError where there is none. */
+/** The key's inline policy, for display or a file. Throws a UsageError if there is none. */
 export function policyText(accessKey: string, { policy }: AccessKeyDetails): string {
   if (policy === '')
     throw new UsageError(
@@ -111,7 +111,7 @@ export const newAccessKeyBlock = (
     `Description: ${description}`,
   ].join('\n');
 
-/** What the source of a key's user knows of him. */
+/** The identity provider's details about the key's user. */
 const providerInfo = ({ userProvider, ldapSpecificInfo, openIDSpecificInfo }: AccessKeyDetails): object | undefined =>
   ({ builtin: undefined, ldap: ldapSpecificInfo, openid: openIDSpecificInfo })[userProvider ?? 'builtin'];
 
@@ -149,7 +149,7 @@ export const keysOfUserObject = (user: string, { stsKeys, serviceAccounts }: Key
   svcaccs: serviceAccounts,
 });
 
-/** A user with his keys; `label` says what the name is: User, or DN of LDAP. */
+/** A user and their keys; `label` is the kind of name: User, or DN for LDAP. */
 export const keysOfUserBlock = (label: string, name: string, keys: KeysOfUser, nowMs: number): string =>
   [`${label}: ${name}`, ...keyLines(keys, nowMs).map((line) => `  ${line}`)].join('\n');
 

@@ -1,4 +1,4 @@
-/** What became of users and policies, and of the settings of buckets, that were imported. */
+/** The results of importing users, policies and bucket settings. */
 import type { BucketImport, ImportedEntries, ImportReport } from '../../client/index.js';
 
 const KINDS = {
@@ -44,7 +44,7 @@ const SETTINGS = {
 
 type ImportedBuckets = Readonly<Record<string, BucketImport>>;
 
-/** How many buckets have all that they were to have, and why others do not. */
+/** How many buckets were imported completely, and why the others were not. */
 export function importedBucketsText(buckets: ImportedBuckets): string {
   const names = Object.keys(buckets).sort();
   const failures = names.map((name) => failuresOf(name, buckets[name] ?? {}));

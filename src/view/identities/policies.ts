@@ -1,4 +1,4 @@
-/** Who has which policies: how it is asked, and how it is shown. */
+/** Flags and output for policy attachments. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { PolicyChange, PolicyEntities, PolicyHolder } from '../../client/index.js';
@@ -9,7 +9,7 @@ export const holderFlags = {
   group: Flags.string({ char: 'g', description: 'group to attach the policy to or detach it from' }),
 };
 
-/** The one who is meant by `--user` or `--group`. */
+/** The user or group selected by `--user` or `--group`. */
 export function policyHolder({ user, group }: FlagValues<typeof holderFlags>): PolicyHolder {
   if ((user === undefined) === (group === undefined))
     throw new UsageError('Exactly one of --user and --group is required.');
@@ -31,11 +31,11 @@ export function policyChangeText(change: PolicyChange, { user, group }: PolicyHo
 const indented = (blanks: number, lines: readonly string[]): string[] =>
   lines.map((line) => `${' '.repeat(blanks)}${line}`);
 
-/** All in one line; names with commas, as those of LDAP, in quotes. */
+/** Joins names on one line, quoting those with commas, such as LDAP DNs. */
 const together = (names: readonly string[]): string[] =>
   names.length === 0 ? [] : [names.map((name) => (name.includes(',') ? `"${name}"` : name)).join(', ')];
 
-/** A heading and what is below it; nothing where that is nothing. */
+/** A heading and its names; nothing if there are no names. */
 const section = (blanks: number, heading: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [...indented(blanks, [heading]), ...indented(blanks + 2, names)];
 

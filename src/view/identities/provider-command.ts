@@ -1,4 +1,4 @@
-/** What the commands about OpenID and LDAP share. Of LDAP there is one configuration, without a name; of OpenID there may be several. */
+/** The base of the OpenID and LDAP commands. LDAP has one unnamed configuration; OpenID may have several. */
 import type { Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { ProviderInfo, ProviderType } from '../../client/index.js';

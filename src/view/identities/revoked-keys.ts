@@ -1,4 +1,4 @@
-/** Which temporary keys are revoked, and how that is told. */
+/** Flags and output for revoking temporary credentials. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { FlagValues } from '../cli/command.js';
@@ -9,7 +9,7 @@ export const revokeFlags = {
   self: Flags.boolean({ description: 'revoke your own temporary credentials' }),
 };
 
-/** The type of the keys that are meant; undefined for all. Throws a UsageError for flags that do not say whose or which. */
+/** The token type to revoke; undefined for all. Throws a UsageError unless the flags select a user and a type. */
 export function revokedType(
   user: string | undefined,
   { all, self, 'token-type': type }: FlagValues<typeof revokeFlags>,

@@ -1,7 +1,7 @@
 /** How users and groups are shown. */
 import type { GroupInfo, UserInfo } from '../../client/index.js';
 
-/** For entries of what a server tells by name. */
+/** Sorts the entries of a response that is keyed by name. */
 export const byName = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);
 
 /** `enabled    alice                 readwrite` */

@@ -1,8 +1,8 @@
-/** The flags that say how servers encrypt, or decrypt, objects. */
+/** The server-side encryption flags. */
 import { Flags } from '@oclif/core';
 import { Encryption } from '../../client/index.js';
 
-/** Of commands that read objects. */
+/** For commands that read objects. */
 export const readKeyFlags = {
   'enc-c': Flags.string({
     multiple: true,
@@ -13,7 +13,7 @@ export const readKeyFlags = {
   }),
 };
 
-/** Of commands that write objects. */
+/** For commands that write objects. */
 export const encryptionFlags = {
   ...readKeyFlags,
   'enc-s3': Flags.string({
@@ -28,7 +28,7 @@ export const encryptionFlags = {
   }),
 };
 
-/** What these flags and the environment say; undefined where neither says anything. Throws a UsageError. */
+/** The encryption options from the flags and the environment; undefined if there are none. Throws a UsageError. */
 export function encryptionFrom(
   flags: Partial<Record<keyof typeof encryptionFlags, readonly string[] | undefined>>,
   environment: Readonly<Record<string, string | undefined>> = process.env,

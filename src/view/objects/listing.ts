@@ -4,7 +4,7 @@ import { formatListingSize } from '../output/size.js';
 import type { Palette } from '../output/terminal.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
 
-/** Prefixes have no time of their own; like mc we show the time of looking. */
+/** Prefixes have no modification time; like mc, show the current time. */
 const timeOf = (entry: Listed): Date => entry.modifiedAt ?? new Date();
 
 /** `[2026-11-22 18:55:35 UTC] 2.9KiB STANDARD b.bin`; with versions also the id and `v3 PUT`. */
@@ -39,7 +39,7 @@ export function listingObject(entry: Listed, url: string): object {
   };
 }
 
-/** `http://host/bucket/key`, or the absolute path of something local. */
+/** `http://host/bucket/key`, or the absolute path if the place is local. */
 export function placeUrl(place: Place, resolvePath: (path: string) => string): string {
   if (place.kind === 'local') return resolvePath(place.text) + (place.text.endsWith('/') ? '/' : '');
   return place.bucket === '' ? `${place.s3.alias.url}/` : place.s3.plainUrl(place.bucket, place.key);

@@ -1,5 +1,5 @@
 /**
- * What `perf` prints: one row per operation and endpoint, and the ratio where there are two.
+ * The output of `perf`: one row per operation and endpoint, and the ratio if there are two endpoints.
  */
 import type { PerfResult, PerfRow } from '../../operations/index.js';
 import { formatPreciseSize } from '../output/size.js';
@@ -17,7 +17,7 @@ export const PERF_COLUMNS = [
   'Ratio',
 ] as const;
 
-/** The cells of an operation's rows, as text. The ratio stands in the first endpoint's row. */
+/** The cells of an operation's rows, as text. The ratio is in the first endpoint's row. */
 export function perfCells(result: PerfResult): string[][] {
   return result.rows.map((row, index) => [
     index === 0 ? row.op : '',

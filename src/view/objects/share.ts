@@ -1,4 +1,4 @@
-/** How links are shown. */
+/** Output for presigned URLs. */
 import type { ShareLink } from '../../operations/index.js';
 import { formatLongDuration } from '../output/time.js';
 

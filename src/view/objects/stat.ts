@@ -71,7 +71,7 @@ export function statObjectJson(stat: ObjectStat): object {
   };
 }
 
-/** mc's words for what everybody may do: none, readonly, writeonly, readwrite, custom. */
+/** mc's names for anonymous access: none, readonly, writeonly, readwrite, custom. */
 function accessWord(bucket: string, policy: string | undefined): string {
   if (policy === undefined) return ACCESS_RULES.private;
   try {

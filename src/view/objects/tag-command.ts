@@ -19,7 +19,7 @@ export const tagFlags = {
 };
 
 export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T> {
-  /** Does the work for all that `target` and the flags name, one after the other. */
+  /** Runs the work sequentially for everything that `target` and the flags select. */
   protected async each(
     target: string,
     { isChange, failure }: { readonly isChange: boolean; readonly failure: string },

@@ -1,5 +1,5 @@
 /**
- * What `cp`, `mv`, `put`, `get` and `mirror` share: their flags, the reading of these, and how a run shows itself.
+ * The base of `cp`, `mv`, `put`, `get` and `mirror`: flags, flag parsing and progress output.
  */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
@@ -39,7 +39,7 @@ export const ageFlags = {
   'newer-than': Flags.string({ description: 'include only objects newer than this duration or time, e.g. 7d10h31s' }),
 };
 
-/** Of everything that copies many things. */
+/** Flags of commands that copy many objects. */
 export const bulkFlags = {
   ...writeFlags,
   ...ageFlags,
@@ -60,7 +60,7 @@ export const copyFlags = {
   }),
 };
 
-/** The values of those flags, as a command that has some of them holds them. */
+/** The values of those flags; a command may have only some of them. */
 interface TransferFlags {
   readonly attr?: readonly string[] | undefined;
   readonly tags?: readonly string[] | undefined;
@@ -73,12 +73,12 @@ interface TransferFlags {
   readonly 'limit-download'?: string | undefined;
 }
 
-/** Where and how a run's results go. */
+/** The output options of a run. */
 export interface RunView {
   readonly failureWords: (source: string) => string;
   /** No line per object, only the totals. */
   readonly isSummary: boolean;
-  /** Mirrors always end with the table and have more fields; copies have the table only where there was no progress bar. */
+  /** A mirror has more fields and always ends with the table; a copy shows it only without a progress bar. */
   readonly isMirror: boolean;
 }
 
@@ -144,7 +144,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     }
   }
 
-  /** Copies the items and shows it; `cp`, `mv`, `put` and `get` are this and a plan. */
+  /** Copies the items and shows progress. `cp`, `mv`, `put` and `get` each add only a plan. */
   protected async copyAll(
     items: AsyncIterable<CopyItem>,
     options: RunOptions,
@@ -164,7 +164,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     await display.summarize(totals);
   }
 
-  /** Lines, bar and totals of a run, in the form that flags and terminal ask for. */
+  /** The lines, progress bar and totals of a run, as the flags and the terminal require. */
   protected async openDisplay(view: RunView): Promise<{
     listener: TransferListener;
     close(): void;
@@ -211,14 +211,14 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     };
   }
 
-  /** Told, but no failure. */
+  /** Reports a problem without failing the command. */
   protected mention(what: string, cause?: unknown): void {
     const exitCode = process.exitCode;
     this.itemFailed(what, cause);
     process.exitCode = exitCode;
   }
 
-  /** Pipes, sockets and dead links among files are passed over; anything else that could not be copied is a failure. */
+  /** Pipes, sockets and dangling symlinks are skipped; any other item that could not be copied is a failure. */
   protected notCopied(what: string, error: unknown): void {
     if (error instanceof Error && error.name === 'NoFile') this.mention('Skipped.', error);
     else this.itemFailed(what, error);
@@ -233,7 +233,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
   }
 }
 
-/** Loaded only for people who look on. */
+/** Loaded only for interactive use. */
 async function openProgress(): Promise<ProgressDisplay> {
   const progress = await import('../output/progress.js');
   return new progress.ProgressDisplay(process.stdout);

@@ -1,5 +1,5 @@
 /**
- * What transfers print: a line per object, the totals table, and their JSON twins.
+ * Transfer output: a line per object, the totals table, and their JSON equivalents.
  */
 import { formatPreciseSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';

@@ -1,6 +1,6 @@
-/** Standard output in large pieces: a listing of a million lines is not a million system calls. */
+/** Buffered standard output, so that a listing of a million lines is not a million system calls. */
 
-/** Text gathered before it is handed on. */
+/** Characters buffered before a write. */
 const PIECE_CHARACTERS = 32 * 1024;
 
 export class Output {

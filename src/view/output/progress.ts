@@ -17,11 +17,11 @@ export interface ProgressState {
 
 /** Redraws per second; more would only cost time. */
 const REDRAWS_PER_SECOND = 8;
-/** The rate shown is that of about the last seconds, so that it follows without jumping. */
+/** The rate is averaged over about this window, so that it changes smoothly. */
 const RATE_WINDOW_MS = 5_000;
 const SAMPLE_EVERY_MS = 100;
 
-/** The rate of the last seconds, from samples of a growing count. */
+/** The recent rate, from samples of a growing count. */
 export class RateMeter {
   readonly #samples: { readonly atMs: number; readonly bytes: number }[] = [];
 
@@ -39,8 +39,8 @@ export class RateMeter {
 }
 
 /**
- * One line of at most `width` columns: `name: 12 MiB / 19.07 MiB ┃▓▓▓░░┃ 157.64 MiB/s 1s`. The bar and then the caption
- * give way where the terminal is narrow.
+ * One line of at most `width` columns: `name: 12 MiB / 19.07 MiB ┃▓▓▓░░┃ 157.64 MiB/s 1s`. On a narrow terminal the bar
+ * shrinks first, then the caption.
  */
 export function progressLine(state: ProgressState, bytesPerSecond: number, width: number): string {
   const { movedBytes, sizeBytes, itemCount, doneCount } = state;

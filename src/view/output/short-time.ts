@@ -31,7 +31,7 @@ const CALENDAR = [
   ['second', 1],
 ] as const;
 
-/** `1h 5m`, `12s`: for what is left of something. */
+/** `1h 5m`, `12s`: for the time remaining. */
 export function formatRemaining(ms: number): string {
   const seconds = Math.max(0, Math.ceil(ms / 1000));
   if (seconds < 60) return `${seconds}s`;

@@ -3,7 +3,7 @@ import { sizeAndUnit } from '../../base/index.js';
 
 export { formatPreciseSize, formatSize } from '../../base/index.js';
 
-/** Right-aligned in six columns, without a blank: ` 19MiB`. */
+/** Right-aligned in six columns, with no space before the unit: ` 19MiB`. */
 export function formatListingSize(bytes: number): string {
   return formatTightSize(bytes).padStart(6);
 }

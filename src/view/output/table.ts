@@ -1,4 +1,4 @@
-/** Tables in mc's lines. */
+/** Tables with mc's borders. */
 import type Table from 'cli-table3';
 
 export interface TableOptions {
@@ -6,7 +6,7 @@ export interface TableOptions {
   readonly alignments?: readonly ('left' | 'center' | 'right')[];
 }
 
-/** The rows under a head, drawn; without a final newline. */
+/** Renders a header and rows, without a final newline. */
 export async function renderTable(
   head: readonly string[],
   rows: readonly (readonly string[])[],

@@ -8,7 +8,7 @@ export interface Terminal {
   readonly hasColour: boolean;
 }
 
-/** What standard output is; `noColour` is the flag's value. */
+/** Describes standard output; `noColour` is the flag's value. */
 export function describeTerminal(noColour: boolean): Terminal {
   const isTty = process.stdout.isTTY === true;
   return { isTty, columns: process.stdout.columns || 80, hasColour: isTty && !noColour && !process.env['NO_COLOR'] };
@@ -16,7 +16,7 @@ export function describeTerminal(noColour: boolean): Terminal {
 
 export type Paint = (text: string) => string;
 
-/** mc's colours for what listings and messages are made of; identities where there is no colour. */
+/** mc's colours for the parts of listings and messages; identity functions if colour is off. */
 export interface Palette {
   readonly time: Paint;
   readonly size: Paint;
@@ -46,7 +46,7 @@ const NO_COLOURS: Palette = {
   fatalError: plain,
 };
 
-/** Loads the colours only where they show. */
+/** Loads the colours only if they are enabled. */
 export async function loadPalette(hasColour: boolean): Promise<Palette> {
   if (!hasColour) return NO_COLOURS;
   const { Chalk } = await import('chalk');

@@ -1,4 +1,4 @@
-/** Several objects as one zip file. Each is read by a request of its own, with the rights of whoever asks. */
+/** Several objects as one zip file. Each is read by a separate request, with the requester's permissions. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import type { RequestHandler } from '../../net/index.js';
@@ -14,9 +14,9 @@ export interface ArchiveOptions {
 }
 
 /**
- * Resolves when the browser has it all, or has gone. What could not be read is named in a file at the end of the archive.
+ * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects.
  *
- * @param s3 the door, which takes requests for those of whoever asks
+ * @param s3 the S3 handler, which treats requests as those of the logged-in user
  */
 export async function sendArchive(
   { bucket, prefix, keys }: ArchiveOptions,
@@ -60,12 +60,12 @@ export async function sendArchive(
     }
     await zip.end();
   } catch {
-    // Only a broken connection tells the browser that the archive is not whole.
+    // Only a broken connection tells the browser that the archive is incomplete.
     response.destroy();
   }
 }
 
-/** Without what would lead out of the folder that it is unpacked in. */
+/** Removes anything that could escape the directory in which the archive is extracted. */
 function nameBelow(prefix: string, key: string): string {
   const parts = key.slice(prefix.length).split('/');
   return parts

@@ -5,12 +5,12 @@ import { ConsoleError } from '../errors.js';
 
 interface Failures {
   readonly count: number;
-  /** Attempts are refused unseen until then. */
+  /** Until then, attempts are rejected without being checked. */
   readonly untilMs: number;
 }
 
 const WAIT_MS = { first: 1000, max: 60_000 };
-/** A user mistypes; so many addresses at once are no user. */
+/** Failures allowed before the delay starts. Users mistype, but not from many addresses at once. */
 const FREE = { fromAddress: 3, forUser: 30 };
 const FORGOTTEN_MS = 30 * 60_000;
 /** Entries are keyed by a digest, so each has the same size and the table stays below 5 MB. */
@@ -22,7 +22,7 @@ export class Attempts {
   readonly #failures = new LRUCache<string, Failures>({ max: KEPT_MAX, ttl: FORGOTTEN_MS });
 
   /**
-   * Counts an attempt as failed until `succeeded` says otherwise: many at once are not looked at either. Throws LoginSlowed.
+   * Counts an attempt as failed until `succeeded` is called, which also limits concurrent attempts. Throws LoginSlowed.
    */
   begin(user: string, address: string, nowMs: number): void {
     const limits = this.#names(user, address);

@@ -19,10 +19,10 @@ export class OwnConnection {
     this.#headers = Object.fromEntries(INHERITED_HEADERS.map((name) => [name, original.headers[name] ?? '']));
   }
 
-  /** Rejects where the connection breaks before there is an answer. */
+  /** Rejects if the connection breaks before the response arrives. */
   get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const [near, far] = duplexPair();
-    // One that breaks is seen by whoever reads or writes.
+    // The reader or writer sees a broken connection itself.
     near.on('error', ignore);
     far.on('error', ignore);
     actForClient(far, this.#client);

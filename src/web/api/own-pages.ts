@@ -3,19 +3,19 @@ import type { IncomingMessage } from 'node:http';
 import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
 
-/** A page of another origin cannot send it without asking first, and is told no. */
+/** A cross-origin page needs a CORS preflight to send this header, and the preflight is denied. */
 const MARK = 'x-mts-console';
 
 /**
  * Throws OriginRefused.
  *
- * @param isForm the browser sends it as a form, which has no headers of its own, and it changes nothing
+ * @param isForm the request is a form submission, which cannot set headers, and it changes nothing
  */
 export function refuseOtherPages(message: IncomingMessage, addresses: Addresses, isForm: boolean): void {
   const { method, headers } = message;
   const site = headers['sec-fetch-site'];
   const isRead = method === 'GET' || method === 'HEAD';
-  // Browsers tell where a request comes from only over TLS and on the same machine; an origin they send with every change.
+  // Browsers send Sec-Fetch-Site only over TLS or to localhost, but Origin with every write.
   const isOwnSite = site === undefined || site === 'same-origin' || (site === 'none' && isRead);
   const isOwnOrigin = headers.origin === undefined ? isRead : addresses.isOwnOrigin(headers.origin, message);
   if (!isOwnSite || !isOwnOrigin || (!isRead && !isForm && headers[MARK] === undefined))

@@ -13,9 +13,9 @@ import { ConsoleError } from '../errors.js';
 import { Attempts } from './attempts.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 
-/** As the console of MinIO lets somebody in. */
+/** The same session lifetime as in MinIO's console. */
 const LASTS_SECONDS = 12 * 3600;
-/** `revoke-tokens` finds those of browsers by their kind. */
+/** `revoke-tokens` finds browser sessions by this token type. */
 const WISH = { seconds: String(LASTS_SECONDS), policy: '', revokeType: 'console' };
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
@@ -60,20 +60,20 @@ export class Sessions {
     return { ...begun, expiresMs: clock.now() + LASTS_SECONDS * 1000 };
   }
 
-  /** For whom a source of outside users vouches. Throws outsider-refused, outsider-denied. */
+  /** Logs in a user of an external identity provider. Throws outsider-refused, outsider-denied. */
   async admit(identify: () => Promise<ExternalIdentity>): Promise<Session> {
     const { authority, clock } = this.options;
     await authority.ready();
     return { ...(await this.#vouched(identify)), expiresMs: clock.now() + LASTS_SECONDS * 1000 };
   }
 
-  /** Its credentials are good for nothing from here on. */
+  /** Revokes the session's temporary credentials. */
   async logOut({ credentials }: Session): Promise<void> {
     if (credentials.sessionToken === '') return;
     await this.options.changes.make((draft) => removeDerived(draft, [credentials.accessKey]));
   }
 
-  /** The `Set-Cookie` header that gives a session to a browser; without one, the header that takes it away. */
+  /** The `Set-Cookie` header that stores a session or, without one, clears the cookie. */
   async cookie(message: IncomingMessage, session?: Session): Promise<string> {
     if (session === undefined) return setCookie(message, this.#cookie, '', 0);
     const seconds = Math.floor((session.expiresMs - this.options.clock.now()) / 1000);
@@ -93,7 +93,7 @@ export class Sessions {
     if (!timingSafeEqual(digest(known), digest(given))) throw new ConsoleError('LoginRefused');
     const { authority } = this.options;
     try {
-      // The root user may be shut out.
+      // The root user may be disabled.
       authority.requester(user, '');
       return { user, credentials: await authority.issueTemporary(user, WISH) };
     } catch (error) {
@@ -103,14 +103,14 @@ export class Sessions {
           'LoginRefused',
           'Service accounts cannot log in to the console. Log in as the user who owns this access key.',
         );
-      // Nothing can be kept on the drives of such a server: its users come with their own keys, which the cookie does not hold.
+      // A read-only server cannot store temporary credentials. Use the user's own, which the cookie does not hold.
       if (isStorageError(error, 'store-read-only'))
         return { user, credentials: { accessKey: user, secretKey: known, sessionToken: '' } };
       throw error;
     }
   }
 
-  /** Somebody whom the directory of the company knows. */
+  /** Logs in an LDAP user. */
   async #outsider(name: string, password: string): Promise<Omit<Session, 'expiresMs'>> {
     const { ldap } = this.options.authority.sources();
     if (ldap === undefined || name === '' || password === '') throw new ConsoleError('LoginRefused');
@@ -167,7 +167,7 @@ export class Sessions {
     return { user, expiresMs, credentials };
   }
 
-  /** Users from outside have no secret here: what ends them is that their credentials are revoked. */
+  /** External users have no secret key here; their sessions end when their credentials are revoked. */
   async #keyFor(user: string): Promise<Buffer> {
     const { authority, changes } = this.options;
     const [root, own = ''] = [authority.secretOf(changes.root) ?? '', await this.#secretOf(user)];

@@ -29,7 +29,7 @@ export class LoginFlows {
     this.#cookie = { name: 'mts-visit', addresses: options.addresses, path: API };
   }
 
-  /** Where somebody may log in, by the name of its settings. */
+  /** The OpenID providers, by configuration name. */
   providers(): readonly { readonly name: string; readonly title: string }[] {
     const { providers } = this.options.authority.sources();
     return [...providers].map(([name, { displayName }]) => ({
@@ -59,7 +59,7 @@ export class LoginFlows {
     return provider.welcome(code, issuer, this.#visit(secret, provider, message));
   }
 
-  /** The `Set-Cookie` header that ends it for the browser. */
+  /** The `Set-Cookie` header that clears the login cookie. */
   forget(message: IncomingMessage): string {
     return setCookie(message, this.#cookie, '', 0);
   }

@@ -16,7 +16,7 @@ interface Way {
   readonly name: string;
   readonly icon: IconName;
   readonly to: string;
-  /** First parts of the addresses that belong to it. */
+  /** The first URL path segments that belong to this entry. */
   readonly paths: readonly string[];
   readonly isOpen: boolean;
 }

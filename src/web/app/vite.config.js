@@ -1,4 +1,4 @@
-/** Builds the pages of the web console into files that the server hands out. */
+/** Builds the web console into the static files that the server serves. */
 import { defineConfig } from 'vite';
 
 export default defineConfig({
@@ -8,7 +8,7 @@ export default defineConfig({
     outDir: '../../../dist/src/web/app',
     emptyOutDir: true,
     target: 'es2022',
-    // The page takes nothing that is written into it.
+    // The Content-Security-Policy forbids inline content.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
   },

@@ -47,7 +47,7 @@ export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof I
     this.say(newAccessKeyObject(made, key), newAccessKeyBlock(made, key));
   }
 
-  /** What is not given is asked for. */
+  /** Prompts for missing credentials. */
   async #login(): Promise<string[]> {
     const { 'ldap-username': username, 'ldap-password': password } = this.flags;
     const answers = await ask([

@@ -136,7 +136,7 @@ export function Keys(): JSX.Element {
 }
 
 interface NewKeyProps {
-  /** undefined: for oneself. */
+  /** undefined for the current user. */
   readonly user: string | undefined;
   readonly onClose: () => void;
 }

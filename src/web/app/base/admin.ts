@@ -43,14 +43,14 @@ export interface Bucket {
 /** In bytes; 0 if there is none. */
 export const quotaOf = ({ details }: Bucket): number => details.quota?.size || details.quota?.quota || 0;
 
-/** Those that the user may see. */
+/** The buckets that the user may see. */
 export async function listBuckets(signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> {
   const query = withPolicies ? { 'mts-policies': 'true' } : {};
   const { Buckets } = await ask<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
   return Buckets ?? [];
 }
 
-/** JSON values as they come, one a line, until the signal says enough. */
+/** Yields one JSON value per line until the signal aborts. */
 export async function* stream<T>(name: string, query: Query, signal: AbortSignal): AsyncGenerator<T> {
   const answer = await call(adminPath(name, query), { signal });
   const reader = answer.body?.pipeThrough(new TextDecoderStream()).getReader();

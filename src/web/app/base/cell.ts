@@ -1,4 +1,4 @@
-/** A value that views follow. */
+/** An observable value that views subscribe to. */
 import { useEffect, useReducer } from 'preact/hooks';
 
 export class Cell<T> {
@@ -19,7 +19,7 @@ export class Cell<T> {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Until the result is called. */
+  /** Returns the unsubscribe function. */
   follow(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -30,7 +30,7 @@ export function useCell<T>(cell: Cell<T>): T {
   const [, draw] = useReducer((count: number) => count + 1, 0);
   const { value } = cell;
   useEffect(() => {
-    // It may have changed since it was drawn.
+    // The value may have changed since the render.
     if (cell.value !== value) draw(undefined);
     return cell.follow(() => draw(undefined));
   }, [cell]);

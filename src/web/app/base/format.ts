@@ -18,7 +18,7 @@ export const count = (value: number): string => value.toLocaleString(locale(), {
 export const percent = (part: number, whole: number): string =>
   `${whole === 0 ? 0 : Math.floor((part * 100) / whole)} %`;
 
-/** The year only where it is another one. */
+/** Omits the year if it is the current one. */
 export function time(at: number | string): string {
   const date = new Date(at);
   const isThisYear = date.getFullYear() === new Date().getFullYear();

@@ -24,7 +24,7 @@ export interface Call {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** False while the server does not answer. */
+/** False while the server is unreachable. */
 export const isThere = new Cell(true);
 /** Called when the session is over. */
 export const onSessionEnd = new Cell<() => void>(() => undefined);
@@ -32,7 +32,7 @@ export const onSessionEnd = new Cell<() => void>(() => undefined);
 const AGAIN_MS = 1500;
 let returning: Promise<void> | undefined;
 
-/** Resolves when the server answers. */
+/** Resolves when the server is reachable again. */
 export function serverBack(): Promise<void> {
   returning ??= (async () => {
     isThere.set(false);
@@ -47,7 +47,7 @@ export function serverBack(): Promise<void> {
   return returning;
 }
 
-/** @param path below the console's calls: `s3/photos?list-type=2`. Throws CallErrors */
+/** @param path relative to the console's API: `s3/photos?list-type=2`. Throws CallErrors */
 export async function call(path: string, { method = 'GET', headers = {}, body, signal }: Call = {}): Promise<Response> {
   for (;;) {
     const answer = await fetch(API + path, {
@@ -62,7 +62,7 @@ export async function call(path: string, { method = 'GET', headers = {}, body, s
       return undefined;
     });
     if (answer?.ok === true) return answer;
-    // A server that starts says when to come again.
+    // A server that is starting responds with 503 and Retry-After.
     if (answer !== undefined && !(answer.status === 503 && answer.headers.has('retry-after')))
       throw await refusal(answer);
     await serverBack();
@@ -82,7 +82,7 @@ export async function xml(path: string, options?: Call): Promise<Document> {
   return new DOMParser().parseFromString(await (await call(path, options)).text(), 'application/xml');
 }
 
-/** What the server says against it, in its words. */
+/** Converts an error response to a CallError. */
 export async function refusal(answer: Response): Promise<CallError> {
   const text = await answer.text().catch(() => '');
   if (answer.status === 401) onSessionEnd.value();

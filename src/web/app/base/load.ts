@@ -2,7 +2,7 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
 export interface Loaded<T> {
-  /** undefined before the first answer. */
+  /** undefined before the first response. */
   readonly value: T | undefined;
   readonly error: Error | undefined;
   readonly reload: () => Promise<void>;
@@ -11,9 +11,9 @@ export interface Loaded<T> {
 const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
 /**
- * Asks when the view opens, when `what` changes, and every `everyMs` while somebody looks at the page.
+ * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible.
  *
- * @param what names that which is asked for
+ * @param what identifies the data to load
  */
 export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: string, everyMs?: number): Loaded<T> {
   const [state, setState] = useState<{ what: string; value?: T; error?: Error }>({ what });
@@ -48,7 +48,7 @@ export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: strin
   return { value: isOf ? state.value : undefined, error: isOf ? state.error : undefined, reload };
 }
 
-/** Something that somebody asked for: whether it is under way, and what went wrong. */
+/** Tracks a user action: whether it is in progress, and its error. */
 export function useAction(): {
   readonly isBusy: boolean;
   readonly error: Error | undefined;

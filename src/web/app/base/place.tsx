@@ -6,14 +6,14 @@ import { Cell, useCell } from './cell.js';
 export const ROOT = new URL(import.meta.url).pathname.replace(/assets\/[^/]*$/, '');
 
 export interface Place {
-  /** Below the console's own address, decoded: `['files', 'photos']`. */
+  /** Relative to the console's root, decoded: `['files', 'photos']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
 }
 
 type Query = Readonly<Record<string, string | undefined>>;
 
-/** Without the escapes of addresses; as it stands where they are broken. */
+/** Decodes percent-encoding; returns malformed input unchanged. */
 export function readable(part: string): string {
   try {
     return decodeURIComponent(part);
@@ -39,7 +39,7 @@ export function addressOf(path: readonly string[], query: Query = {}): string {
   return ROOT + path.map(encodeURIComponent).join('/') + (text === '' ? '' : `?${text}`);
 }
 
-/** `isSame`: it is the same view, and Back should not stop here. */
+/** `isSame`: the view is the same, so no history entry is added. */
 export function go(address: string, { isSame = false } = {}): void {
   if (address === location.pathname + location.search) return;
   history[isSame ? 'replaceState' : 'pushState'](null, '', address);

@@ -1,4 +1,4 @@
-/** The S3 calls of the console. Keys are percent-encoded in answers: XML cannot hold all that a key may. */
+/** The console's S3 calls. Keys are percent-encoded in responses, because XML cannot represent every key. */
 import { API, call, xml, type Call } from './http.js';
 
 export interface StoredObject {
@@ -16,7 +16,7 @@ export interface Version extends StoredObject {
 export interface Page<T> {
   readonly folders: readonly string[];
   readonly items: readonly T[];
-  /** What to ask for the next page with; undefined where this is the last. */
+  /** The query parameters for the next page; undefined on the last page. */
   readonly next: Readonly<Record<string, string>> | undefined;
 }
 
@@ -26,7 +26,7 @@ type Query = Readonly<Record<string, string | undefined>>;
 const encodeKey = (key: string): string =>
   /(^|\/)\.\.?(\/|$)/.test(key) ? encodeURIComponent(key) : key.split('/').map(encodeURIComponent).join('/');
 
-/** Of a bucket, or with a key of an object. */
+/** The path of a bucket or, with a key, of an object. */
 export function pathOf(bucket: string, key = '', query: Query = {}): string {
   const given = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [value === '' ? name : `${name}=${encodeURIComponent(value)}`],
@@ -34,7 +34,7 @@ export function pathOf(bucket: string, key = '', query: Query = {}): string {
   return `s3/${bucket}${key === '' ? '' : `/${encodeKey(key)}`}${given.length === 0 ? '' : `?${given.join('&')}`}`;
 }
 
-/** Where the browser itself gets an object. `type`: what the answer says that it is. */
+/** The URL from which the browser loads an object directly. */
 export function addressOfObject(bucket: string, key: string, query: Query = {}): string {
   return API + pathOf(bucket, key, query);
 }
@@ -142,7 +142,7 @@ export async function removeObjects(bucket: string, items: readonly Removal[]): 
   }
   if (rows.length === 0) return [];
   const body = `<Delete><Quiet>true</Quiet>${rows.join('')}</Delete>`;
-  // S3 takes no such list without a checksum, and browsers have none but over TLS.
+  // DeleteObjects requires a checksum, and browsers offer hash functions only over TLS.
   const headers = { 'x-amz-checksum-crc32': crc32(new TextEncoder().encode(body)) };
   const document = await xml(pathOf(bucket, '', { delete: '' }), { method: 'POST', body, headers });
   return [...document.querySelectorAll('Error')].map((node) => ({
@@ -161,14 +161,14 @@ function crc32(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...[24, 16, 8, 0].map((shift) => (~crc >>> shift) & 0xff)));
 }
 
-/** Control characters go as references: a key may hold them. */
+/** Control characters, which keys may contain, become character references. */
 export const escapeXml = (text: string): string =>
   text.replace(/[<>&"'\u0000-\u001f]/g, (character) => `&#${character.charCodeAt(0)};`);
 
 export const put = async (path: string, body: string, options: Call = {}): Promise<void> =>
   void (await call(path, { ...options, method: 'PUT', body }));
 
-/** Of an empty text, which a missing document is, a document with nothing in it. */
+/** An empty string, which stands for a missing document, parses as an empty document. */
 export const parse = (text: string): Document =>
   new DOMParser().parseFromString(text === '' ? '<none/>' : text, 'application/xml');
 

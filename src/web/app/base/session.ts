@@ -6,20 +6,20 @@ import { t } from './text.js';
 
 export interface Session {
   readonly user: string;
-  /** What people call him. */
+  /** The display name. */
   readonly name: string;
   readonly isRoot: boolean;
   readonly expires: string;
   readonly version: string;
-  /** Actions that views ask for: `admin:ListUsers`. */
+  /** The allowed actions among those that views check: `admin:ListUsers`. */
   readonly may: readonly string[];
 }
 
-/** undefined before the server has said; null where nobody is. */
+/** undefined until the server responds; null if no user is logged in. */
 export const session = new Cell<Session | null | undefined>(undefined);
 onSessionEnd.set(() => session.set(null));
 
-/** Why the last log-in at a provider came to nothing. */
+/** Why the last login at an identity provider failed. */
 export const loginProblem = new Cell<Error | undefined>(undefined);
 
 export async function findSession(): Promise<void> {
@@ -40,7 +40,7 @@ export interface Provider {
   readonly title: string;
 }
 
-/** Leaves the console for the page where somebody logs in. */
+/** Navigates to the provider's login page. */
 export async function beginVisit(provider: Provider): Promise<void> {
   const body = JSON.stringify({ provider: provider.name });
   const { url } = await json<{ readonly url: string }>('visit', { method: 'POST', body });

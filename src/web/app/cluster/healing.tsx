@@ -87,7 +87,7 @@ interface Run {
 const POLL_MS = 1000;
 const SHOWN_FAILURES = 20;
 
-/** Goes through objects now, instead of waiting for the scanner. */
+/** Heals objects now, instead of waiting for the scanner. */
 function HealNow(): JSX.Element {
   const buckets = useLoad(listBuckets, 'buckets');
   const [bucket, setBucket] = useState('');

@@ -179,7 +179,7 @@ function SetMap({ set }: { readonly set: SetView }): JSX.Element {
   );
 }
 
-/** A drive as it fills: its letter says the same as its colour. */
+/** A drive with its fill level. The letter repeats the state that the colour shows. */
 function Tile({ drive }: { readonly drive: DriveView }): JSX.Element {
   const { letter, tone, name } = wordsOf(drive.state);
   const part = drive.healing?.percent ?? ((drive.usedBytes ?? 0) * 100) / Math.max(1, drive.totalBytes ?? 1);

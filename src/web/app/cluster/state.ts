@@ -43,7 +43,7 @@ interface DriveWords {
   readonly letter: string;
   readonly tone: Tone;
   readonly name: string;
-  /** What it means, and what to do. Empty where nothing is to be done. */
+  /** The meaning and the remedy. Empty if no action is needed. */
   readonly advice: string;
 }
 
@@ -159,7 +159,7 @@ export function healthWords(health: SetHealth): { readonly name: string; readonl
   }
 }
 
-/** What the worst set still bears. */
+/** The failure tolerance of the worst erasure set. */
 export function verdictOf({ sets, health }: ClusterState): string {
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));

@@ -17,7 +17,7 @@ interface Counts {
   readonly inflight: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
-  /** By range of time, not cumulated. */
+  /** Counts by histogram bucket, not cumulative. */
   readonly firstByte: readonly number[];
 }
 

@@ -5,10 +5,10 @@ import { t } from '../base/text.js';
 import type { Entry } from './listing.js';
 import { attachment } from './versions.js';
 
-/** As the server has it. */
+/** The same limit as on the server. */
 const FILES_MAX = 10_000;
 
-/** Throws where it is too much for an archive. */
+/** Throws if the selection is too large for an archive. */
 export async function download(bucket: string, prefix: string, entries: readonly Entry[]): Promise<void> {
   const [only] = entries;
   if (entries.length === 1 && only !== undefined && !only.isFolder) {
@@ -32,7 +32,7 @@ export async function download(bucket: string, prefix: string, entries: readonly
       t('A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.', { count: FILES_MAX }),
     );
   if (keys.length === 0) throw new Error(t('The selection contains no objects.'));
-  // A form has the browser save the answer as it comes, however large.
+  // With a form, the browser streams the response to disk, whatever its size.
   const form = document.createElement('form');
   form.method = 'post';
   form.action = `${API}archive`;

@@ -17,7 +17,7 @@ import { ClusterNotice } from './cluster-notice.js';
 import { NewBucket } from './new-bucket.js';
 
 const EVERY_MS = 30_000;
-/** From so many on it is quicker to type than to look. */
+/** The search field appears from this many buckets on. */
 const SEARCHED_FROM = 8;
 
 export function Buckets(): JSX.Element {
@@ -50,7 +50,7 @@ export function Buckets(): JSX.Element {
       )}
       {value !== undefined && value.length > 0 && (
         <>
-          {/* Objects are counted now and then. */}
+          {/* Object counts are updated only periodically. */}
           {value.some(({ objects }) => objects > 0) && <Summary buckets={value} />}
           {value.length >= SEARCHED_FROM && (
             <div class="finder">

@@ -5,7 +5,7 @@ export interface NewFile {
   readonly file: File;
 }
 
-/** To be called within the event: what was dropped is gone after it. */
+/** Call it during the drop event; the items are unavailable afterwards. */
 export async function filesIn(transfer: DataTransfer, prefix: string): Promise<NewFile[]> {
   const entries = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
   return (await Promise.all(entries.map((entry) => filesOf(entry, prefix)))).flat();

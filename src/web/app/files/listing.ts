@@ -1,26 +1,26 @@
-/** What a folder holds, page by page as somebody scrolls: a million objects are a thousand pages, and only those seen are fetched. */
+/** A folder listing, fetched page by page as the user scrolls: a million objects are a thousand pages. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Cell, useCell } from '../base/cell.js';
 import { listObjects, listVersions, type Page, type StoredObject, type Version } from '../base/s3.js';
 
 export interface Entry {
-  /** A folder's ends with a slash. */
+  /** Ends with a slash for a folder. */
   readonly key: string;
   /** Below the folder that is shown. */
   readonly name: string;
   readonly isFolder: boolean;
   readonly size: number;
   readonly modifiedMs: number;
-  /** Its newest version says that it was deleted; the versions below it can be brought back. */
+  /** The latest version is a delete marker; older versions can be restored. */
   readonly isDeleted: boolean;
 }
 
 export interface Question {
   readonly bucket: string;
   readonly prefix: string;
-  /** What names contain (`isDeep`), or begin with. */
+  /** The text that names contain (`isDeep`) or start with. */
   readonly wanted: string;
-  /** In all folders below. */
+  /** Searches all subfolders. */
   readonly isDeep: boolean;
   readonly withDeleted: boolean;
 }
@@ -30,20 +30,20 @@ export type Order = 'name' | 'size' | 'time';
 type Next = Readonly<Record<string, string>> | undefined;
 
 const FOUND_MAX = 10_000;
-/** Fills any screen. Later pages have a thousand, and come before somebody has scrolled to their place. */
+/** Fills any screen. Later pages have a thousand entries and load before the user scrolls to them. */
 const FIRST_PAGE = '200';
 
 export class Listing {
-  /** Grows in place: copies of a million entries would be felt. */
+  /** Mutated in place, because copying a million entries is slow. */
   entries: Entry[] = [];
   isComplete = false;
   error: Error | undefined;
-  /** How many objects a search went through. */
+  /** How many objects a search has examined. */
   looked = 0;
-  /** Raised with each change. */
+  /** Incremented on each change. */
   readonly revision = new Cell(0);
   readonly #closed = new AbortController();
-  /** Resolves when the first page is there, or cannot be had. */
+  /** Resolves when the first page has loaded or failed. */
   readonly opened: Promise<void>;
   #next: Next = { 'max-keys': FIRST_PAGE };
   #isLoading = false;
@@ -56,7 +56,7 @@ export class Listing {
     this.#closed.abort();
   }
 
-  /** Fetches the next page with something to show, if there is one. A search goes on by itself until it has found enough. */
+  /** Fetches the next page that has entries to show, if any. A search continues until it has enough matches. */
   async more(): Promise<void> {
     if (this.#isLoading || this.isComplete) return;
     this.#isLoading = true;
@@ -74,7 +74,7 @@ export class Listing {
     this.#changed();
   }
 
-  /** By something else than the name, once all is known. */
+  /** Sorting by anything but the name needs the complete listing. */
   sort(order: Order, isReversed: boolean): void {
     const sign = isReversed ? -1 : 1;
     const names = new Intl.Collator(undefined, { numeric: true }).compare;
@@ -110,7 +110,7 @@ export class Listing {
       });
     for (const item of page.items) {
       const isOld = 'isLatest' in item && !item.isLatest;
-      // A folder may be an object of its own, with nothing in it.
+      // A folder may itself be an empty object.
       if (isOld || item.key === prefix || !isWanted(item.key)) continue;
       const { key, size, modifiedMs } = item;
       const isDeleted = 'isDeleteMarker' in item && item.isDeleteMarker;
@@ -133,10 +133,10 @@ export class Listing {
   }
 }
 
-/** How long a list stays in sight while the next one is on its way. */
+/** How long the previous listing stays visible while the next one loads. */
 const PATIENCE_MS = 200;
 
-/** @param round another number has it fetched anew */
+/** @param round changing it reloads the listing */
 export function useListing(question: Question, round: number): Listing {
   const [listing, setListing] = useState(() => new Listing(question));
   const isFirst = useRef(true);

@@ -19,7 +19,7 @@ interface ObjectPanelProps {
   readonly bucket: string;
   readonly objectKey: string;
   readonly versionId: string | undefined;
-  /** Another number has it looked at anew. */
+  /** Changing it reloads the object. */
   readonly round: number;
   readonly isVersioned: boolean;
   readonly hasObjectLock: boolean;

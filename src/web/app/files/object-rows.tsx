@@ -39,7 +39,7 @@ export function ObjectRows(props: ObjectRowsProps): JSX.Element {
           class={`cell ${by}`}
           aria-sort={order?.by !== by ? undefined : order.isReversed ? 'descending' : 'ascending'}
         >
-          {/* What is not all there yet cannot be put in order. */}
+          {/* An incomplete listing cannot be sorted. */}
           <button type="button" class="quiet" tabIndex={-1} disabled={!isComplete} onClick={() => onOrder(by)}>
             {words}
             {order?.by === by && (order.isReversed ? ' ↓' : ' ↑')}

@@ -1,6 +1,6 @@
 /**
- * What an object looks like. Nothing in it can run: pictures, sound and video have elements that run nothing, text is put into the page as
- * text, and the server sends everything into a sandbox without an origin.
+ * Object previews. No content can run scripts: images, audio and video use inert elements, text is inserted as text,
+ * and the server sandboxes every response without an origin.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -16,7 +16,7 @@ interface PreviewProps {
   readonly size: number;
   readonly contentType: string;
   readonly versionId: string | undefined;
-  /** Part of the address: browsers keep pictures that they have shown. */
+  /** Part of the URL, because browsers cache images that they have shown. */
   readonly round: number;
 }
 
@@ -49,7 +49,7 @@ export function Preview({ bucket, objectKey, size, contentType, versionId, round
   if (kind === undefined || size === 0) return null;
   if (isBroken)
     return <p class="hint preview-none">{t('The preview could not be loaded. Download the object to view it.')}</p>;
-  // A picture of vectors is one only under its own type.
+  // An SVG renders as an image only with its own content type.
   const type = /\.svg$/i.test(objectKey) ? 'image/svg+xml' : undefined;
   if (kind === 'image') return <img class="preview" src={address(type)} alt={name} onError={onError} />;
   if (kind === 'video')

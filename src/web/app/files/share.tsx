@@ -31,7 +31,7 @@ export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JS
     });
   const copy = (): void => {
     field.current?.select();
-    // Browsers lend the clipboard to pages over TLS only; the old way works everywhere.
+    // The Clipboard API needs TLS; execCommand works everywhere.
     const isDone = document.execCommand('copy');
     setCopied(isDone);
   };

@@ -18,7 +18,7 @@ export function UploadList(): JSX.Element | null {
   const sent = all.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
   const done = all.filter(({ state }) => state === 'done').length;
   const isBusy = all.some(({ state }) => state === 'waiting' || state === 'sending');
-  // Those that want something of somebody stand first.
+  // Uploads that need the user's attention come first.
   const order: Readonly<Record<Upload['state'], number>> = {
     exists: 0,
     failed: 0,

@@ -17,7 +17,7 @@ export interface Upload {
 
 /** Newest last. */
 export const uploads = new Cell<readonly Upload[]>([]);
-/** Raised when one is done: lists look again. */
+/** Incremented when an upload completes, so that listings reload. */
 export const stored = new Cell(0);
 
 const AT_ONCE = 3;
@@ -47,7 +47,7 @@ export function cancel(id: number): void {
   change(id, { state: 'canceled' });
 }
 
-/** Once more; `isForced`: in the place of what is there. */
+/** Retries an upload; `isForced` overwrites an existing object. */
 export function again(id: number, isForced = false): void {
   if (isForced) forced.add(id);
   change(id, { state: 'waiting', message: '' });
@@ -93,7 +93,7 @@ function start(): void {
 
 async function send(one: Upload, signal: AbortSignal): Promise<void> {
   const { id, bucket, key, file } = one;
-  // Nothing is replaced that nobody was asked about.
+  // Never overwrite an object without confirmation.
   const condition: Record<string, string> = forced.has(id) ? {} : { 'if-none-match': '*' };
   const type = file.type === '' ? 'application/octet-stream' : file.type;
   const report = (sentBytes: number): void => change(id, { sentBytes });
@@ -115,7 +115,7 @@ async function refuseExisting(bucket: string, key: string, signal: AbortSignal):
   if (found !== undefined) throw new CallError(412, 'PreconditionFailed', '');
 }
 
-/** Tries again what failed on the way, as soon as the server is there. */
+/** Retries transient failures as soon as the server is reachable. */
 async function insist<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   for (let failures = 1; ; failures++) {
     try {
@@ -131,7 +131,7 @@ async function insist<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T
   }
 }
 
-/** XMLHttpRequest tells how much has been sent. */
+/** XMLHttpRequest reports upload progress. */
 function sendBody(
   path: string,
   body: Blob,
@@ -156,7 +156,7 @@ function sendBody(
   });
 }
 
-/** What was begun on an earlier visit, by file and place. */
+/** The localStorage key of an unfinished upload, by file and destination. */
 const keptName = ({ bucket, key, file }: Upload): string =>
   `mts-upload:${bucket}/${key}:${file.size}:${file.lastModified}`;
 
@@ -196,7 +196,7 @@ async function sendParts(
   );
   const body = `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`;
   const answer = await call(pathOf(bucket, key, { uploadId }), { method: 'POST', body, headers: condition, signal });
-  // An upload of many parts is answered before it is known how it ends.
+  // CompleteMultipartUpload sends its status before the outcome is known.
   const text = await answer.text();
   if (text.includes('<Error>')) throw refusalOf(500, text);
   localStorage.removeItem(keptName(one));
@@ -205,7 +205,7 @@ async function sendParts(
 const partSizeOf = (size: number, partSize: number, number: number): number =>
   Math.min(partSize, size - (number - 1) * partSize);
 
-/** Goes on with what is there of the same file, or begins anew. */
+/** Resumes an unfinished upload of the same file, or starts a new one. */
 async function begin(
   one: Upload,
   type: string,
@@ -225,7 +225,7 @@ async function begin(
   return { uploadId, etags: new Map() };
 }
 
-/** undefined where the upload is no more. */
+/** undefined if the upload no longer exists. */
 async function partsOf(
   bucket: string,
   key: string,

@@ -203,7 +203,7 @@ function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps
   );
 }
 
-/** Has the browser save an object, whatever it is, under its own name. */
+/** Makes the browser download an object of any type under its own name. */
 export const attachment = (key: string, versionId?: string): Readonly<Record<string, string | undefined>> => ({
   versionId,
   'response-content-disposition': `attachment; filename*=UTF-8''${encodeURIComponent(key.split('/').at(-1) ?? '')}`,

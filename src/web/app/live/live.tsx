@@ -14,7 +14,7 @@ import { Table } from '../ui/table.js';
 import '../style/cluster.css';
 
 const SHOWN_MAX = 300;
-/** A busy server tells more than a page can draw. */
+/** A busy server sends events faster than a page can render them. */
 const DRAWN_EVERY_MS = 250;
 const AGAIN_MS = 2000;
 
@@ -29,7 +29,7 @@ export const Live = (): JSX.Element => (
   />
 );
 
-/** Newest first. Goes on when the server was away. */
+/** Newest first. Reconnects after an outage. */
 function useLines<T>(
   name: string,
   query: Readonly<Record<string, string>>,

@@ -1,4 +1,4 @@
-/** Lines over time, drawn as SVG. The newest values stand beside it as text. */
+/** An SVG line chart over time, with the latest values beside it as text. */
 import type { JSX } from 'preact';
 
 export interface Series {

@@ -1,4 +1,4 @@
-/** A question, or a form, above everything else. Escape and the backdrop close it. */
+/** A modal prompt or form. Escape and the backdrop close it. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../base/text.js';
@@ -8,7 +8,7 @@ interface DialogProps {
   readonly title: string;
   readonly children: ComponentChildren;
   readonly onClose: () => void;
-  /** The button that does it; without one there is only Close. */
+  /** The label of the submit button; without one there is only Close. */
   readonly action?: string;
   readonly isDangerous?: boolean;
   readonly isBlocked?: boolean;
@@ -22,11 +22,11 @@ export function Dialog(props: DialogProps): JSX.Element {
   const { title, children, onClose, action, isDangerous, isBlocked, isBusy, error, onSubmit, isWide } = props;
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
-  // Before the next key comes: whoever types on means the dialog.
+  // Opens before the next keystroke, so that further typing goes to the dialog.
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    // Which gives the focus back: what is outside could not take it before.
+    // Closing restores the focus; elements outside a modal cannot take it earlier.
     return () => dialog?.close();
   }, []);
   const submit = (event: Event): void => {

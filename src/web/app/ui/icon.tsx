@@ -33,7 +33,7 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-/** Says nothing to a screen reader: what it means stands beside it, or is the name of its button. */
+/** Hidden from screen readers: the adjacent text or the button's name gives the meaning. */
 export const Icon = ({ name }: { readonly name: IconName }): JSX.Element => (
   <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
     <path d={PATHS[name]} />

@@ -1,4 +1,4 @@
-/** Drives that hold, and one that is being rebuilt from them. */
+/** The logo: healthy drives, and one that is being rebuilt from them. */
 import type { JSX } from 'preact';
 
 export const Mark = (): JSX.Element => (

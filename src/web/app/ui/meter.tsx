@@ -1,4 +1,4 @@
-/** How much of something is used or done. */
+/** A usage or progress bar. */
 import type { JSX } from 'preact';
 
 interface MeterProps {

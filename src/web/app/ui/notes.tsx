@@ -31,7 +31,7 @@ export const Empty = ({
   </div>
 );
 
-/** Holds the place of what is on its way. */
+/** A placeholder for content that is loading. */
 export const Waiting = (): JSX.Element => (
   <div class="waiting" role="status">
     <span class="hidden">{t('Loading')}</span>
@@ -48,7 +48,7 @@ export const Pending = ({ of: { error, reload } }: { readonly of: Loaded<unknown
 const news = new Cell<{ readonly text: string } | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Said once, and gone after a while. */
+/** Shows a notification that disappears after a while. */
 export function tellUser(text: string): void {
   clearTimeout(timer);
   news.set({ text });

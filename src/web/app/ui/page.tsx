@@ -1,4 +1,4 @@
-/** The frame of a view: its name, what can be done there, and its contents. */
+/** The frame of a view: its title, actions and content. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { addressOf, Link, usePlace } from '../base/place.js';
@@ -15,7 +15,7 @@ interface PageProps {
   readonly crumbs?: readonly Crumb[];
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
-  /** The view scrolls by itself. */
+  /** The view handles its own scrolling. */
   readonly isFilled?: boolean;
 }
 
@@ -47,14 +47,14 @@ export function Page({ title, crumbs = [], actions, children, isFilled }: PagePr
 
 export interface Tab {
   readonly name: string;
-  /** What it adds to the address of the page. */
+  /** The tab's URL path segment. */
   readonly part?: string;
-  /** undefined: for everybody. */
+  /** undefined means allowed. */
   readonly isAllowed?: boolean;
   readonly view: () => JSX.Element;
 }
 
-/** Views beside each other under one name. Without a part the address leads to the first that is allowed. */
+/** Views as tabs under one title. A URL without a tab's segment shows the first allowed tab. */
 export function TabbedPage({
   title,
   root,
@@ -66,7 +66,7 @@ export function TabbedPage({
 }): JSX.Element {
   const [, wanted] = usePlace().path;
   const allowed = tabs.filter(({ isAllowed }) => isAllowed !== false);
-  // What is not allowed has no tab, and says so to who comes by its address.
+  // A forbidden view has no tab; if it is opened by URL, the view itself reports the denial.
   const shown = wanted === undefined ? allowed[0] : tabs.find(({ part }) => part === wanted);
   return (
     <Page title={title}>

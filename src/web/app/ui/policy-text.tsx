@@ -15,7 +15,7 @@ const MEMBERS = [
   'Condition',
 ];
 
-/** What is wrong first, where it can be seen without the server. */
+/** The first error that can be detected without the server. */
 export function problemOf(text: string): string | undefined {
   let policy: unknown;
   try {

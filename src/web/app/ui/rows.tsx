@@ -1,6 +1,6 @@
 /**
- * A list of any length: only the rows in sight are in the page. One stop of the Tab key; the arrow keys move in it, Enter opens, Space
- * chooses.
+ * A virtualized list: only the visible rows are in the DOM. It is one Tab stop; the arrow keys move, Enter opens and
+ * Space selects.
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -10,23 +10,23 @@ interface RowsProps {
   readonly count: number;
   readonly rowHeight: number;
   readonly header: ComponentChildren;
-  /** Changes when the list is another one. */
+  /** Changes when a different list is shown. */
   readonly identity: string;
   readonly children: (index: number) => ComponentChildren;
   readonly isChosen: (index: number) => boolean;
   readonly onChoose: (index: number, how: { readonly isRange: boolean }) => void;
   readonly onOpen: (index: number) => void;
   readonly onKey?: (key: string) => void;
-  /** The end is near. */
+  /** Called when scrolling nears the end. */
   readonly onEnd: () => void;
-  /** Before there is a last row. */
+  /** The last row has not been loaded yet. */
   readonly isOpenEnded: boolean;
 }
 
-/** Browsers draw nothing beyond some 17 million pixels: longer lists move by more than a pixel for each. */
+/** Browsers render nothing beyond about 17 million pixels, so longer lists scale the scroll offset. */
 const HEIGHT_MAX = 12_000_000;
 const SPARE_ROWS = 12;
-/** So many rows before the end more are asked for. */
+/** More rows are requested this many rows before the end. */
 const NEAR_ROWS = 300;
 
 export function Rows(props: RowsProps): JSX.Element {

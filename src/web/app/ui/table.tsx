@@ -1,13 +1,13 @@
-/** A table of a view: what its columns are called, and its rows. */
+/** A table with column headings and rows. */
 import type { ComponentChildren, JSX } from 'preact';
 
 export type Column =
   | string
   | {
       readonly title: string;
-      /** `number` stands at the right, `narrow-out` is left out on a phone. */
+      /** `number` is right-aligned; `narrow-out` is hidden on a phone. */
       readonly class?: string;
-      /** Only for who hears the page. */
+      /** Only for screen readers. */
       readonly isHidden?: boolean;
     };
 
