@@ -4,7 +4,7 @@ import { ReplicationError } from '../replication/index.js';
 import { isNewBucketName } from '../store/index.js';
 import { S3_ERRORS, type S3ErrorCode } from './error-table.js';
 
-/** What each storage error is called in S3. Drive codes never leave the store; should one, it is an internal error. */
+/** The S3 code for each storage error. Drive codes never leave the store; if one does, it is an internal error. */
 const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'drive-not-found': 'InternalError',
   'drive-unformatted': 'InternalError',
@@ -104,14 +104,14 @@ interface S3ErrorDetails {
   readonly cause?: unknown;
 }
 
-/** A failure in S3's words. Thrown by the protocol's own checks; storage errors are turned into it by `toS3Error`. */
+/** An S3 API error. Thrown by the protocol's own checks; `toS3Error` converts storage errors to it. */
 export class S3Error extends Error {
   override readonly name = 'S3Error';
   readonly status: number;
   readonly fields: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, string>>;
 
-  /** @param message what the client reads; the table's sentence where the code says all. */
+  /** @param message sent to the client; defaults to the message in the error table */
   constructor(
     readonly code: S3ErrorCode,
     message?: string,
@@ -124,12 +124,13 @@ export class S3Error extends Error {
   }
 }
 
-/** Causes are followed this deep when looking for the S3 error that a lower room wrapped. */
+/** How many causes are searched for an S3 error that a lower layer wrapped. */
 const CAUSE_DEPTH_MAX = 8;
 
 /**
- * Any failure as an S3 error. An S3Error thrown inside a body stream or a verdict comes back as it is even where a lower
- * room wrapped it; what is neither S3Error nor StorageError is a bug and becomes InternalError without a word of its own.
+ * Converts any failure to an S3 error. An S3Error thrown in a body stream or a verdict is returned as is, even if a
+ * lower layer wrapped it. Anything but an S3Error, StorageError or ReplicationError is a bug and becomes a generic
+ * InternalError.
  */
 export function toS3Error(error: unknown): S3Error {
   let cause = error;
@@ -146,7 +147,10 @@ export function toS3Error(error: unknown): S3Error {
   });
 }
 
-/** Only old servers made buckets with some names: where none is there, the name is what is wrong, as with MinIO. */
+/**
+ * Some bucket names were valid only on old servers. If no such bucket exists, the name is reported as invalid, as in
+ * MinIO.
+ */
 function codeOf({ code, bucket }: StorageError): S3ErrorCode {
   const isNameWrong = code === 'bucket-not-found' && bucket !== undefined && !isNewBucketName(bucket);
   return isNameWrong ? 'InvalidBucketName' : storageRows[code];
@@ -199,7 +203,7 @@ function fieldsOf(error: StorageError): Record<string, string> {
   return {};
 }
 
-/** A delete marker in the way is told apart from a key that never was. */
+/** Headers that distinguish a delete marker from a key that never existed. */
 export function headersOf(error: StorageError): Record<string, string> {
   if (error.code !== 'delete-marker') return {};
   const { ofMarker, ofDeletion } = error.replication ?? {};
@@ -215,7 +219,7 @@ export function headersOf(error: StorageError): Record<string, string> {
   };
 }
 
-/** What a client is told, and what is behind that: of several drives what each said, once. */
+/** The error's message followed by those of its causes. Identical messages from several drives appear once. */
 export function reasonsOf(error: Error, depth = 0): string {
   const { message, cause } = error;
   const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [cause];

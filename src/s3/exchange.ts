@@ -1,4 +1,4 @@
-/** One request and its answer, as they are counted and traced. */
+/** One request and its response, for metrics and tracing. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock, Tracer } from '../base/index.js';
 import type { CorsRule } from '../bucket/index.js';
@@ -18,24 +18,24 @@ export class Exchange {
   #status = 0;
   #sent: Sent | undefined;
   #headers: Readonly<Record<string, string>> = {};
-  /** Who asks, once that is known; undefined for a request that nobody signed. */
+  /** Set after authentication; undefined for an anonymous request. */
   requester: Requester | undefined;
-  /** What it deleted of several objects. */
+  /** The results of a multi-object delete. */
   deletions: readonly Deletion[] = [];
   /** What went wrong, if anything did. */
   error: unknown;
-  /** Of the bucket, where it has some and a page of another origin asks. */
+  /** The bucket's CORS rules, if it has any and the request has an Origin header. */
   corsRules: readonly CorsRule[] | undefined;
 
   constructor(
     readonly message: IncomingMessage,
     readonly response: ServerResponse,
     readonly requestId: string,
-    /** By the monotonic clock. */
+    /** Monotonic time. */
     readonly startedMs: number,
   ) {}
 
-  /** The request is signed and says what it wants. */
+  /** Called once the request is authenticated and routed. */
   begin(operation: OperationName, bucket: string, traffic: Traffic): void {
     this.#operation = operation;
     this.#begun = { operation, bucket };
@@ -49,7 +49,7 @@ export class Exchange {
     this.#sent = sent;
   }
 
-  /** Counts the request, and shows it to who wants to see it. Once, whatever became of it. */
+  /** Counts the request and publishes it to trace subscribers. Called once, whatever the outcome. */
   end(target: RequestTarget, clock: Clock, traffic: Traffic, tracer: Tracer): void {
     const operation = this.#operation;
     if (this.#begun !== undefined) {
@@ -65,7 +65,7 @@ export class Exchange {
     if (tracer.wants('request')) this.#record(operation, target, clock, tracer);
   }
 
-  /** undefined where the request was refused before it was known what it wants. */
+  /** undefined if the request was rejected before routing. */
   get operation(): OperationName | undefined {
     return this.#operation;
   }
@@ -74,7 +74,7 @@ export class Exchange {
     return this.#operation === 'CopyObject' || this.#operation === 'UploadPartCopy';
   }
 
-  /** undefined where the client hung up. */
+  /** undefined if the client disconnected. */
   get sent(): Sent | undefined {
     return this.#sent;
   }
@@ -83,7 +83,7 @@ export class Exchange {
     return this.#headers;
   }
 
-  /** That the client saw, or 499 where it hung up. */
+  /** The status sent to the client, or 499 if it disconnected. */
   get status(): number {
     if (this.#status !== 0) return this.#status;
     return this.error instanceof S3Error ? this.error.status : 499;

@@ -1,4 +1,4 @@
-/** What a handler gets and what it answers. Headers and query are not among it: `parameters/` has read them. */
+/** Handler input and output types. Handlers get no headers or query: `parameters/` has parsed them. */
 import type { Clock } from '../base/index.js';
 import type { EventName, ReplicationRule } from '../bucket/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
@@ -12,24 +12,24 @@ import type { RequestBody, UploadBody } from './request/body.js';
 /** The same for all requests. */
 export interface S3Context {
   readonly store: ObjectStore;
-  /** Seals and opens the keys of encrypted objects. */
+  /** Seals and unseals the keys of encrypted objects. */
   readonly kms?: Kms | undefined;
-  /** True where new objects are encrypted whatever their clients and buckets say. */
+  /** True if new objects are encrypted regardless of request headers and bucket settings. */
   readonly encryptsAll: boolean;
   /** Which new objects are compressed; undefined: none. */
   readonly compression: () => CompressionRules | undefined;
-  /** undefined: nobody hears of events. */
+  /** undefined: events are not published. */
   readonly events: EventDispatcher | undefined;
   /** Called for each bucket policy that is stored. */
   readonly onPolicy?: PolicyListener | undefined;
   /** Undefined in a request worker, which passes these requests to its node. */
   readonly replication?: Replication | undefined;
-  /** Tells whether new rules leave those of site replication as they are. */
+  /** Checks that new rules leave the site replication rules unchanged. */
   readonly sites?: { keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> } | undefined;
   readonly proxy?: TargetProxy | undefined;
   readonly deploymentId?: string | undefined;
   readonly clock: Clock;
-  /** Answered by GetBucketLocation and demanded in signatures; empty accepts any. */
+  /** Returned by GetBucketLocation and required in signatures; empty accepts any. */
   readonly region: string;
 }
 
@@ -37,22 +37,22 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   readonly bucket: string;
   readonly key: string;
   readonly body: B;
-  /** What who asks may do beside what the operation as a whole needs. */
+  /** For permission checks beyond those of the operation itself. */
   readonly permission: Permission;
-  /** Tells of an event who wants to hear it. Comes after what it tells of, and before the answer. */
+  /** Publishes an event to its subscribers. Call it after the action and before the response. */
   tell(name: EventName, about: EventSubject): Promise<void> | undefined;
-  /** Aborted when the client hangs up before the answer is complete. */
+  /** Aborted if the client disconnects before the response is complete. */
   readonly signal: AbortSignal;
 }
 
 export interface StreamedBody {
-  /** Each buffer is valid until the next one is asked for. */
+  /** Each buffer is valid until the next one is requested. */
   readonly stream: AsyncIterable<Uint8Array>;
-  /** Exactly what the stream gives; undefined where that shows only then. */
+  /** The exact length of the stream; undefined if it is not known in advance. */
   readonly length: number | undefined;
 }
 
-/** Of a request that names several objects. */
+/** The result for one object of a multi-object delete. */
 export interface Deletion {
   readonly key: string;
   readonly versionId: string | undefined;

@@ -1,6 +1,6 @@
 /**
- * Every S3 operation as a row: at which level (service, bucket, object), with which method and which query parameters or
- * header it is meant. The first row that fits is taken, so special ones stand above general ones.
+ * The routing table: each S3 operation with its level (service, bucket, object), method, and query parameters or
+ * header. The first matching row wins, so specific rows precede general ones.
  */
 
 export type Level = 'service' | 'bucket' | 'object';
@@ -8,14 +8,14 @@ export type Level = 'service' | 'bucket' | 'object';
 interface Row {
   readonly level: Level;
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
-  /** Parameters that must be there, with whatever value. */
+  /** Parameters that must be present, with any value. */
   readonly query?: readonly string[];
   /** A parameter that must have this value. */
   readonly equals?: readonly [name: string, value: string];
-  /** A header that must be there. */
+  /** A header that must be present. */
   readonly header?: string;
   readonly operation: string;
-  /** What who asks must be allowed, all of them. Without: the handler asks for each bucket or key that it comes to. */
+  /** The policy actions, all of which are required. If absent, the handler authorizes each bucket or key itself. */
   readonly actions?: readonly string[];
 }
 
@@ -385,14 +385,14 @@ export const operations: readonly (Row & { readonly operation: OperationName })[
 
 const actions = new Map<OperationName, readonly string[]>(operations.map((row) => [row.operation, row.actions ?? []]));
 
-/** What who asks for the operation must be allowed, before the handler comes to it. */
+/** The policy actions to authorize before the operation's handler runs. */
 export function actionsOf(operation: OperationName): readonly string[] {
   return actions.get(operation) ?? [];
 }
 
 /**
- * Sub-resources that no row above serves for some method. A request that names one must not fall through to the general
- * row: `PUT /bucket?policy` is no CreateBucket, `DELETE /bucket?lifecycle` no DeleteBucket.
+ * Sub-resources that have no row above for some method. A request for one must not fall through to the general row:
+ * `PUT /bucket?policy` is not CreateBucket, and `DELETE /bucket?lifecycle` is not DeleteBucket.
  */
 export const SUBRESOURCES: Readonly<Record<Level, ReadonlySet<string>>> = {
   service: new Set(['events']),

@@ -1,6 +1,6 @@
 /**
- * A request's whole life: id, signature, operation, handler, answer. Handlers give values back; only this file and
- * `send.ts` touch the response.
+ * The S3 request pipeline: request ID, signature, routing, handler, response. Handlers return values; only this file
+ * and `send.ts` touch the response.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -42,37 +42,37 @@ import type { Traffic } from './traffic.js';
 interface S3HandlerOptions {
   readonly store: ObjectStore;
   readonly kms?: Kms | undefined;
-  /** Encrypts new objects also where nobody asks for it: MINIO_KMS_AUTO_ENCRYPTION. */
+  /** Encrypts new objects even if encryption is not requested: MINIO_KMS_AUTO_ENCRYPTION. */
   readonly encryptsAll?: boolean | undefined;
-  /** Which new objects are compressed, as it counts now. Default: none. */
+  /** Returns the current compression rules for new objects. Default: none. */
   readonly compression?: (() => CompressionRules | undefined) | undefined;
-  /** Whom handlers tell what happened. Default: nobody. */
+  /** Receives the events that handlers publish. Default: none. */
   readonly events?: EventDispatcher | undefined;
-  /** Tells who asks, and what he may do. */
+  /** Authenticates and authorizes requesters. */
   readonly authority: Authority;
   readonly onPolicy?: PolicyListener | undefined;
   readonly replication?: S3Context['replication'];
   readonly sites?: S3Context['sites'];
   readonly proxy?: S3Context['proxy'];
   readonly deploymentId?: string | undefined;
-  /** Region that signatures must name and GetBucketLocation answers; empty accepts any. */
+  /** Region that signatures must name and GetBucketLocation returns; empty accepts any. */
   readonly region: string;
-  /** Hosts below these are buckets: MINIO_DOMAIN. */
+  /** Base domains for virtual-hosted-style requests: MINIO_DOMAIN. */
   readonly domains?: readonly string[] | undefined;
-  /** The web console has the same origin as objects that a browser shows: what runs in those must not have it. */
+  /** The web console shares its origin with objects shown in a browser, whose scripts must not run in that origin. */
   readonly isBesideConsole?: boolean | undefined;
-  /** Origins whose pages may read answers, with `*` for any letters: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
+  /** Allowed CORS origins, with `*` wildcards: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
   readonly origins?: (() => readonly string[]) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
   /** The Server header, e.g. `mts/0.1.0`. */
   readonly serverName: string;
-  /** Counts what is served. */
+  /** Request counters. */
   readonly traffic: Traffic;
-  /** Hears of every request while somebody listens. */
+  /** Receives every request while it has subscribers. */
   readonly tracer: Tracer;
-  /** Is given what there is to do when all requests are answered and the store is still open. */
+  /** Registers cleanup to run after all requests have completed and before the store closes. */
   readonly defer: (close: () => Promise<void>) => void;
 }
 
@@ -87,13 +87,13 @@ export function createS3Handler(
   return (message, response) => void handler.answer(message, response);
 }
 
-/** A page from a bucket may do what it does elsewhere, but for its origin. */
+/** A CSP sandbox that lets a page from a bucket work as usual, but in an opaque origin. */
 const WITHOUT_ORIGIN =
   'sandbox allow-downloads allow-forms allow-modals allow-popups allow-popups-to-escape-sandbox allow-presentation allow-scripts allow-top-navigation-by-user-activation';
 
 /**
- * What is left of a refused upload is read up to this much, so that the client sees the answer and not a reset connection: many
- * listen only after the last byte. Clients send parts of 5 to 16 MiB.
+ * The rest of a rejected upload is drained up to this limit, so that the client sees the response and not a connection
+ * reset: many read only after sending the last byte. Clients send parts of 5 to 16 MiB.
  */
 const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
 const DRAIN_MS_MAX = 5000;
@@ -146,7 +146,7 @@ class S3Handler {
   async answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const { clock, traffic, tracer } = this.#options;
     const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs());
-    // An error of the connection is seen where it matters: by the body's reader or by the writer.
+    // Connection errors are handled by the body reader or the response writer.
     message.on('error', ignore);
     response.on('error', ignore);
     let request: RawRequest = { message, method: message.method ?? '', target: NO_TARGET };
@@ -157,7 +157,7 @@ class S3Handler {
             'BadRequest',
             'A CORS preflight (OPTIONS) request requires the Origin and Access-Control-Request-Method headers.',
           );
-        // A balancer looks whether somebody answers.
+        // A load balancer's health check.
         await this.#send(exchange, { status: 200 });
         return;
       }
@@ -210,7 +210,7 @@ class S3Handler {
     return answer instanceof Promise ? answer.catch((error: unknown) => this.#explain(error, target.bucket)) : answer;
   }
 
-  /** `identity` is undefined for a request that nobody signed. */
+  /** `identity` is undefined for an anonymous request. */
   #requesterOf(raw: RawRequest, identity: Identity | undefined): Requester | undefined {
     const token = sessionToken(raw);
     if (identity !== undefined) return this.#options.authority.requester(identity.accessKey, token);
@@ -239,7 +239,7 @@ class S3Handler {
     return handleSts(raw, body, this.#authContext(), this.#options);
   }
 
-  /** Who sends a form stands in its fields: they are read first. */
+  /** A form's credentials are in its fields, so those are read first. */
   async #receiveForm(raw: RawRequest, exchange: Exchange): Promise<S3Response> {
     const { message, response } = exchange;
     checkBucketName(raw.target.bucket);
@@ -265,11 +265,13 @@ class S3Handler {
     }
   }
 
-  /** The store looks for objects without looking at their bucket first: where nothing was found, it may be the bucket that is missing. */
+  /**
+   * The store looks up objects without checking the bucket first, so "not found" may mean that the bucket is missing.
+   */
   async #explain(error: unknown, bucket: string): Promise<never> {
     if (isStorageError(error, 'object-not-found', 'version-not-found', 'upload-not-found', 'read-quorum')) {
       const name = error.bucket ?? bucket;
-      // A list of all buckets, and what servers keep for themselves, are in no bucket of a client's.
+      // ListBuckets and the server's internal data belong to no client bucket.
       if (name === '' || name.startsWith('.')) throw error;
       await this.#context.store.bucketSettings(name).catch((settingsError: unknown) => {
         throw isStorageError(settingsError, 'bucket-not-found') ? settingsError : error;
@@ -292,7 +294,7 @@ class S3Handler {
     const { bucket, key, rawPath } = request.target;
     if (s3Error.status >= 500 && s3Error.status !== 501) {
       const { cause: error } = s3Error;
-      // What can happen says itself what it is; of the rest it matters where it came from.
+      // Expected errors are explained by their messages; unexpected ones need a stack trace.
       const cause =
         error instanceof Error ? (s3Error.code !== 'InternalError' && reasonsOf(error)) || error.stack : error;
       this.#options.log.error(`${request.method} ${rawPath} failed: ${s3Error.code}`, {
@@ -303,7 +305,7 @@ class S3Handler {
       });
     }
     if (response.headersSent || response.destroyed) {
-      // The status is gone: only a broken connection tells the client that the body is not whole.
+      // The status was already sent: only a broken connection shows the client that the body is incomplete.
       response.destroy();
       return;
     }
@@ -329,7 +331,8 @@ class S3Handler {
     };
     if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
     else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
-    // No browser opens a page with a signature in its headers; its viewer of PDF files, which have no origin, works in no sandbox.
+    // Browsers never navigate with an Authorization header. PDF files have no origin, and their viewer fails in a
+    // sandbox.
     if (
       this.#options.isBesideConsole === true &&
       message.headers.authorization === undefined &&
@@ -354,7 +357,7 @@ class S3Handler {
 
 type Publisher = (name: EventName, about: EventSubject) => Promise<void>;
 
-/** A request as handlers see it, and those who read its parameters. Its signal exists only once somebody asks for it. */
+/** The request as handlers and parameter parsers see it. Its abort signal is created on first use. */
 class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
   readonly message: MessageHead;
   readonly method: string;
@@ -396,7 +399,7 @@ class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
 }
 
 function ignore(): void {
-  // Heard so that it does not end the process.
+  // Without a listener, an `error` event would crash the process.
 }
 
 function hasUnreadBody(message: IncomingMessage): boolean {
@@ -405,7 +408,7 @@ function hasUnreadBody(message: IncomingMessage): boolean {
   return (length !== undefined && length !== '0') || message.headers['transfer-encoding'] !== undefined;
 }
 
-/** Reads on, throwing away, until the body ends, the client hangs up, or a limit is reached. */
+/** Discards the body until it ends, the client disconnects, or a limit is reached. */
 function drain(message: IncomingMessage): Promise<void> {
   // A client that still waits for "100 Continue" sends nothing.
   if (message.headers.expect !== undefined && message.readableFlowing === null) return Promise.resolve();
@@ -423,7 +426,7 @@ function drain(message: IncomingMessage): Promise<void> {
       drained += chunk.length;
       if (drained > DRAIN_BYTES_MAX) done();
     }
-    // A reader that the store never asked for the body would pause the socket as soon as it has enough.
+    // A body reader that the store never consumed would pause the socket once its buffer is full.
     message.removeAllListeners('data');
     message.on('data', onData);
     message.on('end', done);

@@ -1,12 +1,12 @@
 /**
- * What the S3 API has served since it started: requests, errors, bytes and times to the first byte, by operation and by
- * bucket. Counting a request is a few additions; nothing is computed until somebody asks.
+ * S3 API counters since startup: requests, errors, bytes and time to first byte, by operation and by bucket. Counting a
+ * request takes a few additions; reports are computed on demand.
  */
 import type { OperationName } from './operations.js';
 
 /**
  * Upper bounds of the time to the first byte, in seconds: MinIO's from 0.05 on, and finer ones below, where a healthy
- * server answers.
+ * server responds.
  */
 export const FIRST_BYTE_BOUNDS_SECONDS = [
   0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
@@ -17,16 +17,16 @@ export interface OperationCounts {
   requests: number;
   errors4xx: number;
   errors5xx: number;
-  /** Ended by the client before the answer was whole. */
+  /** Aborted by the client before the response was complete. */
   canceled: number;
   inflight: number;
   receivedBytes: number;
   sentBytes: number;
-  /** Requests by time to the first byte: one more than there are bounds, not cumulated. */
+  /** Non-cumulative histogram of time to first byte, with one more entry than there are bounds. */
   readonly firstByte: number[];
 }
 
-/** Why a request was refused before it was known what it wanted. */
+/** Why a request was rejected before routing. */
 export type Rejection = 'auth' | 'header' | 'timestamp' | 'invalid';
 
 export interface TrafficReport {
@@ -44,10 +44,10 @@ export interface BegunRequest {
   readonly bucket: string;
 }
 
-/** Buckets counted on their own; names of further ones are counted in the totals only. */
+/** Maximum number of buckets with their own counters; further buckets count only in the totals. */
 const BUCKETS_MAX = 5000;
 
-/** How MinIO calls the handlers of operations that S3 calls otherwise: metric labels and traces carry these names. */
+/** MinIO's handler names, where they differ from the S3 operation names. Metric labels and traces use them. */
 const MINIO_NAMES: Partial<Record<OperationName, string>> = {
   UploadPart: 'PutObjectPart',
   UploadPartCopy: 'CopyObjectPart',
@@ -74,7 +74,7 @@ interface Served {
   readonly status: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
-  /** From the first header to the first byte of the answer; undefined where none was sent. */
+  /** From the request headers to the first byte of the response; undefined if none was sent. */
   readonly firstByteMs: number | undefined;
   readonly isCanceled: boolean;
 }
@@ -90,7 +90,7 @@ export class Traffic {
     this.#inflight.add(request);
   }
 
-  /** Once for each `begin`. Buckets are counted once something in them succeeded: names that do not exist are without end. */
+  /** Call once for each `begin`. A bucket is counted from its first success, as nonexistent names are unbounded. */
   end(request: BegunRequest, served: Served): void {
     const { operation, bucket } = request;
     this.#inflight.delete(request);
@@ -128,7 +128,7 @@ export class Traffic {
   }
 }
 
-/** What several processes served, as one report. */
+/** Merges the reports of several processes. */
 export function sumTraffic(reports: readonly TrafficReport[]): TrafficReport {
   const buckets = new Set(reports.flatMap((report) => Object.keys(report.buckets)));
   const rejected = { auth: 0, header: 0, timestamp: 0, invalid: 0 };
@@ -170,7 +170,7 @@ function noCounts(): OperationCounts {
   };
 }
 
-/** The report of a process that has ended: nothing of it is under way any more. */
+/** The report of a process that has exited, with no requests in flight. */
 export function endedTraffic({ operations, buckets, rejected }: TrafficReport): TrafficReport {
   const idle = (all: TrafficReport['operations']): TrafficReport['operations'] =>
     Object.fromEntries(Object.entries(all).map(([name, counts]) => [name, { ...counts, inflight: 0 }]));

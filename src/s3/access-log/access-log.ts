@@ -1,6 +1,6 @@
 /**
- * Who asked what of a bucket, written down where its settings want it: lines in Amazon's format, in objects of another bucket. A request is
- * answered first, and whatever goes wrong here is for the log of the server.
+ * Server access logging: for buckets that enable it, writes records in the AWS format to objects in another bucket. The
+ * response is sent first, and failures here only go to the server log.
  */
 import { isStorageError, type Clock, type Log, type Random } from '../../base/index.js';
 import { bucketLogging, type BucketLogging } from '../../bucket/index.js';
@@ -38,19 +38,19 @@ export class AccessLog {
     });
   }
 
-  /** Takes note of a request that has been answered, where one of its buckets wants that. Never throws, and nobody waits for it. */
+  /** Records a completed request in the background, if one of its buckets has logging enabled. Never throws. */
   note(exchange: Exchange, target: RequestTarget): void {
-    // Names that are no buckets are without end.
+    // The number of nonexistent bucket names is unbounded.
     if (target.bucket === '' || errorCodeOf(exchange.error) === 'NoSuchBucket') return;
     const endedMs = this.tools.clock.monotonicMs();
     this.#note(exchange, target, endedMs).catch((cause: unknown) => {
-      // Settings that cannot be read are told of by who needs them for an answer.
+      // Unreadable settings are reported by the requests that need them.
       if (!isStorageError(cause))
         this.tools.log.error('a request could not be added to the access log', { bucket: target.bucket, cause });
     });
   }
 
-  /** Writes what waits. */
+  /** Flushes the buffered records. */
   close(): Promise<void> {
     return this.#books.close();
   }
@@ -103,7 +103,7 @@ export class AccessLog {
   }
 }
 
-/** Also of a request that was refused before it was looked at. */
+/** Also works for a request that was rejected before routing. */
 function operationOf({ operation, message }: Exchange, target: RequestTarget): string {
   try {
     return loggedName(operation ?? route(message.method ?? '', target, message.headers));

@@ -1,21 +1,21 @@
 /**
- * Lines on their way into objects: they wait in memory until nobody adds any for a moment, a minute is over or there are many. What waits
- * when the process is killed is lost, as it may be by Amazon's rules.
+ * Buffers log lines in memory until a short idle period, one minute or a size limit is reached. Buffered lines are lost
+ * if the process is killed, which AWS's best-effort delivery allows.
  */
 import type { Clock } from '../../base/index.js';
 
-/** So long after the last line an object is written: who asks once finds his line soon. */
+/** A batch is written this long after its last line, so that a single request is logged promptly. */
 const QUIET_MS = 3000;
-/** So long after the first line in any case: a busy bucket has an object a minute. */
+/** The maximum age of a batch: a busy bucket gets one log object per minute. */
 const OPEN_MS_MAX = 60_000;
 const BYTES_MAX = 4 * 1024 * 1024;
-/** All that waits or is being written. Where the drives are that slow, further lines are left out. */
+/** Limit on all bytes buffered or being written. If the drives fall this far behind, further lines are dropped. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Lines that go into the same object. */
 export interface AccessLogBatch<P> {
   readonly place: P;
-  /** By the bucket that they are about. */
+  /** Keyed by source bucket. */
   readonly lines: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -34,14 +34,14 @@ interface LogBooksOptions<P> {
 }
 
 export class AccessLogBuffer<P> {
-  /** By the name of their place. */
+  /** Keyed by destination name. */
   readonly #open = new Map<string, OpenBook<P>>();
   readonly #writing = new Set<Promise<void>>();
   #heldBytes = 0;
 
   constructor(private readonly options: LogBooksOptions<P>) {}
 
-  /** @param name the same for the same place */
+  /** @param name identifies `place` */
   add(name: string, place: P, source: string, line: string): void {
     if (this.#heldBytes + line.length > HELD_BYTES_MAX) return this.options.onLost();
     const nowMs = this.options.clock.monotonicMs();

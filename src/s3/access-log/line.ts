@@ -1,4 +1,4 @@
-/** Lines of access logs, in Amazon's format: fields with blanks between them, `-` for what there is not. */
+/** Access log lines in the AWS format: space-separated fields, with `-` for a missing value. */
 import type { TLSSocket } from 'node:tls';
 import { sanitize } from '../../base/index.js';
 import { clientOf } from '../../net/index.js';
@@ -7,7 +7,7 @@ import type { Exchange } from '../exchange.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 import { encodePath, type RequestTarget } from '../request/query.js';
 
-/** What a line is about; a request can be about several objects. */
+/** The subject of one line; a request can affect several objects. */
 export interface LoggedOperation {
   readonly bucket: string;
   /** `REST.GET.OBJECT`. */
@@ -18,7 +18,7 @@ export interface LoggedOperation {
   readonly errorCode: string | undefined;
 }
 
-/** One field, whatever a client put into it. */
+/** Escapes client input so that it stays one field. */
 const bare = (text: string | undefined): string =>
   text === undefined || text === '' ? '-' : text.replace(/[^\x21-\x7e]|["[\]]/g, encodeURIComponent);
 const quoted = (text: string | undefined): string =>
@@ -34,7 +34,7 @@ function timeField(ms: number): string {
   return `[${day}/${MONTHS[Number(month) - 1] ?? ''}/${year}:${time} +0000]`;
 }
 
-/** @param startedMs by the wall clock */
+/** @param startedMs wall-clock time */
 export function accessLine(
   exchange: Exchange,
   target: RequestTarget,
@@ -72,13 +72,13 @@ export function accessLine(
     ...signatureFields(exchange, target, socket),
     bare(headers.host),
     bare(socket.getProtocol?.() ?? undefined),
-    // Access points and access control lists, which there are none of.
+    // Access points and ACLs, which are not supported.
     '-',
     '-',
   ].join(' ');
 }
 
-/** Version of the signature, cipher, and where the signature was. */
+/** Signature version, cipher suite and authentication type. */
 function signatureFields(
   { message, requester }: Exchange,
   { query }: RequestTarget,
@@ -92,7 +92,7 @@ function signatureFields(
   return [isOld ? 'SigV2' : 'SigV4', cipher, authorization === undefined ? 'QueryString' : 'AuthHeader'];
 }
 
-/** Of the whole object, where the request or its answer says it. */
+/** The total object size, if the request or response headers contain it. */
 function objectSize(
   { message, responseHeaders }: Exchange,
   { operation, errorCode }: LoggedOperation,

@@ -1,4 +1,4 @@
-/** Writes an object with lines, as a PUT of a client would be stored: encrypted and told of where the bucket wants it. */
+/** Writes a log object like a client PUT, with the bucket's default encryption and notifications. */
 import { OWNER } from '../access/access.js';
 import { publishEvent } from '../response/events.js';
 import type { S3Context } from '../handler.js';
@@ -15,7 +15,7 @@ const CAUSE = {
   hostId: '',
 };
 
-/** @throws what a PUT does */
+/** @throws the same errors as PutObject */
 export async function writeLogObject(
   context: S3Context,
   place: LogPlace,

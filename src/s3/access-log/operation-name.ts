@@ -1,7 +1,7 @@
-/** How Amazon's access logs call operations: `REST.GET.OBJECT`, `REST.PUT.LIFECYCLE`. Programs that read such logs look for these names. */
+/** Operation names in AWS access logs, which log analyzers expect: `REST.GET.OBJECT`, `REST.PUT.LIFECYCLE`. */
 import { operations, type OperationName } from '../operations.js';
 
-/** Resources by the parameter that names them; others are called as their parameter is. */
+/** Resource names by query parameter; all others are derived from the parameter's name. */
 const OF_PARAMETER: Readonly<Record<string, string>> = {
   logging: 'LOGGING_STATUS',
   'object-lock': 'OBJECT_LOCK_CONFIGURATION',

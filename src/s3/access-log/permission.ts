@@ -1,4 +1,6 @@
-/** Whether a bucket takes the access logs of another: its policy lets the service in that writes them, as Amazon names it. */
+/**
+ * Checks that the target bucket's policy lets the AWS logging service principal deliver another bucket's access logs.
+ */
 import type { BucketLogging, BucketSettings } from '../../bucket/index.js';
 import {
   decideForBucket,
@@ -32,7 +34,7 @@ export function mayReceive(
   };
   if (decideForService(parseServicePolicy(read(ofServices), targetBucket), SERVICE, wish) !== 'allowed') return false;
   const ofUsers = documents.get('PolicyConfigJSON');
-  // What nobody may do services may not either.
+  // A Deny for all principals also applies to services.
   return (
     ofUsers === undefined || decideForBucket(parseBucketPolicy(read(ofUsers), targetBucket), SERVICE, wish) !== 'denied'
   );

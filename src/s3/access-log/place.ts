@@ -1,18 +1,18 @@
-/** Where the lines of a bucket go, and the keys of the objects that they are in. */
+/** The destination of a bucket's access log, and the keys of its log objects. */
 import type { BucketLogging } from '../../bucket/index.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 
 export interface LogPlace {
   readonly logging: BucketLogging;
   readonly bucket: string;
-  /** What the keys begin with; lines with the same place share objects. */
+  /** The key prefix. Lines with the same destination share objects. */
   readonly folder: string;
-  /** The day that all its lines are of, where folders go by it: `2026-05-04`. */
+  /** The date of all its lines, if partitioned by event time: `2026-05-04`. */
   readonly day: string | undefined;
 }
 
 interface LoggedRequest {
-  /** The bucket that it was for. */
+  /** The bucket of the request. */
   readonly source: string;
   readonly region: string;
   readonly startedMs: number;
@@ -27,7 +27,7 @@ export function placeOf(logging: BucketLogging, { source, region, startedMs }: L
   return { logging, bucket, folder: `${folder}${foldersOf(day)}`, day };
 }
 
-/** @param unique tells apart what several processes write in the same second */
+/** @param unique distinguishes objects that several processes write in the same second */
 export function logKey({ logging, folder, day }: LogPlace, nowMs: number, unique: string): string {
   if (day !== undefined) return `${folder}${day}-00-00-00-${unique}`;
   const time = new Date(nowMs).toISOString().slice(0, 19).replace(/[T:]/g, '-');

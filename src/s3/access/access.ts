@@ -28,7 +28,7 @@ import { versionOf, type RequestDetails } from './request-keys.js';
 /** The requester's permissions. Bucket and key default to those of the request. */
 export interface Permission {
   readonly may: (action: string, bucket?: string, key?: string, details?: RequestDetails) => Promise<boolean>;
-  /** True only for an explicit Deny: some actions come with others unless a policy denies them. */
+  /** True only for an explicit Deny: some actions are implied by others unless a policy denies them. */
   readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
   /**
    * Throws AccessDenied unless the version that was opened may be read. The object may have been replaced since its tags
@@ -46,7 +46,7 @@ export const OWNER: Permission = {
   dependsOnTags: () => false,
 };
 
-/** Who may do the second may do the first. */
+/** Each action here is also granted by the action that it maps to. */
 const IMPLIED: Readonly<Record<string, string>> = { HeadBucket: 'ListBucket', ListBucketVersions: 'ListBucket' };
 
 export class Access {
@@ -100,7 +100,7 @@ export class Access {
     };
   }
 
-  /** What everybody may do. A document that cannot be read allows nothing. */
+  /** The bucket policy, for anonymous requests. An unparsable policy allows nothing. */
   async #policyOf(bucket: string): Promise<Policy | undefined> {
     try {
       const settings = await this.store.bucketSettings(bucket);
@@ -133,7 +133,7 @@ export class Access {
 const tagsIn = (info: ObjectInfo): ReadonlyMap<string, string> =>
   new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
 
-/** Actions on buckets say so in their name; some can be asked for by a key's address, as access control lists are. */
+/** Bucket actions have `Bucket` in their name. Some, such as those for ACLs, are also checked for object URLs. */
 const ofBucket = (action: string): boolean => action.includes('Bucket');
 
 const NEW_OBJECTS: ReadonlySet<OperationName> = new Set([
@@ -143,7 +143,7 @@ const NEW_OBJECTS: ReadonlySet<OperationName> = new Set([
   'CreateMultipartUpload',
 ]);
 
-/** What a request to make something asks for beside, which is for who may set it later. */
+/** Creating a bucket or object with lock settings needs the same permissions as setting them later. */
 function locksIn(request: RawRequest, operation: OperationName): readonly string[] {
   if (operation === 'CreateBucket')
     return header(request, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() === 'true'
@@ -156,7 +156,7 @@ function locksIn(request: RawRequest, operation: OperationName): readonly string
   ];
 }
 
-/** The one read whose actions are others where it names a version. */
+/** GetObjectAttributes is the only read that needs different actions if it names a version. */
 const ATTRIBUTES_OF_VERSIONS = ['GetObjectVersionAttributes', 'GetObjectVersion'];
 
 function actionsFor({ target }: RawRequest, operation: OperationName): readonly string[] {
@@ -164,7 +164,7 @@ function actionsFor({ target }: RawRequest, operation: OperationName): readonly 
   return isOfVersion ? ATTRIBUTES_OF_VERSIONS : actionsOf(operation);
 }
 
-/** What must be allowed before a handler comes to a request. To say what a version was elsewhere is for who replicates. */
+/** The actions to authorize before the handler runs. Supplying source version metadata needs replication permission. */
 export function neededFor(request: RawRequest, operation: OperationName): readonly string[] {
   const named = [...actionsFor(request, operation), ...locksIn(request, operation)];
   const isWrite = operation === 'PutObject' || operation === 'CreateMultipartUpload';
@@ -173,12 +173,12 @@ export function neededFor(request: RawRequest, operation: OperationName): readon
   return [...named, operation === 'DeleteObject' ? 'ReplicateDelete' : 'ReplicateObject'];
 }
 
-/** Throws AccessDenied unless all of these may be done. */
+/** Throws AccessDenied unless all actions are allowed. */
 export async function requirePermissions({ may }: Permission, actions: readonly string[]): Promise<void> {
   for (const action of actions) if (!(await may(action))) throw new S3Error('AccessDenied');
 }
 
-/** Who may delete may delete versions too, unless a policy says no. */
+/** Permission to delete an object includes its versions, unless a policy explicitly denies that. */
 export async function refuseVersionDeletion(
   permission: Permission,
   bucket: string,

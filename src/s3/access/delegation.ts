@@ -20,9 +20,9 @@ interface DelegatedAction {
   readonly bucket?: string;
   readonly key?: string;
   readonly versionId?: string | undefined;
-  /** Of the stored version. */
+  /** The tags of the stored version. */
   readonly tags?: ReadonlyMap<string, string>;
-  /** Of a listing. */
+  /** The prefix of a listing. */
   readonly prefix?: string;
 }
 

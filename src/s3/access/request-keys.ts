@@ -12,7 +12,7 @@ import { header, type RawRequest } from '../request/request.js';
 
 /** Values that a handler has parsed from the request body or the copy source. */
 export interface RequestDetails {
-  /** Takes the place of the request for one file of an uploaded archive, which can have headers of its own. */
+  /** Replaces the request for one file of an uploaded archive, which can have headers of its own. */
   readonly request?: RawRequest;
   /** The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one. */
   readonly versionId?: string | undefined;

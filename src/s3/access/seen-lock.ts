@@ -1,4 +1,4 @@
-/** Who may read an object sees its lock only where he may ask for that too. */
+/** Reading an object reveals its retention and legal hold only to users who have permission to get them. */
 import type { Permission } from './access.js';
 
 const HEADERS: readonly (readonly [action: string, headers: readonly string[]])[] = [
@@ -6,7 +6,7 @@ const HEADERS: readonly (readonly [action: string, headers: readonly string[]])[
   ['GetObjectLegalHold', ['x-amz-object-lock-legal-hold']],
 ];
 
-/** Takes what must not be seen out of an object's headers. */
+/** Removes the object lock headers that the requester may not see. */
 export async function hideLock({ may }: Permission, headers: Record<string, string>): Promise<void> {
   for (const [action, names] of HEADERS) {
     if (!names.some((name) => name in headers) || (await may(action))) continue;

@@ -1,4 +1,4 @@
-/** Objects that are zip archives, with the files in them: MinIO's `x-minio-extract`. */
+/** Reads the files inside zip objects: MinIO's `x-minio-extract`. */
 import { clientSize } from '../../content/index.js';
 import type { ByteRange, ObjectInfo } from '../../store/index.js';
 import { presented, readable, readBytes } from '../response/presented.js';
@@ -8,10 +8,10 @@ import { extractFile, listZipFiles, rangeOf, ZipError, type ZipFile } from '../.
 
 export interface ArchivePlace {
   readonly bucket: string;
-  /** The archive's own. */
+  /** The key of the archive itself. */
   readonly key: string;
   readonly versionId?: string | undefined;
-  /** Of a client that keeps its keys to itself. */
+  /** The SSE-C key. */
   readonly customer?: Uint8Array | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface Archive {
   readonly read: (file: ZipFile) => AsyncIterable<Uint8Array>;
 }
 
-/** `a.zip/b/c` is `b/c` in `a.zip`; undefined for a path that leads into no archive. */
+/** `a.zip/b/c` is `b/c` in `a.zip`; undefined for a path that is not inside an archive. */
 export function splitArchivePath(path: string): { readonly key: string; readonly name: string } | undefined {
   const at = path.indexOf('.zip/');
   return at < 0 ? undefined : { key: path.slice(0, at + 4), name: path.slice(at + 5) };

@@ -1,4 +1,6 @@
-/** The policy of a form: what its fields and its file may be. Specified in "Creating a POST policy" of the S3 reference. Pure. */
+/**
+ * The POST policy, which restricts a form's fields and file. See "Creating a POST policy" in the S3 reference. Pure.
+ */
 import { PUT_SIZE_MAX } from '../../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../format/index.js';
 import { parseJson, SchemaError } from '../../schema/index.js';
@@ -11,7 +13,7 @@ interface FieldCondition {
   readonly value: string;
 }
 
-/** How long the file may be, in bytes. */
+/** The allowed file size, in bytes. */
 export interface SizeRange {
   readonly min: number;
   readonly max: number;
@@ -23,16 +25,16 @@ interface Policy {
   readonly size: SizeRange;
 }
 
-/** Fields that a policy cannot know of, or need not. */
+/** Fields that a policy cannot or need not cover. */
 const UNMENTIONED = new Set(['policy', 'x-amz-signature', 'signature', 'awsaccesskeyid']);
 export const IGNORED_PREFIX = 'x-ignore-';
 
 /**
- * Holds a form to its policy: every condition must be met, and every field be in one.
+ * Checks a form against its policy: every condition must be met, and every field must appear in a condition.
  *
  * @param text base64, as it was signed
  * @param fields by name in lower case, with the bucket that the form was sent to
- * @returns how long the file may be
+ * @returns the allowed file size
  * @throws S3Error InvalidPolicyDocument, AccessDenied
  */
 export function checkPolicy(text: string, fields: ReadonlyMap<string, string>, nowMs: number): SizeRange {
@@ -51,11 +53,11 @@ export function checkPolicy(text: string, fields: ReadonlyMap<string, string>, n
   return policy.size;
 }
 
-/** A field that is not there is an empty one, as with MinIO: browsers leave out what the form's author foresaw. */
+/** A missing field counts as empty, as in MinIO: browsers omit fields that the form's author provided for. */
 function isMet({ operator, field, value }: FieldCondition, fields: ReadonlyMap<string, string>): boolean {
   const given = fields.get(field) ?? '';
   if (operator === 'eq') return given === value;
-  // A list of types fits if each of them does.
+  // A list of content types matches if each of them does.
   return field === 'content-type'
     ? given.split(',').every((type) => type.trim().startsWith(value))
     : given.startsWith(value);
@@ -79,7 +81,7 @@ function parsePolicy(text: string): Policy {
   return { expiresMs: nsToMs(expires), conditions: fieldConditions, size };
 }
 
-/** S3 knows one escape more than JSON: `\$`. */
+/** S3 accepts one more escape than JSON: `\$`. */
 function policyJson(text: string): unknown {
   try {
     return parseJson(text.replace(/\\(.)/gs, (pair, escaped) => (escaped === '$' ? '$' : pair)));

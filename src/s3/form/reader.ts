@@ -1,6 +1,6 @@
 /**
- * An HTML form (multipart/form-data) as it comes in: the fields before the file whole, the file as a stream. What follows the
- * file is not looked at, as S3 has it.
+ * Parses an HTML form (multipart/form-data): buffers the fields before the file and streams the file. As in S3, fields
+ * after the file are ignored.
  */
 import { Busboy, type BusboyInstance } from '@fastify/busboy';
 import type { RequestBody } from '../request/body.js';
@@ -12,15 +12,15 @@ const FIELDS_BYTES_MAX = 20 * 1024;
 type RequestStream = Pick<RequestBody, 'size' | 'stream'>;
 
 export interface Form {
-  /** Of the whole form, in bytes; undefined where the client did not say. */
+  /** The size of the whole form in bytes; undefined if the client did not declare it. */
   readonly requestSize: number | undefined;
   /** By name in lower case. */
   readonly fields: ReadonlyMap<string, string>;
-  /** Without folders; empty where the client sent none. */
+  /** Without directories; empty if the client sent none. */
   readonly fileName: string;
   /** The file's bytes, to be read once. It ends when the whole request was read and found well formed. */
   readonly file: AsyncIterable<Uint8Array>;
-  /** Stops reading. What is still to come is left to whoever answers. */
+  /** Stops reading. The rest of the body is left to the code that sends the response. */
   close(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export async function readForm(body: RequestStream, contentType: string): Promis
   }
 }
 
-/** Gives the parser a piece of the body whenever the reader wants more: nothing piles up, and nothing runs beside it. */
+/** Feeds the parser one chunk at a time, on demand, so that no data accumulates and nothing runs in the background. */
 class FormReader {
   readonly fields = new Map<string, string>();
   readonly #source: AsyncIterator<Uint8Array>;
@@ -54,7 +54,7 @@ class FormReader {
   readonly #pieces: Buffer[] = [];
   #fieldBytes = 0;
   #fileName: string | undefined;
-  /** The parser may say that it has finished before it is told that nothing more comes. */
+  /** The parser may emit `finish` before `end` is called. */
   readonly #finished: Promise<void>;
   #isOver = false;
   #failure: S3Error | undefined;
@@ -116,7 +116,7 @@ class FormReader {
       this.#parser.end();
       await this.#finished;
     } else {
-      // A copy: the source takes its buffer back, and the parser may still hold the end of it.
+      // Copy the chunk: the source reuses its buffer, and the parser may still hold the end of it.
       const piece = Buffer.from(step.value);
       await new Promise<void>((resolve) => this.#parser.write(piece, () => resolve()));
     }

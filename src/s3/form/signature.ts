@@ -1,4 +1,4 @@
-/** Who signed a form's policy: signature version 4, or 2 for old clients. */
+/** Verifies the signature of a POST policy: Signature Version 4, or 2 for old clients. */
 import { createHmac } from 'node:crypto';
 import { S3Error } from '../errors.js';
 import type { Identity } from '../request/request.js';
@@ -14,8 +14,8 @@ interface SignedPolicy {
 
 /**
  * @param fields by name in lower case
- * @throws S3Error AccessDenied for a form that nobody signed, InvalidArgument where half of a signature is missing, InvalidAccessKeyId,
- * SignatureDoesNotMatch, AuthorizationQueryParametersError
+ * @throws S3Error AccessDenied for an unsigned form, InvalidArgument for an incomplete signature, InvalidAccessKeyId,
+ *   SignatureDoesNotMatch, AuthorizationQueryParametersError
  */
 export function authenticateForm(fields: ReadonlyMap<string, string>, context: AuthContext): SignedPolicy {
   const isVersion2 = fields.has('signature') || fields.has('awsaccesskeyid');
@@ -57,7 +57,7 @@ function matched(identity: Identity, expected: string, signature: string): Ident
   });
 }
 
-/** A field that S3 cannot do without. @throws S3Error InvalidArgument */
+/** Returns a required field. @throws S3Error InvalidArgument */
 export function required(fields: ReadonlyMap<string, string>, name: string): string {
   const value = fields.get(name.toLowerCase());
   if (value !== undefined && value !== '') return value;

@@ -1,4 +1,4 @@
-/** A form as the PUT that it stands for: its fields are the headers, its file the body. */
+/** Converts a form to the equivalent PUT: its fields become the headers, and its file the body. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { contentTypeOf } from '../../base/index.js';
 import { parseTagging } from '../../bucket/index.js';
@@ -12,10 +12,10 @@ import { checkPolicy, type SizeRange } from './policy.js';
 import type { Form } from './reader.js';
 import { authenticateForm, required } from './signature.js';
 
-/** A file whose length nobody knows cannot be kept beside its metadata. One of a request up to this size is read first. */
+/** A file of unknown length cannot be stored inline, so the file of a request up to this size is buffered first. */
 const COLLECTED_BYTES_MAX = 256 * 1024;
 
-/** Headers that tell of the request itself: who sent it, from where, and by what name. No field takes their place. */
+/** Headers that describe the request itself: its client, source and host name. Form fields cannot override them. */
 const ABOUT_THE_REQUEST = [
   'forwarded', 'host', 'referer', 'user-agent', 'x-forwarded-for', 'x-forwarded-proto', 'x-forwarded-scheme', 'x-real-ip',
 ]; // prettier-ignore
@@ -26,17 +26,17 @@ interface FormUpload {
   readonly body: UploadBody;
 }
 
-/** Whether a request is an upload by form. @throws S3Error MethodNotAllowed where it is sent to a key, which is one of its fields */
+/** True for a POST form upload. @throws S3Error MethodNotAllowed if it is sent to a key, which belongs in a field */
 export function isForm(request: RawRequest): boolean {
   const { bucket, key, rawQuery } = request.target;
-  // With a query it is another request to a key, and this the type of an object.
+  // A POST to a key with a query is another operation, whose Content-Type is that of the object.
   if (request.method !== 'POST' || bucket === '' || (key !== '' && rawQuery !== '')) return false;
   if (!/^multipart\/form-data\b/i.test(header(request, 'content-type') ?? '')) return false;
   if (key !== '') throw new S3Error('MethodNotAllowed');
   return true;
 }
 
-/** @throws S3Error of the signature, the policy and fields that are missing */
+/** @throws S3Error for an invalid signature, a policy violation or missing fields */
 export async function acceptForm(raw: RawRequest, form: Form, context: AuthContext): Promise<FormUpload> {
   const { identity, policy } = authenticateForm(form.fields, context);
   const fields = new Map(
@@ -45,7 +45,7 @@ export async function acceptForm(raw: RawRequest, form: Form, context: AuthConte
   fields.set('bucket', raw.target.bucket);
   const key = required(fields, 'key');
   const range = checkPolicy(policy, fields, context.nowMs);
-  // As MinIO: pictures that a page uploads without saying what they are open as pictures.
+  // As in MinIO, infer a missing content type from the key, so that uploaded images open as images.
   if (!fields.get('content-type')) fields.set('content-type', contentTypeOf(key));
   const headers = formHeaders(fields, raw.message.headers);
   return {
@@ -53,14 +53,14 @@ export async function acceptForm(raw: RawRequest, form: Form, context: AuthConte
     raw: {
       method: raw.method,
       message: { headers, rawHeaders: Object.entries(headers).flat(), socket: raw.message.socket },
-      // Nobody signed the query.
+      // The query is not signed.
       target: { ...raw.target, key, query: Query.EMPTY },
     },
     body: await fileBody(form, range),
   };
 }
 
-/** Bytes in node's latin1, as it gives headers. */
+/** Values are latin1 strings, like Node.js headers. */
 function formHeaders(fields: ReadonlyMap<string, string>, sent: IncomingHttpHeaders): Record<string, string> {
   // An `authorization` field would make the form look like a request with a signed header.
   const ofFields = [...fields].filter(([name]) => name !== 'authorization' && !ABOUT_THE_REQUEST.includes(name));

@@ -1,4 +1,4 @@
-/** Access control lists. There is one, of buckets and objects alike: everything for the owner. Policies give access to others. */
+/** ACLs. Buckets and objects all have the same one: full control for the owner. Policies grant access to others. */
 import { objectOwnership, type BucketSettings } from '../../bucket/index.js';
 import { child, childText, element, parseRoot, wrap, xmlDocument, type XmlElement } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
@@ -64,7 +64,7 @@ function isOwnersAlone(document: Uint8Array): boolean {
   return grants.length > 0 && !isOwners.includes(false);
 }
 
-/** False for a group. @throws S3Error where there is nobody of that name */
+/** False for a group. @throws S3Error if the grantee does not exist */
 function isForOwner(grantee: XmlElement | undefined): boolean {
   if (grantee === undefined) return false;
   const id = childText(grantee, 'ID');

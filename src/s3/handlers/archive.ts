@@ -1,4 +1,4 @@
-/** GetObject, HeadObject and ListObjectsV2 of what is in a zip archive. */
+/** GetObject, HeadObject and ListObjectsV2 for the files in a zip archive. */
 import { compareKeys, isStorageError } from '../../base/index.js';
 import { element, wrap } from '../../xml/index.js';
 import { openArchive, splitArchivePath, type Archive } from '../archive/archive.js';
@@ -55,14 +55,14 @@ async function findFile(
   return { archive, file, status: 200, headers: { ...headers, 'Content-Length': String(file.size) } };
 }
 
-/** A page of the files in an archive; empty where there is no such archive. */
+/** A page of the files in an archive; empty if the archive does not exist. */
 export async function listArchive(
   context: S3Context,
   { bucket, permission }: S3Request,
   { prefix, delimiter, limit, entries, after }: ObjectsV2Parameters,
 ): Promise<Listed> {
   const { key } = splitArchivePath(prefix) ?? { key: prefix };
-  // The names are what is in the object.
+  // File names are part of the object's content.
   if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
   const archive = await openArchive(context, { bucket, key }).catch(async (error: unknown) => {
     if (!isStorageError(error, 'object-not-found', 'delete-marker')) throw error;

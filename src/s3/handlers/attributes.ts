@@ -1,4 +1,4 @@
-/** GetObjectAttributes: chosen facts about an object as a document. */
+/** GetObjectAttributes: returns the requested attributes of an object as XML. */
 import { clientSize } from '../../content/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { element, wrap, xmlDocument } from '../../xml/index.js';
@@ -31,7 +31,7 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
     (wanted.has('Checksum') && checksum
       ? wrap(
           'Checksum',
-          // Without the number of parts, which ObjectParts tells.
+          // Without the part count, which ObjectParts reports.
           element(ALGORITHMS[checksum.name].element, checksumBase64(checksum)) +
             element('ChecksumType', checksum.scope),
         )
@@ -61,7 +61,7 @@ function parts(
     .map((part, index) => ({ part, raw: checksum?.parts[index] }))
     .filter(({ part }) => part.number > marker);
   const page = rest.slice(0, limit);
-  // S3 lists single parts only where they have checksums of their own.
+  // S3 lists individual parts only if they have their own checksums.
   const entries = page.map(({ part, raw }) => {
     const value =
       checksum && raw ? element(ALGORITHMS[checksum.name].element, Buffer.from(raw).toString('base64')) : '';

@@ -1,4 +1,4 @@
-/** What a bucket keeps as one document is given as it is kept, replaced, and removed, in the same way whatever it says. */
+/** Generic GET, PUT and DELETE handlers for bucket configurations that are stored as one document. */
 import type { EventDispatcher } from '../../events/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
 import type { ObjectStore } from '../../store/index.js';
@@ -8,7 +8,7 @@ import type { Handler, S3Context } from '../handler.js';
 import type { DocumentParameters } from '../parameters/bucket.js';
 import { readDocument } from '../request/document-body.js';
 
-/** @param unset what a bucket without one is answered */
+/** @param unset the error for a bucket without this document */
 export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handler {
   return async ({ store }, { bucket }) => {
     const body = (await store.bucketSettings(bucket)).documents.get(name);
@@ -17,22 +17,22 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
   };
 }
 
-/** What documents are checked with before they are kept. */
+/** Dependencies for validating documents before they are stored. */
 export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy'> {
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'> & Partial<Pick<ObjectStore, 'configuredTiers'>>;
   readonly events: Pick<EventDispatcher, 'targets'> | undefined;
-  /** They are the settings of another bucket, not somebody's wish: what only a MinIO acts on is kept for it. */
+  /** The settings are imported from another bucket: parts that only MinIO acts on are preserved for it. */
   readonly areMoved?: true;
 }
 
-/** Has a bucket keep a document, wherever it comes from. Throws what is wrong with it, or what `read` throws. */
+/** Validates and stores a bucket document from any source. Throws validation errors, or what `read` throws. */
 export type ApplyDocument = (
   context: SettingsContext,
   bucket: string,
   read: () => Promise<Uint8Array>,
 ) => Promise<void>;
 
-/** Takes the document that a client sends. */
+/** A handler that applies the document in the request body. */
 export function putDocument(take: ApplyDocument, status = 200): Handler<DocumentParameters> {
   return async (context, { bucket, body }, { claims }) => {
     await take(context, bucket, () => readDocument(body, claims));
@@ -40,7 +40,7 @@ export function putDocument(take: ApplyDocument, status = 200): Handler<Document
   };
 }
 
-/** @param keep gives what is kept of a document that was sent; throws what is wrong with it */
+/** @param keep converts a received document to its stored form; throws if it is invalid */
 export function storeDocument(name: BucketDocumentName, keep: (sent: Uint8Array) => string): ApplyDocument {
   return async ({ store }, bucket, read) => {
     const kept = Buffer.from(keep(await read()));

@@ -26,7 +26,7 @@ export const listBuckets: Handler<BucketsParameters> = async (context, { permiss
   return { status: 200, headers: XML, body: xmlDocument('ListAllMyBucketsResult', body) };
 };
 
-/** All buckets, or those that somebody may list or ask for their place. */
+/** All buckets, or only those for which the requester has ListBucket or GetBucketLocation. */
 async function seenBy({ may }: Permission, buckets: readonly BucketInfo[]): Promise<readonly BucketInfo[]> {
   if (await may('ListAllMyBuckets')) return buckets;
   const seen = await Promise.all(
@@ -76,7 +76,9 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
   return { status: 204 };
 };
 
-/** The configured region, us-east-1 too, as MinIO: Amazon leaves that one's location empty, which clients read as the same. */
+/**
+ * Returns the configured region, even us-east-1, as MinIO does. AWS returns it as empty, which clients treat the same.
+ */
 export const getBucketLocation: Handler = async (context, request) => {
   await context.store.bucketSettings(request.bucket);
   return { status: 200, headers: XML, body: xmlDocument('LocationConstraint', context.region) };

@@ -112,7 +112,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   };
 };
 
-/** A client that lost the answer asks again: as long as the object is what these parts of this upload made, that is the answer. */
+/** Handles a retry after a lost response: succeeds if the object is still the one created from this upload's parts. */
 async function completedBefore(
   context: S3Context,
   request: S3Request,
@@ -193,7 +193,7 @@ function checkChecksum({ checksums }: BodyClaims, checksum: ObjectChecksum | und
     if (!checksum || checksum.name !== name)
       throw new S3Error('InvalidRequest', `The upload was not created with the ${name} checksum algorithm.`);
     const have = checksumText(checksum);
-    // Clients may leave the number of parts out.
+    // Clients may omit the part count.
     if (given !== have && given !== Buffer.from(checksum.raw).toString('base64')) {
       throw new S3Error('BadDigest', `The ${name} you specified did not match the calculated checksum.`, {
         fields: { ExpectedDigest: given, CalculatedDigest: have },

@@ -1,6 +1,5 @@
 /**
- * Sub-resources of buckets that there are none of here: answered with the error or the empty document that clients expect when they
- * probe.
+ * Unsupported bucket sub-resources. They return the error or empty document that probing clients expect.
  */
 import { element, xmlDocument } from '../../xml/index.js';
 import type { S3ErrorCode } from '../error-table.js';

@@ -26,7 +26,7 @@ import { authorizeUpload } from './replica.js';
 
 const XML = { 'Content-Type': 'application/xml' };
 
-/** S3 gives a copy the kind of checksum that its source has, and this where that has none. */
+/** In S3, a copy uses the checksum algorithm of its source, or this one if the source has none. */
 const DEFAULT_CHECKSUM = 'CRC64NVME';
 
 interface OpenedSource {
@@ -36,11 +36,11 @@ interface OpenedSource {
   readonly object: OpenedObject;
   /** As clients see it. */
   readonly info: ObjectInfo;
-  /** What gives the client's bytes where they are not those that are kept. */
+  /** Decodes the stored bytes if they differ from the client's. */
   readonly content: Content | undefined;
 }
 
-/** The source, opened and compared with the request's conditions. A delete marker named by its id is no source. */
+/** Opens the source and checks the request's conditions. A delete marker named by its ID is not a valid source. */
 async function openSource(
   context: S3Context,
   { signal, permission }: S3Request,
@@ -78,7 +78,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
     const checksumName =
       checksumAlgorithm === undefined ? (sourceChecksum ?? DEFAULT_CHECKSUM) : parseChecksumName(checksumAlgorithm);
     const changesChecksum = checksumAlgorithm !== undefined && sourceChecksum !== checksumName;
-    // Where either is encrypted, the copy gets a key of its own.
+    // If the source or the destination is encrypted, the copy gets its own key.
     const changesContent =
       changesClass || changesChecksum || encryption !== undefined || source.content?.encryption !== undefined;
     const replacesTags = replaces('x-amz-tagging-directive', parameters.taggingDirective);
@@ -188,7 +188,7 @@ async function replaceMetadata(
   const added = lacksChecksum && clientSize(object.info) <= PUT_SIZE_MAX ? await readChecksum(object) : undefined;
   return context.store.updateMetadata(request.bucket, request.key, {}, (current) => {
     if (etagOf(current) !== etagOf(object.info)) throw failed('the object was replaced while it was copied');
-    // A copy that was restored from a tier is there no longer than this tells.
+    // These entries record when a copy restored from a tier expires.
     const restored = [...current.metaUser].filter(([name]) => name.toLowerCase().startsWith('x-amz-restore'));
     const kept = new Map([...metaUser, ...restored]);
     kept.set('etag', etagOf(current));
@@ -203,7 +203,7 @@ async function readChecksum(object: OpenedObject): Promise<ObjectChecksum> {
   return { name: DEFAULT_CHECKSUM, raw: crc.finish(), scope: 'FULL_OBJECT', partCount: 0, parts: [] };
 }
 
-/** The class goes along with the other metadata, as in MinIO: renaming an object makes it no larger on the drives. */
+/** The storage class is copied with the other metadata, as in MinIO, so a renamed object uses no more disk space. */
 function wantedClass(parameters: CopyParameters, source: ObjectInfo): string | undefined {
   const isNew = parameters.namesStorageClass || parameters.replacesMetadata;
   return isNew ? parameters.storageClass : metaValue(source, 'x-amz-storage-class');

@@ -1,4 +1,4 @@
-/** Which pages of other origins may use a bucket; answer/cors.ts goes by it. */
+/** The CORS configuration of a bucket; response/cors.ts applies it. */
 import { isStorageError } from '../../base/index.js';
 import { corsDocument, parseCors } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
@@ -8,7 +8,7 @@ export const applyBucketCors = storeDocument('CorsConfigXML', (sent) => {
   try {
     return corsDocument(parseCors(sent));
   } catch (error) {
-    // Amazon's word for rules that contradict themselves is another one here.
+    // AWS uses a different error code for contradictory CORS rules.
     throw isStorageError(error, 'document-contradictory') ? new S3Error('InvalidRequest', error.message) : error;
   }
 });

@@ -1,8 +1,8 @@
-/** A delete marker asked for by its version id: it exists, but can be neither read nor shown. */
+/** A delete marker requested by version ID exists, but cannot be read. */
 import { isStorageError } from '../../base/index.js';
 import { headersOf, S3Error } from '../errors.js';
 
-/** Turns the store's delete-marker into MethodNotAllowed where a version was named; anything else is thrown on as it is. */
+/** Converts the store's delete-marker error to MethodNotAllowed if a version was named; rethrows anything else. */
 export function asMethodNotAllowed(versionId: string | undefined): (error: unknown) => never {
   return (error) => {
     if (versionId === undefined || !isStorageError(error, 'delete-marker')) throw error;

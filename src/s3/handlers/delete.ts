@@ -30,7 +30,7 @@ import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
 /** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
-/** Deletions of one request that are under way together. */
+/** Concurrent deletions per request. */
 const CONCURRENT_DELETES = 64;
 
 interface Target {
@@ -84,7 +84,7 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
 };
 
 interface Result {
-  /** For the answer; empty where that is to tell of failures only. */
+  /** The response entry; empty for a success in quiet mode. */
   readonly xml: string;
   readonly deletion: Deletion;
 }
@@ -103,7 +103,7 @@ async function resultOf(
     const result = await deleteOne(context, request, target, bypass);
     const deletion = { key, versionId, status: 204, errorCode: undefined };
     if (isQuiet) return { xml: '', deletion };
-    // Clients take it for one that was made.
+    // Clients read DeleteMarker as meaning that one was created.
     const marker =
       result.isDeleteMarker && target.versionId === undefined
         ? element('DeleteMarker', true) + element('DeleteMarkerVersionId', result.versionId)
@@ -119,7 +119,7 @@ async function resultOf(
   }
 }
 
-/** Deleting what is not there succeeds. */
+/** Deleting a nonexistent object succeeds. */
 async function deleteOne(
   context: S3Context,
   request: S3Request,

@@ -13,7 +13,7 @@ import { applyBucketTagging } from './tagging.js';
 import { applyBucketVersioning } from './versioning.js';
 
 export const APPLY_DOCUMENT = {
-  /** Of users and of services. */
+  /** Includes the statements for both users and services. */
   PolicyConfigJSON: applyBucketPolicy,
   NotificationConfigXML: applyBucketNotification,
   LifecycleConfigXML: applyBucketLifecycle,

@@ -7,7 +7,7 @@ export const applyBucketEncryption: ApplyDocument = async (context, bucket, read
   await context.store.bucketSettings(bucket);
   const wanted = parseEncryption(await read());
   const kms = requireKms(context.kms);
-  // That there is the key is not enough: the server must be able to seal with it.
+  // It is not enough that the key exists: the server must be able to encrypt with it.
   if (wanted.keyId !== undefined) await kms.newDataKey({ bucket }, plainKeyName(wanted.keyId));
   const document = Buffer.from(encryptionDocument(wanted));
   await context.store.updateBucket(bucket, new Map([['EncryptionConfigXML', document]]));

@@ -26,7 +26,7 @@ const VERSION_ID = 'minio.versionId';
 const OBJECT_HEADER =
   /^(?:content-(?:type|disposition|encoding|language)|cache-control|expires|x-(?:amz|minio)-meta-.*|x-amz-(?:tagging|storage-class|acl|object-lock-.*|server-side-encryption(?:-aws-kms-key-id|-context)?))$/s;
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
-/** As much as the headers of a request may have. */
+/** The same limit as for request headers. */
 const METADATA_BYTES_MAX = 8 * 1024;
 
 /** @throws what the PUT of a file throws, unless errors are to be ignored; the files before it stay */

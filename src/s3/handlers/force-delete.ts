@@ -1,4 +1,7 @@
-/** MinIO's forced deletions: everything below a key, and the object itself, with all versions and without delete markers. */
+/**
+ * MinIO's force delete: removes an object and everything under its key, with all versions, and creates no delete
+ * markers.
+ */
 import { isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
@@ -6,7 +9,7 @@ import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { checkKey } from '../parameters/values.js';
 
-/** Deletions of one request that are under way together. */
+/** Concurrent deletions per request. */
 const CONCURRENT_DELETES = 64;
 
 export async function forceDelete(context: S3Context, request: S3Request): Promise<S3Response> {
@@ -19,7 +22,7 @@ export async function forceDelete(context: S3Context, request: S3Request): Promi
   return { status: 204 };
 }
 
-/** Removes versions as long as the first page of their listing has some that are meant. */
+/** Deletes matching versions until the first page of the listing has none. */
 async function removeListed(
   { store }: S3Context,
   request: S3Request,
@@ -39,7 +42,7 @@ async function removeListed(
   }
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {
-    // A policy may keep some of what is below.
+    // A policy may protect some of the keys under the prefix.
     if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
     await refuseVersionDeletion(permission, bucket, key, versionId);
     try {

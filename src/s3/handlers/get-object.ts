@@ -1,4 +1,4 @@
-/** GetObject and HeadObject: the same answer, with and without the bytes. */
+/** GetObject and HeadObject: the same response, with and without the body. */
 import { clientSize } from '../../content/index.js';
 import type { ByteRange, ObjectInfo } from '../../store/index.js';
 import { expirationHeader } from '../response/expiration.js';
@@ -25,7 +25,7 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
   const { bucket, key, permission } = request;
   const { customer, versionId } = parameters;
   const object = await context.store
-    // No signal: a client that hangs up is noticed between two buffers, and making one costs as much as the signature.
+    // No signal: a disconnect is noticed between buffers, and creating a signal costs as much as the signature check.
     .open(bucket, key, { readsAll: readsAll(parameters), ...(versionId !== undefined && { versionId }) })
     .catch(asMethodNotAllowed(versionId));
   try {
@@ -78,7 +78,7 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
   return { status, headers };
 };
 
-/** False where a part may be wanted, or nothing but the word that it has not changed. */
+/** False if the response may be partial or 304 Not Modified. */
 function readsAll({ part, range, conditions }: ReadParameters): boolean {
   return (
     part === undefined &&
@@ -125,11 +125,11 @@ function wantedRange(
     throw new S3Error('InvalidRequest', 'Cannot specify both Range header and partNumber query parameter.');
   const ofPart = partRange(info, partNumber(part));
   if (isMultipart(info)) headers['x-amz-mp-parts-count'] = String(info.parts.length);
-  // An empty object has no byte whose place a Content-Range could name.
+  // An empty object has no bytes for a Content-Range to name.
   return size === 0 ? undefined : ofPart;
 }
 
-/** An object put together from parts has an etag with a dash and their number. */
+/** The ETag of a multipart object ends in a dash and the part count. */
 export function isMultipart(info: ObjectInfo): boolean {
   return info.parts.length > 1 || /-\d+$/.test(info.metaUser.get('etag') ?? '');
 }

@@ -1,4 +1,4 @@
-/** The rules by which objects of a bucket expire. */
+/** The lifecycle configuration of a bucket. */
 import { randomUUID } from 'node:crypto';
 import {
   bucketLifecycle,
@@ -48,11 +48,11 @@ export const applyBucketLifecycle: ApplyDocument = async ({ store, areMoved }, b
       'InvalidArgument',
       'ExpiredObjectAllVersions and DelMarkerExpiration cannot be used on a bucket with object lock.',
     );
-  // Without ExpiryUpdatedAt, which only replication between sites asks for: releases before 2024 refuse the whole bucket where it stands.
+  // Omit ExpiryUpdatedAt, which only site replication needs: releases before 2024 cannot load a bucket that has it.
   await store.updateBucket(bucket, new Map([[DOCUMENT, Buffer.from(storedLifecycle({ rules }))]]));
 };
 
-/** `20260102T030405Z`, which is all that mc reads. */
+/** `20260102T030405Z`, the only format that mc parses. */
 function basicTime(ms: number): string {
   return new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 }

@@ -17,7 +17,7 @@ import { briefEntry, objectEntry, prefixEntries, shownKey, versionEntry, type Li
 
 const XML = { 'Content-Type': 'application/xml' };
 
-/** Prefix, delimiter and what else every listing repeats. */
+/** Prefix, delimiter and the other elements common to all listings. */
 function echo(bucket: string, page: PageParameters, isTruncated: boolean): string {
   const delimiter = page.delimiter === '' ? undefined : shownKey(page.delimiter, page.entries);
   return (
@@ -57,7 +57,9 @@ export const listObjectsV2: Handler<ObjectsV2Parameters> = async (context, reque
   return answer(body, listing, page);
 };
 
-/** Entries are written as their objects are met: a page of objects kept to its end would be copied by each collection meanwhile. */
+/**
+ * Serializes each object as it arrives: objects held until the page ends would be copied by every garbage collection.
+ */
 async function listPage(context: S3Context, bucket: string, page: PageParameters, after: string): Promise<Listed> {
   if (page.limit === 0) {
     await context.store.bucketSettings(bucket);
@@ -65,7 +67,7 @@ async function listPage(context: S3Context, bucket: string, page: PageParameters
   }
   const text = new TextBytes();
   let objectCount = 0;
-  /** From the first on whose key may have to be asked for; entries of those that come behind it. */
+  /** Objects whose encryption key may have to be fetched, and all entries after the first of them. */
   const late: (ObjectInfo | string)[] = [];
   const addEntry = (entry: string): void => {
     if (late.length > 0) late.push(entry);
@@ -105,7 +107,7 @@ async function listPage(context: S3Context, bucket: string, page: PageParameters
   return { ...listing, count: objectCount + listing.prefixes.length, contents: text.bytes };
 }
 
-/** No key begins with a slash. What lies under `a/` is never listed for `/a/`; the object `a` alone is for `/a`, by that name. */
+/** No key begins with a slash. The prefix `/a/` lists nothing under `a/`; `/a` lists only the object `a`, as `/a`. */
 async function objectsCalled(context: S3Context, bucket: string, name: string): Promise<ObjectInfo[]> {
   const key = trimKey(name);
   const { objects } = await context.store.list(bucket, { prefix: key, delimiter: '', after: '', limit: 1 });

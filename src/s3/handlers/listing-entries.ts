@@ -15,10 +15,10 @@ export const OWNER = wrap('Owner', element('ID', OWNER_ID) + element('DisplayNam
 export const INITIATOR = wrap('Initiator', element('ID', OWNER_ID) + element('DisplayName', OWNER_NAME));
 
 const MINUTE_MS = 60_000;
-/** The minute that was written last, up to its seconds: objects that are listed together often came together. */
+/** Caches the last formatted minute, without seconds: objects listed together were often written together. */
 let minute = { startMs: Number.NaN, text: '' };
 
-/** `2026-01-02T03:04:05.678Z`; year 1 for times that nobody knows. */
+/** `2026-01-02T03:04:05.678Z`; year 1 for unknown times. */
 export function isoTime(ms: number): string {
   const sinceMs = ms - minute.startMs;
   if (sinceMs >= 0 && sinceMs < MINUTE_MS)
@@ -53,7 +53,7 @@ export function objectEntry(info: ObjectInfo, options: EntryOptions): string {
   );
 }
 
-/** As `objectEntry`, of an object that is told in brief. */
+/** Like `objectEntry`, for a BriefObject. */
 export function briefEntry(key: string, object: BriefObject, options: EntryOptions): string {
   const { modTimeMs, etag, size, checksum } = object;
   const described = {
@@ -65,7 +65,7 @@ export function briefEntry(key: string, object: BriefObject, options: EntryOptio
   return wrap('Contents', keyAndTime(key, modTimeMs, options) + describe(described) + (options.withOwner ? OWNER : ''));
 }
 
-/** Amazon's markers have none; mc shows it beside each version. */
+/** Delete markers have no storage class in AWS, but mc shows one for each version. */
 const MARKER_CLASS = element('StorageClass', 'STANDARD');
 
 export function versionEntry(info: VersionInfo, options: EntryOptions): string {

@@ -1,4 +1,4 @@
-/** GetBucketLogging, PutBucketLogging: where it is written down who asked what of a bucket; access-log/ does it. */
+/** GetBucketLogging and PutBucketLogging: the server access logging configuration. access-log/ writes the logs. */
 import { isStorageError } from '../../base/index.js';
 import {
   bucketLogging,
@@ -37,7 +37,7 @@ export const applyBucketLogging: ApplyDocument = async (context, bucket, read) =
     );
   if (logging !== undefined) await checkTarget(context, bucket, logging);
   const kept = Buffer.from(logging === undefined ? '' : loggingDocument(logging));
-  // What stays as it was keeps its time.
+  // An unchanged configuration keeps its modification time.
   if (!kept.equals(documents.get('LoggingConfigXML') ?? new Uint8Array()))
     await context.store.updateBucket(bucket, new Map([['LoggingConfigXML', kept]]));
 };

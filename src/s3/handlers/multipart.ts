@@ -24,7 +24,7 @@ import { refuseForbiddenAcl } from './public-access.js';
 import { authorizeUpload, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
 const XML = { 'Content-Type': 'application/xml' };
-/** Where an upload in progress keeps which checksum was asked for, as MinIO names it. */
+/** MinIO's metadata keys for the checksum requested for a multipart upload. */
 const CHECKSUM_KEY = 'x-minio-multipart-checksum';
 const CHECKSUM_TYPE_KEY = 'x-minio-multipart-checksum-type';
 
@@ -63,7 +63,7 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   return { status: 200, headers, body: xmlDocument('InitiateMultipartUploadResult', body) };
 };
 
-/** The checksum that was asked for when the upload began. */
+/** The checksum requested when the upload was created. */
 export function uploadChecksum(upload: UploadInfo): UploadChecksum | undefined {
   const algorithm = upload.metaUser.get(CHECKSUM_KEY);
   if (algorithm === undefined || algorithm === '') return undefined;
@@ -115,10 +115,10 @@ export const uploadPart: Handler<PartParameters> = async (
   return { status: 200, headers: { ETag: `"${etag}"`, ...encryptionHeaders(begun, encryption), ...answer } };
 };
 
-/** As servers write the ids of uploads: base64 for addresses. */
+/** Upload IDs are base64url. */
 const isUploadId = (text: string): boolean => /^[\w-]+$/.test(text) && text.length % 4 !== 1;
 
-/** What is not there any more is gone, as with MinIO: programs abort at their end whatever became of an upload. */
+/** Aborting a missing upload succeeds, as in MinIO: clients abort during cleanup whatever the upload's outcome. */
 export const abortMultipartUpload: Handler<UploadParameters> = async (context, { bucket, key }, { uploadId }) => {
   try {
     await context.store.abortUpload(bucket, key, uploadId);
@@ -170,7 +170,7 @@ export const listParts: Handler<PartsParameters> = async (
   return { status: 200, headers: XML, body: xmlDocument('ListPartsResult', body) };
 };
 
-/** Whose an upload is, MinIO leaves empty, and its clients compare. */
+/** MinIO leaves the initiator and owner of an upload empty, and its clients compare them. */
 const NOBODY = ['Initiator', 'Owner']
   .map((role) => wrap(role, element('ID', '') + element('DisplayName', '')))
   .join('');
@@ -184,7 +184,7 @@ export const listMultipartUploads: Handler<UploadsParameters> = async (context, 
       : await context.store.listUploads(request.bucket, {
           prefix,
           delimiter,
-          // A marker that is the prefix begins with it, as with MinIO.
+          // A marker equal to the prefix includes that key, as in MinIO.
           after: keyMarker === prefix && uploadIdMarker === '' ? '' : keyMarker,
           limit,
           ...(keyMarker === '' || uploadIdMarker === '' ? {} : { afterUploadId: uploadIdMarker }),

@@ -27,7 +27,7 @@ export const getBucketNotification: Handler = async ({ store }, { bucket }) => {
 export const applyBucketNotification: ApplyDocument = async ({ store, region, events }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const rules = parseNotification(await read(), region);
-  // Rules of before may name a target that was removed meanwhile: clients send them back with what they add.
+  // Existing rules may name a target that has since been removed: clients send them back along with new rules.
   refuseUnknown(rules, [...(events?.targets ?? []), ...notificationRules(settings).map(({ target }) => target)]);
   await store.updateBucket(bucket, new Map([[NAME, Buffer.from(notificationDocument(rules, region))]]));
 };
@@ -43,10 +43,10 @@ function refuseUnknown(rules: readonly NotificationRule[], known: readonly strin
   );
 }
 
-/** Told by the request line: such a request lasts as long as its client listens. */
+/** Decided by the request line: such a request lasts as long as its client listens. */
 export const listensForEvents = (url: string): boolean => /[?&]events(=|&|$)/.test(url);
 
-/** Events that may wait for a client that reads slowly. It is sent away then, and knows that it missed some. */
+/** Maximum events queued for a slow client. Beyond it the stream ends, so the client knows that it missed some. */
 const WAITING_MAX = 10_000;
 const BLANK_MS = 500;
 
@@ -61,7 +61,7 @@ export const listenNotification: Handler<ListenParameters> = async ({ store, eve
     isKeyIn(s3.object.key, parameters);
   return {
     status: 200,
-    // Proxies hold nothing back.
+    // Disable proxy buffering.
     headers: { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-cache', 'X-Accel-Buffering': 'no' },
     body: { stream: lines(events, isWanted, parameters.pingSeconds, signal), length: undefined },
   };
@@ -84,7 +84,7 @@ async function* lines(
   }, ended);
   const [quiet, quietMs] = pingSeconds === undefined ? [' ', BLANK_MS] : ['{"Records":null}\n', pingSeconds * 1000];
   try {
-    // The first tells the client that it misses nothing from here on.
+    // The first keep-alive signals to the client that it will miss no events from here on.
     for (let text = quiet; !ended.aborted; text = waiting.length === 0 ? quiet : waiting.splice(0).join('')) {
       yield Buffer.from(text);
       if (waiting.length > 0) continue;

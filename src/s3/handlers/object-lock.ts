@@ -1,4 +1,4 @@
-/** Object lock: what a bucket gives new objects, and the retention and legal hold of each version. */
+/** Object lock: a bucket's default retention, and the retention and legal hold of each version. */
 import {
   legalHoldDocument,
   lockOf,
@@ -30,7 +30,7 @@ export const getObjectLockConfiguration: Handler = async (context, { bucket }) =
 
 export const applyObjectLockConfiguration: ApplyDocument = async ({ store, areMoved }, bucket, read) => {
   const retention = parseObjectLock(await read());
-  // Clients send such a document to take a default back: by mistake it would lock another bucket for good.
+  // Clients send this document to clear a default retention. Sent to the wrong bucket, it would lock it permanently.
   if (retention === undefined && areMoved !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)
     throw new S3Error(
       'InvalidBucketState',

@@ -1,4 +1,4 @@
-/** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: what everybody may do in a bucket, and what services may. */
+/** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: the permissions of anonymous users and services. */
 import { isStorageError } from '../../base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../bucket/index.js';
 import {
@@ -52,7 +52,7 @@ export const getBucketPolicy: Handler = async ({ store }, { bucket }) => {
   return { status: 200, headers: { 'Content-Type': 'application/json' }, body };
 };
 
-/** What users and services may do, as it was sent in one document. */
+/** The statements for users and services, joined into one document as they were sent. */
 export function wholePolicy({ documents }: Pick<BucketSettings, 'documents'>): Uint8Array | string | undefined {
   const ofUsers = documents.get('PolicyConfigJSON');
   const ofServices = documents.get('ServicePolicyJSON');
@@ -72,7 +72,7 @@ function parsed(bytes: Uint8Array): unknown {
   }
 }
 
-/** Public is a bucket in which everybody may list and write. */
+/** A bucket is public if anonymous users may both list and write. */
 export const getBucketPolicyStatus: Handler = async (context, { bucket }) => {
   const document = (await context.store.bucketSettings(bucket)).documents.get('PolicyConfigJSON');
   const may = (action: string): boolean => {

@@ -1,4 +1,4 @@
-/** PostObject: an upload by an HTML form, which also says what its browser gets to see afterwards. */
+/** PostObject: an HTML form upload. The form also selects the redirect or success status. */
 import { element, plainXmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
@@ -37,7 +37,7 @@ export async function postObject(
   }
 }
 
-/** A POST to a bucket that is no form: those never come here, for their signature is one of their fields. */
+/** Rejects a POST to a bucket that is not a form. Forms never get here, because their signature is in their fields. */
 export function refuseSignedPost(): never {
   throw new S3Error('PreconditionFailed', undefined, {
     fields: { Condition: 'Bucket POST must be of the enclosure-type multipart/form-data' },

@@ -31,7 +31,7 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
 
 export const isMissing = (error: unknown): boolean => isStorageError(error, 'object-not-found', 'version-not-found');
 
-/** Undefined where no target applied it. @param document undefined removes the tags */
+/** Undefined if no target applied the change. @param document undefined removes the tags */
 export async function proxyTagChange(
   context: S3Context,
   request: S3Request,
@@ -56,7 +56,7 @@ export async function proxyTagChange(
   };
 }
 
-/** Undefined where the request is not passed on. */
+/** Undefined if the request is not proxied. */
 async function proxyingSettings(
   { store }: S3Context,
   { bucket, permission }: S3Request,
@@ -104,7 +104,7 @@ async function askTargets(
   return { status, headers, body: { stream: body, length: length === undefined ? undefined : Number(length) } };
 }
 
-/** As this server spells its own headers. */
+/** Converts a header name to the case that this server uses. */
 function canonical(name: string): string {
   if (name.startsWith('x-')) return name;
   return name === 'etag' ? 'ETag' : name.replace(/(^|-)[a-z]/g, (start) => start.toUpperCase());

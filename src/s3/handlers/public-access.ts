@@ -1,4 +1,4 @@
-/** What keeps a bucket from becoming public: its public access block, and whether it takes access control lists. */
+/** The public access block and ownership controls of a bucket, which restrict public access and ACLs. */
 import {
   objectOwnership,
   ownershipDocument,
@@ -37,7 +37,7 @@ export function checkAclName(acl: string | undefined): void {
 }
 
 /**
- * Refuses a request that brings an access control list which the bucket forbids. Others have no effect: only policies give access.
+ * Rejects a request with an ACL that the bucket forbids. Other ACLs have no effect: only policies grant access.
  *
  * @throws S3Error AccessDenied, AccessControlListNotSupported
  */

@@ -32,7 +32,7 @@ export async function putObject(
   const origin = originOf(claim, settings, key);
   const etag = keptEtag(claim, encryption);
   await refuseExisting(context, request, claim, origin);
-  // The store asks again under its lock; asking now spares the client a body that is refused anyway.
+  // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
   await precondition?.(await currentObject(context, request));
   const size = request.body.uploadSize();
   const keeping = contentEncodingFor(context, effectiveEncryption(context, settings, encryption), {

@@ -9,7 +9,7 @@ import { originOf, type OriginClaim } from '../parameters/origin.js';
 import { checkKey } from '../parameters/values.js';
 import { replicaMayBypass, versionExists } from './replica.js';
 
-/** Ends the write of a marker, under the object's lock, where the marker exists. */
+/** Aborts the write of a delete marker, under the object's lock, if the marker exists. */
 class MarkerExists extends Error {
   constructor(readonly modTimeNs: bigint) {
     super('The delete marker exists');
@@ -57,7 +57,7 @@ async function removeMarker({ store }: S3Context, request: S3Request, versionId:
   await store.delete(bucket, key, { versionId, precondition, isLocal: true });
 }
 
-/** Succeeds also where the version is already gone. Compliance retention and legal holds still protect it. */
+/** Also succeeds if the version is already gone. Compliance retention and legal holds still protect it. */
 export async function receiveVersionDeletion(
   { store }: S3Context,
   request: S3Request,

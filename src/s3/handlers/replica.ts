@@ -22,7 +22,7 @@ interface Metadata {
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
 }
 
-/** The metadata of a new version, with the replication state where it is a replica. */
+/** The metadata of a new version, with the replication state if it is a replica. */
 export function withReplicaState({ clock }: S3Context, claim: OriginClaim | undefined, metadata: Metadata): Metadata {
   if (claim?.isReplica !== true) return metadata;
   let metaSys = markedAsReplica(metadata.metaSys, msToNs(clock.now()));
@@ -46,8 +46,8 @@ export function sealedContent(
 }
 
 /**
- * An imported version never overwrites one with its id. A replication source, which takes PreconditionFailed for
- * success, gets that answer only if this very version is here; anything else under the id is replaced.
+ * An imported version never overwrites one with its ID. A replication source, which treats PreconditionFailed as
+ * success, gets that error only if the identical version exists; anything else under the ID is replaced.
  *
  * @throws S3Error PreconditionFailed
  */

@@ -37,7 +37,7 @@ export const putBucketReplication: Handler<DocumentParameters> = async (context,
   return { status: 200 };
 };
 
-/** 200 as in MinIO: its clients take any other status for a failure. */
+/** 200 as in MinIO: its clients treat any other status as a failure. */
 export const deleteBucketReplication: Handler = async (context, { bucket }) => {
   await context.store.bucketSettings(bucket);
   await protectSiteRules(context, bucket, []);

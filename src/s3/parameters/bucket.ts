@@ -1,4 +1,4 @@
-/** What requests say that are about a bucket itself, or about its or an object's documents. */
+/** Request parameters for bucket operations, and for bucket and object configuration documents. */
 import { isObjectOwnership, type ObjectOwnership } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -25,7 +25,7 @@ export function createBucketParameters(request: RawRequest): CreateBucketParamet
 
 /** DeleteBucket. */
 export interface DeleteBucketParameters {
-  /** With all that is in it. */
+  /** Also deletes the bucket's contents. */
   readonly force: boolean;
 }
 
@@ -45,7 +45,7 @@ export function getLifecycleParameters({ target }: RawRequest): GetLifecyclePara
   return { withUpdatedAt: ['1', 't', 'true'].includes(text) };
 }
 
-/** Of requests whose body is a document. */
+/** For requests whose body is a document. */
 export interface DocumentParameters {
   readonly claims: BodyClaims;
 }
@@ -56,7 +56,7 @@ export function documentParameters(request: RawRequest): DocumentParameters {
 
 /** PutObjectTagging and PutObjectLegalHold. */
 export interface PutVersionDocumentParameters extends DocumentParameters {
-  /** As sent: looked at after the document. */
+  /** As sent; parsed after the document. */
   readonly version: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The five checksum algorithms of S3: which one a request gives or asks for, comparison, and how checksums of parts become
- * the object's. Source: "Checking object integrity" of the S3 user guide.
+ * The five S3 checksum algorithms: parsing them from a request, verifying them, and combining part checksums into an
+ * object checksum. Source: "Checking object integrity" in the S3 user guide.
  */
 import { createHash } from 'node:crypto';
 import { assert } from '../../base/index.js';
@@ -31,7 +31,7 @@ export const ALGORITHMS: Readonly<Record<ChecksumName, Algorithm>> = {
 export const CHECKSUM_NAMES = Object.keys(ALGORITHMS) as readonly ChecksumName[];
 
 const PREFIX = 'x-amz-checksum-';
-/** What x-amz-checksum- headers say beside a checksum. */
+/** The x-amz-checksum- headers that do not carry a checksum. */
 const NO_CHECKSUMS = new Set(['x-amz-checksum-algorithm', 'x-amz-checksum-type', 'x-amz-checksum-mode']);
 
 /** @throws S3Error InvalidArgument */
@@ -42,7 +42,7 @@ export function parseChecksumName(text: string): ChecksumName {
   return found;
 }
 
-/** As MinIO calls it: its clients do without the checksum then. */
+/** Uses MinIO's error, on which its clients continue without the checksum. */
 function unknownChecksum(): S3Error {
   return new S3Error(
     'InvalidArgument',
@@ -51,7 +51,7 @@ function unknownChecksum(): S3Error {
 }
 
 /**
- * A checksum that cannot be compared is not taken for right.
+ * Rejects checksums that cannot be verified.
  *
  * @param names of headers and trailers, in lower case
  * @throws S3Error InvalidArgument
@@ -64,11 +64,13 @@ export function refuseUnknownChecksums(names: readonly string[]): void {
   if (names.some(isUnknown)) throw unknownChecksum();
 }
 
-/** What a request says of its body, beside the hash that it signed. Values are as sent: they are checked with the body. */
+/**
+ * The checksums that a request declares for its body, besides the signed hash. Unvalidated until the body is checked.
+ */
 export interface BodyClaims {
   /** Content-MD5. */
   readonly md5: string | undefined;
-  /** By header, also those of algorithms that nobody here knows. */
+  /** Keyed by header name, including unknown algorithms. */
   readonly checksums: ReadonlyMap<string, string>;
   /** x-amz-sdk-checksum-algorithm. */
   readonly algorithm: string | undefined;
@@ -89,7 +91,7 @@ export function bodyClaims(request: RawRequest): BodyClaims {
   };
 }
 
-/** Content-MD5 in canonical base64; undefined where it was not sent. @throws S3Error InvalidDigest */
+/** Content-MD5 in canonical base64; undefined if it was not sent. @throws S3Error InvalidDigest */
 export function claimedMd5({ md5 }: BodyClaims): string | undefined {
   if (md5 === undefined) return undefined;
   const bytes = Buffer.from(md5.trim(), 'base64');
@@ -100,14 +102,15 @@ export function claimedMd5({ md5 }: BodyClaims): string | undefined {
 /** A checksum that a request announced. */
 interface ExpectedChecksum {
   readonly name: ChecksumName;
-  /** Base64; undefined where it comes as a trailer. */
+  /** Base64; undefined if it is sent as a trailer. */
   readonly value: string | undefined;
 }
 
 /**
  * The checksum that a body is to be compared with, from its header or its trailer.
  *
- * @throws S3Error InvalidRequest where several are given, or one is announced that never comes; InvalidArgument for algorithms that nobody here knows
+ * @throws S3Error InvalidRequest if several are given or an announced one is missing; InvalidArgument for unknown
+ *   algorithms
  */
 export function expectedChecksum(
   { checksums, algorithm }: BodyClaims,
@@ -161,7 +164,10 @@ function isBase64(value: string): boolean {
   return value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value);
 }
 
-/** The computed checksum in base64. @throws S3Error BadDigest where it is not the expected one, InvalidRequest where the trailer is malformed */
+/**
+ * Returns the computed checksum in base64. @throws S3Error BadDigest on a mismatch, InvalidRequest for a malformed
+ * trailer
+ */
 export function verifyChecksum(
   expected: ExpectedChecksum,
   body: UploadBody,
@@ -192,7 +198,7 @@ function digestOf(digests: ReadonlyMap<DigestName, Uint8Array>, name: DigestName
   return digest;
 }
 
-/** Which scope an upload's checksum has. @throws S3Error InvalidRequest for combinations that S3 does not know */
+/** The checksum type of an upload. @throws S3Error InvalidRequest for combinations that S3 does not support */
 export function checksumScope(name: ChecksumName, requested: string | undefined): ChecksumScope {
   const isCrc = name.startsWith('CRC');
   const scope = requested ?? (name === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE');
@@ -208,11 +214,13 @@ export function checksumScope(name: ChecksumName, requested: string | undefined)
 
 interface PartChecksum {
   readonly raw: Uint8Array;
-  /** The part's bytes. */
+  /** In bytes. */
   readonly size: number;
 }
 
-/** The object's checksum from its parts': the checksum of checksums, or (CRCs) the one that the joined bytes have. */
+/**
+ * Combines part checksums into the object's: a checksum of checksums, or for full-object CRCs the CRC of all the data.
+ */
 export function joinChecksums(name: ChecksumName, scope: ChecksumScope, parts: readonly PartChecksum[]): Uint8Array {
   if (scope === 'FULL_OBJECT') {
     return combineCrcs(
@@ -223,7 +231,7 @@ export function joinChecksums(name: ChecksumName, scope: ChecksumScope, parts: r
   return computeChecksum(name, Buffer.concat(parts.map((part) => part.raw)));
 }
 
-/** The checksum of a few bytes at hand. */
+/** The checksum of a small in-memory buffer. */
 export function computeChecksum(name: ChecksumName, bytes: Uint8Array): Uint8Array {
   const { digest } = ALGORITHMS[name];
   return digest === 'sha1' || digest === 'sha256'

@@ -10,7 +10,7 @@ import { etagOf, modTimeMs } from './metadata.js';
 
 type ReadVerdict = 'proceed' | 'not-modified' | 'failed';
 
-/** If-Match, If-Unmodified-Since, If-None-Match, If-Modified-Since, and their like for the source of a copy. */
+/** If-Match, If-Unmodified-Since, If-None-Match, If-Modified-Since, and their equivalents for a copy source. */
 const READ_NAMES = {
   object: ['if-match', 'if-unmodified-since', 'if-none-match', 'if-modified-since'],
   source: [
@@ -28,7 +28,7 @@ export interface ReadConditions {
   readonly modifiedSinceMs: number | undefined;
 }
 
-/** Undefined where there are none, as with nearly all reads. */
+/** Undefined if there are none, as with nearly all reads. */
 export function readConditions(
   { message: { headers } }: RawRequest,
   of: 'object' | 'source' = 'object',
@@ -67,7 +67,7 @@ export function writeConditions({ message: { headers } }: RawRequest): WriteCond
   return ifMatch === undefined && ifNoneMatch === undefined ? undefined : { ifMatch, ifNoneMatch };
 }
 
-/** The conditions as the store wants them: to be called with the current object under its lock. */
+/** The conditions as a store precondition, which is called with the current object under its lock. */
 export function writePrecondition(
   context: S3Context,
   bucket: string,
@@ -108,9 +108,9 @@ export function isConditional(conditions: DeleteConditions): boolean {
 /** @throws S3Error PreconditionFailed */
 export function checkDelete(conditions: DeleteConditions, current: VersionInfo | undefined): void {
   if (!isConditional(conditions)) return;
-  // What is not there is deleted already, whatever it should have been.
+  // A missing object counts as already deleted, whatever the conditions.
   if (!current) return;
-  // A delete marker has neither etag nor size; that something is there it does fulfil.
+  // A delete marker has no ETag or size, so it matches only `If-Match: *`.
   if (current.kind !== 'object') {
     if (conditions.etag === '*' && conditions.modTimeMs === undefined && conditions.size === undefined) return;
     throw failed('If-Match');
@@ -134,7 +134,7 @@ function matches(list: string, etag: string): boolean {
   return false;
 }
 
-/** Without quotes and without the mark of a weak one. */
+/** Removes the quotes and the weak prefix `W/`. */
 export function stripEtag(etag: string): string {
   const strong = etag.startsWith('W/') ? etag.slice(2) : etag;
   return strong.length >= 2 && strong.startsWith('"') && strong.endsWith('"') ? strong.slice(1, -1) : strong;
@@ -145,14 +145,14 @@ function text(headers: IncomingHttpHeaders, name: string): string | undefined {
   return typeof value === 'string' && value.trim() !== '' ? value.trim() : undefined;
 }
 
-/** A date that cannot be read does not count. */
+/** An invalid date is ignored. */
 function date(headers: IncomingHttpHeaders, name: string): number | undefined {
   const value = text(headers, name);
   const ms = value === undefined ? Number.NaN : Date.parse(value);
   return Number.isNaN(ms) ? undefined : ms;
 }
 
-/** HTTP's dates have no fractions. */
+/** HTTP dates have no fractional seconds. */
 function wholeSeconds(ms: number): number {
   return Math.floor(ms / 1000) * 1000;
 }

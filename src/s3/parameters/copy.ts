@@ -1,4 +1,4 @@
-/** What requests say that copy an object, or a part of one. */
+/** Request parameters for CopyObject and UploadPartCopy. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { readConditions, writeConditions, type ReadConditions, type WriteConditions } from './conditions.js';
@@ -13,7 +13,7 @@ interface CopySource extends SourceVersion {
 }
 
 interface SourceParameters {
-  /** Looked at once it is known that there is a place for the copy. @throws S3Error InvalidArgument, InvalidRequest */
+  /** Parsed only after the destination is known to exist. @throws S3Error InvalidArgument, InvalidRequest */
   readonly source: () => CopySource;
   readonly sourceConditions: ReadConditions | undefined;
 }

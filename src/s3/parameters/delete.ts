@@ -1,4 +1,4 @@
-/** What requests say that delete an object. */
+/** Request parameters for deleting objects. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { bodyClaims, type BodyClaims } from './checksums.js';
@@ -12,7 +12,7 @@ export interface DeleteParameters {
   readonly versionId: string | undefined;
   readonly conditions: DeleteConditions;
   readonly origin: OriginClaim | undefined;
-  /** With all versions, and with everything below the key. */
+  /** Also deletes all versions and everything under the key. */
   readonly force: boolean;
   readonly bypass: boolean;
 }
@@ -33,7 +33,7 @@ export function deleteParameters(request: RawRequest): DeleteParameters {
   return { versionId, conditions, origin, force, bypass: bypassesGovernance(request) };
 }
 
-/** MinIO's header, in Go's words for true and false. @throws S3Error InvalidRequest */
+/** Parses MinIO's force-delete header as a Go boolean. @throws S3Error InvalidRequest */
 export function isForced(request: RawRequest): boolean {
   const text = header(request, 'x-minio-force-delete') ?? '';
   if (/^(1|t|T|TRUE|true|True)$/.test(text)) return true;

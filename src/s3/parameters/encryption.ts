@@ -1,4 +1,4 @@
-/** The keys that requests bring for encrypted objects (SSE-C), and the headers that tell how an object is encrypted. */
+/** Server-side encryption headers in requests and responses, including customer-provided keys (SSE-C). */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { encryptionKind, kmsContextText, kmsKeyName, type Encryption, type KmsContext } from '../../content/index.js';
 import type { ObjectInfo } from '../../store/index.js';
@@ -20,7 +20,7 @@ export interface CustomerKey {
 }
 
 /**
- * The key to read an object with, undefined where the request brings none.
+ * The SSE-C key for reading an object; undefined if the request has none.
  *
  * @param of `source` for the source of a copy
  * @throws S3Error InvalidArgument, InvalidRequest, AccessDenied
@@ -28,7 +28,7 @@ export interface CustomerKey {
 export function customerKey(request: RawRequest, of: 'object' | 'source' = 'object'): CustomerKey | undefined {
   const prefix = of === 'source' ? COPY_CUSTOMER : CUSTOMER;
   if (!hasHeaders(request, prefix)) return undefined;
-  // Whoever listens would have the key for all that it opens.
+  // An eavesdropper would get the key to everything that it encrypts.
   if (!clientOf(request.message).isSecure) {
     throw new S3Error(
       'InvalidRequest',
@@ -68,7 +68,7 @@ export function customerKey(request: RawRequest, of: 'object' | 'source' = 'obje
   return { key, md5 };
 }
 
-/** @throws S3Error BadRequest for a GET or HEAD that asks for encryption, as S3 answers it */
+/** @throws S3Error BadRequest for a GET or HEAD that requests encryption, as in S3 */
 export function refuseEncryptionOnRead(request: RawRequest): void {
   const { headers } = request.message;
   if (
@@ -81,7 +81,7 @@ export function refuseEncryptionOnRead(request: RawRequest): void {
 /** How a client wants its object encrypted. */
 export type RequestedEncryption = Exclude<Encryption, { kind: 'SSE-C' }> | ({ readonly kind: 'SSE-C' } & CustomerKey);
 
-/** Undefined where the client does not ask for it. @throws S3Error InvalidArgument, InvalidRequest */
+/** Undefined if the client requests no encryption. @throws S3Error InvalidArgument, InvalidRequest */
 export function requestedEncryption(request: RawRequest): RequestedEncryption | undefined {
   const { headers } = request.message;
   if (headers['x-amz-copy-source'] === undefined && hasHeaders(request, COPY_CUSTOMER))
@@ -119,7 +119,7 @@ function kmsContext(text: string | string[] | undefined): KmsContext | undefined
     )
       return document as KmsContext;
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new S3Error('InvalidArgument', `${KMS_CONTEXT} must be a base64-encoded JSON object with string values.`);
 }
@@ -129,7 +129,7 @@ function hasHeaders(request: RawRequest, prefix: string): boolean {
   return false;
 }
 
-/** What an answer says about the encryption of an object or an upload. @param asked the client's key, where the request brought one */
+/** The encryption response headers for an object or upload. @param asked the SSE-C key, if the request had one */
 export function encryptionHeaders(
   info: Pick<ObjectInfo, 'metaSys'>,
   asked: object | undefined,

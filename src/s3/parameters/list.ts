@@ -1,17 +1,17 @@
-/** What requests say that list buckets, objects, versions or uploads. */
+/** Request parameters for listing buckets, objects, versions and uploads. */
 import { S3Error } from '../errors.js';
 import type { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { wantsExtraction } from './read.js';
 import { checkKey, listLimit, wantsUrlEncoding } from './values.js';
 
-/** Amazon's page of ListBuckets; without max-buckets everything comes at once. */
+/** The AWS page size limit for ListBuckets, and the default without max-buckets. */
 const LIST_BUCKETS_MAX = 10_000;
 
 /** ListBuckets. */
 export interface BucketsParameters {
   readonly prefix: string | undefined;
-  /** The last name of the page before. */
+  /** The last name of the previous page. */
   readonly after: string;
   readonly limit: number;
 }
@@ -53,7 +53,7 @@ function pageParameters(query: Query, withOwner: boolean): PageParameters {
   };
 }
 
-/** The marker of a page, from whichever server gave it: MinIO notes behind the key where it has put the rest of the listing. */
+/** The key in a marker from either server. MinIO appends the location of its listing cache, which is removed. */
 function markerKey(marker: string): string {
   return marker.replace(/\[minio_cache:[^\]]*\]$/, '');
 }
@@ -72,9 +72,9 @@ export function objectsParameters({ target: { query } }: RawRequest): ObjectsPar
 export interface ObjectsV2Parameters extends PageParameters {
   readonly startAfter: string | undefined;
   readonly token: string | undefined;
-  /** What one of the two says: the last entry of the page before. */
+  /** The last entry of the previous page, from `token` or `startAfter`. */
   readonly after: string;
-  /** The prefix leads into a zip archive. */
+  /** The prefix is inside a zip archive. */
   readonly isInArchive: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** What requests say of object lock: the lock of a new object, and that governance is to be bypassed. */
+/** Object lock request headers: the lock of a new object, and governance bypass. */
 import {
   isLegalHold,
   isRetentionMode,
@@ -15,7 +15,7 @@ const MODE = 'x-amz-object-lock-mode';
 const UNTIL = 'x-amz-object-lock-retain-until-date';
 const HOLD = 'x-amz-object-lock-legal-hold';
 
-/** Undefined where it asks for none. @throws S3Error InvalidArgument */
+/** Undefined if the request sets no lock. @throws S3Error InvalidArgument */
 export function requestLock(request: RawRequest): VersionLock | undefined {
   const retention = requestRetention(request);
   const legalHold = requestHold(request);

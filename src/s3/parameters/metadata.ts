@@ -14,13 +14,13 @@ import { checkTagText } from './tag-text.js';
 const USER_METADATA_BYTES_MAX = 2048;
 /** Names of user metadata, in lower case; the second kind is MinIO's own. */
 export const USER_METADATA = /^x-(?:amz|minio)-meta-/;
-/** How an object's tags are kept: form-encoded. */
+/** The metadata key for an object's tags, which are stored form-encoded. */
 export const TAGGING_KEY = 'X-Amz-Tagging';
 const STORAGE_CLASS_KEY = 'x-amz-storage-class';
 
 const DEFAULT_CONTENT_TYPE = 'binary/octet-stream';
 
-/** Standard headers kept with an object, as they are sent back. */
+/** Standard headers stored with an object, and their spelling in responses. */
 const STANDARD: ReadonlyMap<string, string> = new Map([
   ['content-type', 'Content-Type'],
   ['cache-control', 'Cache-Control'],
@@ -30,7 +30,7 @@ const STANDARD: ReadonlyMap<string, string> = new Map([
   ['expires', 'Expires'],
 ]);
 
-/** Metadata that is answered as it is kept. */
+/** Metadata that is returned as stored. */
 const ANSWERED_AS_KEPT = new Set([
   'x-amz-object-lock-mode',
   'x-amz-object-lock-retain-until-date',
@@ -45,12 +45,12 @@ export interface RequestMetadata {
   readonly storageClass: string | undefined;
   readonly encryption: RequestedEncryption | undefined;
   readonly lock: VersionLock | undefined;
-  /** An access control list by its name. */
+  /** A canned ACL. */
   readonly acl: string | undefined;
 }
 
 /**
- * What a PUT, CopyObject or CreateMultipartUpload says about the object.
+ * The object metadata in a PUT, CopyObject or CreateMultipartUpload request.
  *
  * @throws S3Error MetadataTooLarge, InvalidStorageClass, InvalidTag, InvalidArgument, those of encryption
  */
@@ -93,7 +93,7 @@ function standardValue(name: string, value: string): string {
   return kept.join(',').trim();
 }
 
-/** As Go writes header names, and MinIO keeps them: `X-Amz-Meta-Foo-Bar`. */
+/** Go's canonical header case, which MinIO stores: `X-Amz-Meta-Foo-Bar`. */
 function canonicalName(name: string): string {
   return name.replace(/(^|-)([a-z])/g, (_, dash: string, letter: string) => dash + letter.toUpperCase());
 }
@@ -108,7 +108,7 @@ function requestStorageClass(request: RawRequest): string | undefined {
 /** Names that `refuseUnsupported` looks for begin like this. */
 const MAY_ASK_MORE = /^x-amz-(?:write-offset-|meta-snowball-)/;
 
-/** Nothing that a client asks for is left out silently. */
+/** Rejects unsupported features instead of silently ignoring them. */
 export function refuseUnsupported(request: RawRequest): void {
   const { headers } = request.message;
   if (headers['x-amz-write-offset-bytes'] !== undefined)
@@ -133,7 +133,7 @@ export function etagOf(info: ObjectInfo): string {
   return metaValue(info, 'etag') ?? '';
 }
 
-/** The tier's name where MinIO moved the data to one. */
+/** The tier's name if the object was transitioned to one. */
 export function storageClassOf(info: ObjectInfo): string {
   return tierOf(info) ?? metaValue(info, STORAGE_CLASS_KEY) ?? 'STANDARD';
 }
@@ -171,7 +171,7 @@ function addKept(headers: Record<string, string>, name: string, value: string): 
   } else if (ANSWERED_AS_KEPT.has(name) && value !== '') headers[name] = encodeHeaderText(value);
 }
 
-/** User metadata of an object that a copy takes over: everything but what belongs to the source's bytes and place. */
+/** The metadata that a copy inherits: everything that is not specific to the source's data and location. */
 export function copiedMetadata(source: ObjectInfo): Map<string, string> {
   const copied = new Map<string, string>();
   for (const [name, value] of source.metaUser) {

@@ -1,4 +1,4 @@
-/** What requests say that have to do with uploads in parts. */
+/** Request parameters for multipart uploads. */
 import { objectLocation } from '../response/location.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -63,7 +63,7 @@ function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope
   return value === undefined || value.includes('-') || !name.startsWith('CRC') ? undefined : 'FULL_OBJECT';
 }
 
-/** AbortMultipartUpload, and what all requests to an upload say. */
+/** AbortMultipartUpload, and the parameters common to all requests for an upload. */
 export interface UploadParameters {
   readonly uploadId: string;
 }
@@ -97,14 +97,14 @@ export function partParameters(request: RawRequest): PartParameters {
 export interface CompleteParameters extends UploadParameters {
   readonly conditions: WriteConditions | undefined;
   readonly origin: OriginClaim | undefined;
-  /** Of the object, not of the document. */
+  /** Checksums of the object, not of the request body. */
   readonly claims: BodyClaims;
   readonly customer: CustomerKey | undefined;
   /** Bytes of the object, as sent. */
   readonly objectSize: string | undefined;
   /** Plaintext bytes of the object on its replication source, as sent. */
   readonly sourceSize: string | undefined;
-  /** Of the new object. */
+  /** The URL of the new object. */
   readonly location: string;
 }
 

@@ -1,11 +1,11 @@
-/** What requests say that listen for events, or say who is told of them. */
+/** Request parameters for listening to bucket notifications. */
 import { checkFilterValue, isEventPattern, type KeyFilter } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 
 export interface ListenParameters extends KeyFilter {
   readonly events: readonly string[];
-  /** How often something is sent, whatever happens; undefined: blanks will do. */
+  /** The keep-alive interval; if undefined, spaces are sent as keep-alives. */
   readonly pingSeconds: number | undefined;
 }
 

@@ -77,7 +77,7 @@ export interface Proxying {
   readonly mayBeProxied: boolean;
 }
 
-/** True where a header claims an origin, which takes the permission to replicate. */
+/** True if a header claims an origin, which requires replication permission. */
 export function hasOriginHeaders(request: RawRequest): boolean {
   return (
     [MOD_TIME, ETAG, DELETE_MARKER, REPLICATION_CHECK].some((name) => header(request, name) !== undefined) ||

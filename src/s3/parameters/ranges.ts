@@ -4,10 +4,10 @@ import type { ByteRange, ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 
 /**
- * One range of bytes. A header that is malformed, or that names several ranges, is ignored, as HTTP wants it.
+ * Parses a single byte range. A header that is malformed or names several ranges is ignored, as HTTP specifies.
  *
- * @returns undefined where the whole object is meant
- * @throws S3Error InvalidRange where nothing of the range exists
+ * @returns undefined for the whole object
+ * @throws S3Error InvalidRange if the range is unsatisfiable
  */
 export function parseRange(header: string | undefined, size: number): ByteRange | undefined {
   const match = header === undefined ? null : /^bytes=[ \t]*(\d{0,15})-(\d{0,15})[ \t]*$/i.exec(header);
@@ -16,7 +16,7 @@ export function parseRange(header: string | undefined, size: number): ByteRange 
   if (first === '' && last === '') return undefined;
   if (first === '') {
     if (Number(last) === 0) throw unsatisfiable(header, size);
-    // The end of an empty object is all of it, though no Content-Range could say so: whoever reads the end of a log gets nothing, not an error.
+    // No Content-Range can describe a suffix of an empty object. Return it whole, so that tailing a log does not fail.
     if (size === 0) return undefined;
     const length = Math.min(Number(last), size);
     return { start: size - length, length };
@@ -52,13 +52,13 @@ export function parseCopyRange(header: string, size: number): ByteRange {
 }
 
 /**
- * The place among an object's parts of the one that is asked for; -1 where there is none. Clients that fetch by parts count from 1 to how many
- * there are, whatever the parts were uploaded as; only beyond that a number can be the one of the upload.
+ * The index of the requested part; -1 if there is none. Clients that download by part count from 1 to the part count,
+ * whatever the uploaded part numbers were; only a larger number is looked up as an uploaded part number.
  */
 export const partIndex = ({ parts }: ObjectInfo, number: number): number =>
   number <= parts.length ? number - 1 : parts.findIndex((part) => part.number === number);
 
-/** Where a part lies in its object. An object that was not uploaded in parts is its own part 1. @throws S3Error InvalidPartNumber */
+/** The byte range of a part. An object that is not multipart is its own part 1. @throws S3Error InvalidPartNumber */
 export function partRange(info: ObjectInfo, number: number): ByteRange {
   const wanted = partIndex(info, number);
   let start = 0;
@@ -67,7 +67,7 @@ export function partRange(info: ObjectInfo, number: number): ByteRange {
     if (index === wanted) return { start, length: size };
     start += size;
   }
-  // Empty objects have no part of their own in old generations.
+  // Empty objects in old formats have no parts.
   if (number === 1 && info.parts.length === 0) return { start: 0, length: clientSize(info) };
   throw new S3Error('InvalidPartNumber', undefined, {
     fields: { ActualPartCount: String(info.parts.length), PartNumberRequested: String(number) },

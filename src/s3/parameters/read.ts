@@ -1,4 +1,4 @@
-/** What requests say that read an object. */
+/** Request parameters for reading an object. */
 import { S3Error } from '../errors.js';
 import { encodeHeaderText } from '../request/headers.js';
 import type { Query } from '../request/query.js';
@@ -22,9 +22,9 @@ export interface ReadParameters {
   readonly wantsTags: boolean;
   /** A replication source asks whether it may send a delete marker for this key. */
   readonly checksReadiness: boolean;
-  /** Headers of the answer that the client sets. */
+  /** Response headers that the client overrides. */
   readonly overrides: Readonly<Record<string, string>> | undefined;
-  /** The key leads into a zip archive. */
+  /** The key is inside a zip archive. */
   readonly isInArchive: boolean;
 }
 
@@ -76,7 +76,7 @@ export interface AttributesParameters {
   readonly wanted: ReadonlySet<string>;
   readonly versionId: string | undefined;
   readonly conditions: ReadConditions | undefined;
-  /** As sent: they count only where parts are shown. */
+  /** As sent; used only if parts are returned. */
   readonly maxParts: string | undefined;
   readonly partNumberMarker: string | undefined;
 }
@@ -100,7 +100,7 @@ function wantedAttributes(request: RawRequest): Set<string> {
   return new Set(names);
 }
 
-/** Of requests that name nothing but a version of an object. */
+/** For requests whose only parameter is a version ID. */
 export interface VersionParameters {
   /** Undefined for the latest. */
   readonly versionId: string | undefined;

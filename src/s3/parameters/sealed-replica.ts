@@ -23,7 +23,7 @@ export function namesSealedKey({ message: { headers } }: RawRequest): boolean {
   return headers[SEALED_KEY] !== undefined || headers[IV] !== undefined || headers[SEAL_ALGORITHM] !== undefined;
 }
 
-/** Undefined where the request has no sealed key. @throws S3Error InvalidArgument where it is incomplete */
+/** Undefined if the request has no sealed key. @throws S3Error InvalidArgument if it is incomplete */
 export function sealedReplica(request: RawRequest): SealedReplica | undefined {
   if (!namesSealedKey(request)) return undefined;
   const algorithm = header(request, SEAL_ALGORITHM) ?? '';

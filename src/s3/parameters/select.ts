@@ -3,7 +3,7 @@ import type { Compression, CsvSyntax, Input, Output, ScanRange, SelectRequest } 
 import { child, childText, malformed, parseXml, type XmlElement } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 
-/** Of a delimiter, a quote or a comment prefix. */
+/** Maximum length of a delimiter, a quote or a comment prefix. */
 const SYNTAX_LENGTH_MAX = 16;
 const EXPRESSION_BYTES_MAX = 1024 * 1024;
 

@@ -1,8 +1,8 @@
-/** Tags as headers carry them and objects keep them: form-encoded. */
+/** Form-encoded tags, as used in headers and object metadata. */
 import { checkTags, type Tag } from '../../bucket/index.js';
 import { encodeUri, parseQuery } from '../request/query.js';
 
-/** `x-amz-tagging`, checked, as it is kept. Throws tags-too-many, tag-invalid. */
+/** Validates `x-amz-tagging` and returns its stored form. Throws tags-too-many, tag-invalid. */
 export function checkTagText(text: string): string {
   return formatTags(checkTags(parseQuery(text).pairs, 'object'));
 }

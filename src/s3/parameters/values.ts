@@ -20,7 +20,7 @@ export function integerOf(name: string, text: string | undefined, fallback: numb
   return value;
 }
 
-/** How many entries a listing may have: as asked, at most 1,000. */
+/** The requested page size of a listing, at most 1,000. */
 export function listLimit(query: Query, name: string): number {
   return Math.min(integerParameter(query, name, LIST_KEYS_MAX), LIST_KEYS_MAX);
 }
@@ -40,19 +40,19 @@ export function partNumber(text: string): number {
   return value;
 }
 
-/** Of a request that sends a part. @throws S3Error InvalidArgument */
+/** The part number of a part upload. @throws S3Error InvalidArgument */
 export function partParameter(query: Query): number {
   return partNumber(query.get('partNumber') ?? '');
 }
 
-/** @throws S3Error NoSuchUpload where the parameter is empty */
+/** @throws S3Error NoSuchUpload if the parameter is empty */
 export function uploadIdParameter(query: Query): string {
   const uploadId = query.get('uploadId') ?? '';
   if (uploadId === '') throw new S3Error('NoSuchUpload');
   return uploadId;
 }
 
-/** Whether listings are to come percent-encoded. @throws S3Error InvalidArgument */
+/** Whether the listing must be percent-encoded. @throws S3Error InvalidArgument */
 export function wantsUrlEncoding(query: Query): boolean {
   const encoding = query.get('encoding-type');
   if (encoding === undefined || encoding === '') return false;
@@ -66,17 +66,17 @@ export function versionParameter(query: Query): string | undefined {
   return namedVersion(query.get('versionId'));
 }
 
-/** A version's id as sent. An empty one names none, as with MinIO: programs send it that have no id. */
+/** An empty version ID means none, as in MinIO: clients send it when they have no ID. */
 export function namedVersion(versionId: string | undefined): string | undefined {
   return versionId?.trim() || undefined;
 }
 
-/** Slashes at the start of a key do not count, as with MinIO: `/bucket//a` is the object `a`. */
+/** Leading slashes in a key are ignored, as in MinIO: `/bucket//a` is the object `a`. */
 export function trimKey(key: string): string {
   return key.startsWith('/') ? key.replace(/^\/+/, '') : key;
 }
 
-/** `.` or `..` between slashes; MinIO takes backslashes for slashes here, on all systems, and would not open what lies under such a name. */
+/** A `.` or `..` path segment. MinIO treats backslashes as slashes here on all platforms, and cannot open such keys. */
 const CLIMBS = /(?:^|\\)\s*\.\.?\s*(?:$|\\)/;
 
 /**
@@ -99,10 +99,10 @@ export function checkKey(key: string): void {
   }
 }
 
-/** Names that this server and MinIO keep for themselves. */
+/** Names reserved by this server and MinIO. */
 const RESERVED_BUCKETS = new Set(['minio', '.minio.sys']);
 
-/** Refuses names that can be no bucket; the store has the last word on new ones. @throws S3Error InvalidBucketName */
+/** Rejects names that no bucket can have; the store validates new ones further. @throws S3Error InvalidBucketName */
 export function checkBucketName(bucket: string): void {
   if (RESERVED_BUCKETS.has(bucket) || !/^[A-Za-z0-9][A-Za-z0-9._:-]{1,254}$/.test(bucket) || bucket.includes('..')) {
     throw new S3Error('InvalidBucketName', undefined, { fields: { BucketName: bucket } });

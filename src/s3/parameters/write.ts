@@ -1,4 +1,4 @@
-/** What requests say that store an object in one piece. */
+/** Request parameters for single-part uploads. */
 import { objectLocation } from '../response/location.js';
 import { decodeHeaderText } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -9,7 +9,7 @@ import { originClaim, type OriginClaim } from './origin.js';
 
 /** The body is a tar archive, whose files are to become objects. */
 export interface ExtractOptions {
-  /** Before all their names, with a slash behind it. */
+  /** Prepended to every file name, followed by a slash. */
   readonly prefix: string;
   readonly withFolders: boolean;
   /** Files that cannot be stored are left out. */
@@ -41,7 +41,7 @@ export function writeParameters(request: RawRequest): WriteParameters {
 
 const ARCHIVE_HEADER = /^x-amz-meta-(?:minio-)?snowball-/;
 
-/** As writeParameters; headers that speak of an archive are no metadata of what is in it. */
+/** Like writeParameters, but the archive headers do not become metadata of the extracted files. */
 export function putParameters(request: RawRequest): PutParameters {
   if (header(request, 'x-amz-meta-snowball-auto-extract') !== 'true')
     return { ...writeParameters(request), archive: undefined };
@@ -60,22 +60,22 @@ export function putParameters(request: RawRequest): PutParameters {
 
 /** PostObject: a form's fields are its headers. */
 export interface FormParameters extends WriteParameters {
-  /** Where the browser is sent afterwards. */
+  /** The URL to redirect the browser to after the upload. */
   readonly redirect: URL | undefined;
-  /** The answer that is wanted where it is not. */
+  /** The status to return if there is no redirect. */
   readonly successStatus: string | undefined;
-  /** Of the new object. */
+  /** The URL of the new object. */
   readonly location: string;
 }
 
 /** As writeParameters. */
 export function formParameters(request: RawRequest): FormParameters {
-  // S3 takes a URL that it cannot read for none.
+  // S3 ignores an invalid URL.
   const redirect = decodeHeaderText(header(request, 'success_action_redirect') ?? header(request, 'redirect') ?? '');
   const parameters = writeParameters(request);
   return {
     ...parameters,
-    // A field named Authorization is no signature.
+    // A field named Authorization is not a signature.
     origin: parameters.origin && { ...parameters.origin, isSigned: false },
     redirect: URL.canParse(redirect) ? new URL(redirect) : undefined,
     successStatus: header(request, 'success_action_status'),

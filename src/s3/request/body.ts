@@ -1,4 +1,4 @@
-/** A request's body: how long it is, how it is signed, and its payload as a stream or (for documents) as a whole. */
+/** A request body: its length, how it is signed, and its payload as a stream or (for documents) a buffer. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createHash } from 'node:crypto';
 import { PUT_SIZE_MAX } from '../../base/index.js';
@@ -12,7 +12,7 @@ type PayloadKind =
   | { readonly kind: 'sha256'; readonly hex: string }
   | { readonly kind: 'chunked'; readonly seed?: SeedSignature; readonly hasTrailer: boolean };
 
-/** @throws S3Error where the payload hash is none that S3 knows */
+/** @throws S3Error if the payload hash is not a known S3 value */
 export function payloadKind(verified: Pick<Verified, 'payloadHash' | 'seed'>): PayloadKind {
   const { payloadHash, seed } = verified;
   switch (payloadHash) {
@@ -37,14 +37,14 @@ export function payloadKind(verified: Pick<Verified, 'payloadHash' | 'seed'>): P
 
 /** The bytes of an object as a client sends them. */
 export interface UploadBody extends Pick<RequestBody, 'sha256Hex' | 'trailerNames' | 'trailers' | 'stream'> {
-  /** Undefined where only the end tells. @throws S3Error MissingContentLength, EntityTooLarge */
+  /** Undefined if the size is not known in advance. @throws S3Error MissingContentLength, EntityTooLarge */
   uploadSize(): number | undefined;
 }
 
 export class RequestBody implements UploadBody {
-  /** Payload bytes; undefined where the client did not say. */
+  /** Payload bytes; undefined if the client did not declare them. */
   readonly size: number | undefined;
-  /** Hex SHA-256 that the payload must have, where the client signed one. */
+  /** Hex SHA-256 that the payload must have, if the client signed one. */
   readonly sha256Hex: string | undefined;
   /** Lower-case names of the trailers that were announced. */
   readonly trailerNames: readonly string[];
@@ -69,12 +69,12 @@ export class RequestBody implements UploadBody {
       this.#isChunked && 'hasTrailer' in payload && payload.hasTrailer ? splitNames(headers['x-amz-trailer']) : [];
   }
 
-  /** What came behind the chunks; complete when the stream has ended. */
+  /** The trailers after the last chunk; complete when the stream has ended. */
   get trailers(): ReadonlyMap<string, string> {
     return this.#parser?.trailers ?? new Map<string, string>();
   }
 
-  /** True once somebody asked for a byte (and the client was told to go on). */
+  /** True once reading has started (and any `100 Continue` was sent). */
   get wasStarted(): boolean {
     return this.#wasStarted;
   }
@@ -90,9 +90,11 @@ export class RequestBody implements UploadBody {
     return this.size;
   }
 
-  /** The payload, to be read once; a piece is the reader's until it asks for the next. Chunk signatures are checked on the way; a wrong one makes the stream throw. */
+  /**
+   * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature.
+   */
   stream(): AsyncIterable<Uint8Array> {
-    // Also where nothing is to come: node closes a connection on which it was never said.
+    // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.
     if (this.message.headers.expect !== undefined) this.response.writeContinue();
     if (this.size === 0 && !this.#isChunked) return NOTHING;
     this.#wasStarted = true;
@@ -110,7 +112,7 @@ export class RequestBody implements UploadBody {
   /**
    * The whole payload, for documents, checked against the signed SHA-256.
    *
-   * @throws S3Error MalformedXML where it is longer than the limit, IncompleteBody, XAmzContentSHA256Mismatch
+   * @throws S3Error MalformedXML if it exceeds the limit, IncompleteBody, XAmzContentSHA256Mismatch
    */
   async readAll(sizeMax: number): Promise<Buffer> {
     if (this.size !== undefined && this.size > sizeMax) throw tooLong(sizeMax);
@@ -119,7 +121,7 @@ export class RequestBody implements UploadBody {
     for await (const piece of this.stream()) {
       size += piece.length;
       if (size > sizeMax) throw tooLong(sizeMax);
-      // A copy: the stream takes its buffer back.
+      // Copy the chunk: the stream frees its buffer.
       pieces.push(Buffer.from(piece));
     }
     if (this.size !== undefined && size !== this.size) throw new S3Error('IncompleteBody');

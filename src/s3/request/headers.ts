@@ -24,7 +24,7 @@ export function headerValue(request: HeaderCarrier, name: string): string | unde
   return values.join(',');
 }
 
-/** Every line of the request has an entry of its own unless some header came twice. */
+/** `headers` has one entry per header line unless a header was repeated. */
 function hasRepeated(message: MessageHead): boolean {
   let count = repeatedCache.get(message);
   if (count === undefined) {
@@ -35,7 +35,7 @@ function hasRepeated(message: MessageHead): boolean {
 }
 const repeatedCache = new WeakMap<MessageHead, boolean>();
 
-/** Headers that decide who asks for what: sent twice, nobody can say which one counts. */
+/** Headers that identify the requester or the request, and would be ambiguous if repeated. */
 const ONCE_ONLY = [
   'authorization',
   'host',
@@ -47,7 +47,7 @@ const ONCE_ONLY = [
   'x-amz-copy-source',
 ];
 
-/** @throws S3Error InvalidRequest where a header that must be unique came twice */
+/** @throws S3Error InvalidRequest if a header that must be unique is repeated */
 export function refuseRepeatedHeaders(request: HeaderCarrier): void {
   if (!hasRepeated(request.message)) return;
   const raw = request.message.rawHeaders;
@@ -64,7 +64,7 @@ const ABOVE_ASCII = /[^\u0000-\u007f]/;
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** A header value from node's latin1: UTF-8 where it is, else latin1, so that nothing is lost. */
+/** Decodes a latin1 header value from Node.js as UTF-8 if it is valid, else as latin1, so that nothing is lost. */
 export function decodeHeaderText(value: string): string {
   if (!ABOVE_ASCII.test(value)) return value;
   try {
@@ -82,10 +82,12 @@ export function encodeHeaderText(value: string): string {
   return bytes.replace(UNSENDABLE, ' ');
 }
 
-/** What presigners move from the headers of an upload into its URL, where it counts as much. */
+/** Upload headers that presigners hoist into the query string, where they have the same effect. */
 const HOISTED = /^x-amz-(?:meta-.+|storage-class|tagging|website-redirect-location)$/;
 
-/** Makes headers of what a signed URL says of an object; a header that was sent wins. Call it once the signature is known to be good. */
+/**
+ * Turns hoisted query parameters back into headers; a header that was sent wins. Call it after verifying the signature.
+ */
 export function restoreHoistedHeaders({ message, target }: HeaderCarrier & { readonly target: RequestTarget }): void {
   for (const [parameter, value] of target.query.pairs) {
     const name = parameter.toLowerCase();

@@ -1,14 +1,14 @@
 /**
- * A request's body as an async iterator. It hands on the buffers that the socket gave, one by one. (Node's own iterator
- * joins what has piled up, and tears the connection down when its reader stops early, before an answer could be sent.)
+ * A request body as an async iterator that yields the socket's buffers one by one. (The Node.js iterator concatenates
+ * buffered chunks, and destroys the connection if its reader stops early, before a response can be sent.)
  *
- * A buffer is the reader's until it asks for the next one; then its memory is given back.
+ * Each buffer is valid until the next one is requested; then its memory is freed.
  */
 import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../../base/index.js';
 import { S3Error } from '../errors.js';
 
-/** The socket is paused while this much waits to be read. */
+/** The socket is paused while this many bytes are queued. */
 const QUEUED_BYTES_MAX = 256 * 1024;
 
 type Result = IteratorResult<Buffer, undefined>;
@@ -24,7 +24,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   #hasEnded = false;
   #failure: S3Error | undefined;
   #waiter: Waiter | undefined;
-  /** What the reader has in hand. */
+  /** The buffer that the reader currently holds. */
   #given: Buffer | undefined;
 
   constructor(message: IncomingMessage) {
@@ -57,13 +57,13 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     });
   }
 
-  /** Stops reading; the connection and what is still to come are left alone. */
+  /** Stops reading, without touching the connection or the rest of the body. */
   return(): Promise<Result> {
     this.#freeGiven();
     this.#message.off('data', this.#onData);
     this.#message.off('end', this.#onEnd);
     this.#message.off('close', this.#onGone);
-    // The error listener stays: an unheard 'error' would end the process.
+    // The error listener stays: an unhandled 'error' would crash the process.
     this.#message.pause();
     this.#queue.length = 0;
     this.#hasEnded = true;

@@ -1,4 +1,4 @@
-/** How new objects and parts are kept: as their client asks, else as their bucket promises, else as the server does with all. */
+/** How new objects and parts are encoded: by the request, else the bucket's default, else the server's setting. */
 import { isStorageError } from '../../base/index.js';
 import { defaultEncryption, replicationRules, type BucketSettings } from '../../bucket/index.js';
 import {
@@ -18,7 +18,9 @@ import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
 import type { RequestedEncryption } from '../parameters/encryption.js';
 
-/** Undefined where the object is kept as it comes. @throws StorageError document-malformed for a promise that cannot be read */
+/**
+ * Undefined if the object is not encrypted. @throws StorageError document-malformed for an unparsable bucket default
+ */
 export function effectiveEncryption(
   { encryptsAll }: S3Context,
   settings: BucketSettings,
@@ -35,11 +37,11 @@ interface NewObject {
   readonly settings: BucketSettings;
   readonly key: string;
   readonly metaUser: ReadonlyMap<string, string>;
-  /** Undefined where it is not known yet. */
+  /** Undefined if not yet known. */
   readonly size: number | undefined;
 }
 
-/** How a new object is kept that is encrypted so. */
+/** The content encoding of a new object with the given encryption. */
 export function contentEncodingFor(
   { compression }: S3Context,
   encryption: Encryption | undefined,
@@ -56,7 +58,7 @@ export function contentEncodingFor(
   };
 }
 
-/** As an object is kept that the server can open by itself: new metadata does not take its seal off. */
+/** The SSE-S3 or SSE-KMS encryption of a stored object, which replacing its metadata must not remove. */
 export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encryption | undefined {
   const kind = encryptionKind(metaSys);
   if (kind === undefined || kind === 'SSE-C') return undefined;
@@ -72,10 +74,10 @@ export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encr
 }
 
 /**
- * How the parts of an upload are kept is settled when it begins.
+ * The encoding of an upload's parts is fixed when the upload is created.
  *
- * @param asked by the request that brings a part
- * @throws S3Error InvalidRequest where it is not what the upload was begun with, NotImplemented; StorageError kms-key-missing
+ * @param asked the encryption in the part's request
+ * @throws S3Error InvalidRequest if it differs from the upload's, NotImplemented; StorageError kms-key-missing
  */
 export async function begunContent(
   { kms }: S3Context,
@@ -102,7 +104,7 @@ export async function begunContent(
   );
 }
 
-/** To go on with an upload by another key is a mistake in the request, not a lack of rights. */
+/** Continuing an upload with a different key is an invalid request, not a permission error. */
 export async function continued<T>(opening: Promise<T>): Promise<T> {
   try {
     return await opening;
@@ -112,9 +114,9 @@ export async function continued<T>(opening: Promise<T>): Promise<T> {
   }
 }
 
-/** @throws S3Error NotImplemented for uploads that a MinIO server began and that would not be gone on with as it does */
+/** @throws S3Error NotImplemented for uploads created by MinIO that this server cannot continue compatibly */
 export function refuseForeignUpload(upload: UploadInfo): void {
-  // Their parts are written anew by their MD5s, which are not those of what is kept.
+  // Their parts are rewritten using their MD5s, which are not those of the stored data.
   if (isTransformed(upload) && upload.isOld === true)
     throw new S3Error(
       'NotImplemented',

@@ -21,14 +21,14 @@ export interface RequestTarget {
   /** Path as sent, without the query; starts with a slash. */
   readonly rawPath: string;
   readonly rawQuery: string;
-  /** The bucket where the host names it and the path does not, else empty. */
+  /** The bucket of a virtual-hosted-style request; otherwise empty. */
   readonly hostBucket: string;
   readonly bucket: string;
   readonly key: string;
   readonly query: Query;
 }
 
-/** @param target `IncomingMessage.url`, a path. @throws S3Error BadRequest where it is none, or not UTF-8 */
+/** @param target `IncomingMessage.url`. @throws S3Error BadRequest if it is not a path, or not UTF-8 */
 export function parseTarget(target: string, hostBucket = ''): RequestTarget {
   if (!target.startsWith('/')) throw new S3Error('BadRequest', 'The request target must be a path.');
   const mark = target.indexOf('?');

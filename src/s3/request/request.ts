@@ -1,8 +1,8 @@
-/** A request before it is known what it wants. */
+/** A request before routing. */
 import type { IncomingMessage } from 'node:http';
 import type { RequestTarget } from './query.js';
 
-/** What is looked at of a message but for its body. An upload by form has the form's fields for headers. */
+/** A message without its body. For a form upload, the headers are the form's fields. */
 export type MessageHead = Pick<IncomingMessage, 'headers' | 'rawHeaders' | 'socket'>;
 
 export interface RawRequest {
@@ -16,7 +16,7 @@ export interface Identity {
   readonly secretKey: string;
 }
 
-/** The header's value as node gives it (one string), undefined where it was not sent or is empty. */
+/** The header's value as Node.js returns it (one string); undefined if it is missing or empty. */
 export function header(request: Pick<RawRequest, 'message'>, name: string): string | undefined {
   const value = request.message.headers[name];
   return typeof value === 'string' && value !== '' ? value : undefined;

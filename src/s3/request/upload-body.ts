@@ -1,4 +1,4 @@
-/** Receiving object data: which digests the store is to compute on the way, and the verdict over them at the end. */
+/** Receiving object data: selects the digests that the store computes while writing, and verifies them at the end. */
 import type { DigestName } from '../../hash/index.js';
 import type { Body } from '../../store/index.js';
 import { S3Error } from '../errors.js';
@@ -17,15 +17,15 @@ import type { UploadBody } from './body.js';
 export interface Received {
   /** Hex MD5. */
   readonly etag: string;
-  /** The checksum that the client gave and that was found right, in base64. */
+  /** The client's checksum, verified, in base64. */
   readonly checksum: { readonly name: ChecksumName; readonly base64: string } | undefined;
 }
 
 export interface Upload {
   readonly body: Body;
-  /** Which checksum the client gives, known before the body. */
+  /** The client's checksum algorithm, known before the body is read. */
   readonly checksumName: ChecksumName | undefined;
-  /** Compares everything that the client said about its bytes. @throws S3Error BadDigest, XAmzContentSHA256Mismatch */
+  /** Verifies every digest that the client declared. @throws S3Error BadDigest, XAmzContentSHA256Mismatch */
   readonly verify: (digests: ReadonlyMap<DigestName, Uint8Array>) => Received;
 }
 

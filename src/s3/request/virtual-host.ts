@@ -1,6 +1,6 @@
-/** Buckets named by the host that a request goes to (`photos.s3.example.com/cat.jpg`), as clients do by default and MINIO_DOMAIN allows. */
+/** Virtual-hosted-style requests (`photos.s3.example.com/cat.jpg`): the default of clients, enabled by MINIO_DOMAIN. */
 
-/** The bucket in a Host header that ends with one of the domains; empty where the path names the bucket. */
+/** The bucket in a Host header that ends with one of the domains; empty for a path-style request. */
 export function bucketOfHost(host: string | undefined, domains: readonly string[]): string {
   if (domains.length === 0 || host === undefined) return '';
   const name = host.replace(/:\d+$/, '').toLowerCase();

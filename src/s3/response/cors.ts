@@ -1,6 +1,6 @@
 /**
- * Cross-origin requests: a bucket's CORS rules say who may ask, else the server's origins, and every origin where none are named, as with
- * MinIO; what protects data is the signature.
+ * CORS. A bucket's rules apply if it has any, else the server's allowed origins, which default to all as in MinIO. Data
+ * is protected by the signature.
  */
 import type { IncomingMessage } from 'node:http';
 import { isStorageError, matchesWildcard } from '../../base/index.js';
@@ -13,7 +13,7 @@ const EXPOSED =
   'Date,ETag,Server,Connection,Accept-Ranges,Content-Range,Content-Encoding,Content-Length,Content-Type,Content-Disposition,Last-Modified,Content-Language,Cache-Control,Retry-After,X-Amz-Bucket-Region,Expires,X-Amz*,x-amz*,*';
 const METHODS = 'GET,PUT,HEAD,POST,DELETE,OPTIONS';
 
-/** Headers that let a page of another origin read the answer. */
+/** Adds the headers that let a cross-origin page read the response. */
 export function corsHeaders(
   message: IncomingMessage,
   headers: Record<string, string>,
@@ -28,7 +28,9 @@ export function corsHeaders(
   headers['Access-Control-Expose-Headers'] = EXPOSED;
 }
 
-/** Whether the page may go on; the headers that say so are those of all answers. @throws S3Error AccessForbidden */
+/**
+ * Handles a preflight. The headers that allow the origin are added as for any response. @throws S3Error AccessForbidden
+ */
 export function preflight(message: IncomingMessage, rules: readonly CorsRule[] | undefined): S3Response {
   if (rules !== undefined) {
     if (ruleFor(message, rules) === undefined) throw new S3Error('AccessForbidden');
@@ -44,12 +46,12 @@ export function preflight(message: IncomingMessage, rules: readonly CorsRule[] |
   };
 }
 
-/** Whether a browser asks if a page of another origin may send a request. */
+/** True for a CORS preflight request. */
 export function isPreflight({ method, headers }: IncomingMessage): boolean {
   return method === 'OPTIONS' && headers.origin !== undefined && headers['access-control-request-method'] !== undefined;
 }
 
-/** The CORS rules of a bucket; undefined where it has none, or there is no such bucket. Where they cannot be read, nothing is allowed. */
+/** The CORS rules of a bucket; undefined if it has none or does not exist. Unreadable rules allow nothing. */
 export async function corsRulesOf(
   store: Pick<ObjectStore, 'bucketSettings'>,
   bucket: string,
@@ -62,7 +64,7 @@ export async function corsRulesOf(
   }
 }
 
-/** As corsHeaders, by the rules of a bucket: none where they do not allow the request. */
+/** Like corsHeaders, for a bucket's rules; empty if they do not allow the request. */
 export function bucketCorsHeaders(message: IncomingMessage, rules: readonly CorsRule[]): Record<string, string> {
   const rule = ruleFor(message, rules);
   if (rule === undefined) return {};

@@ -1,16 +1,16 @@
 /**
- * RFC 2047: text beyond ASCII in a header, as S3 answers it in user metadata ("Working with object metadata" of the S3 user guide).
- * Of the ways to write a text this is MinIO's, letter by letter: most clients hand it on undecoded, and programs compare it.
+ * RFC 2047 encoding of non-ASCII header text, as S3 returns user metadata ("Working with object metadata" in the S3
+ * user guide). The output matches MinIO's exactly: most clients pass it on undecoded, and applications compare it.
  */
 
 const PLAIN = /^[\t\u0020-\u007e]*$/;
-/** Of an encoded word, its frame included. */
+/** Maximum length of an encoded word, including its delimiters. */
 const WORD_LENGTH_MAX = 75;
 const FRAME_LENGTH = '=?UTF-8?q?'.length + '?='.length;
 /** A text with one of these is written in base64, others are quoted. */
 const SPECIAL = /["#$%&'(),.:;<>@[\]^`{|}~]/;
 
-/** The text itself where it is printable ASCII, else encoded words separated by spaces. */
+/** The text itself if it is printable ASCII, else encoded words separated by spaces. */
 export function encodeWords(text: string): string {
   if (PLAIN.test(text)) return text;
   return SPECIAL.test(text)
@@ -18,7 +18,7 @@ export function encodeWords(text: string): string {
     : words(text, 'q', quote);
 }
 
-/** No character is cut in two: each word can be decoded for itself. */
+/** Never splits a character, so that each word can be decoded on its own. */
 function words(text: string, letter: 'q' | 'b', encode: (piece: string) => string): string {
   const found: string[] = [];
   let piece = '';

@@ -1,4 +1,4 @@
-/** An S3 error as its document, or as headers where the answer may have no body. */
+/** An S3 error as an XML document, or as headers if the response cannot have a body. */
 import { element, plainXmlDocument } from '../../xml/index.js';
 import type { S3Error } from '../errors.js';
 import type { S3Response } from '../handler.js';
@@ -16,7 +16,7 @@ interface ErrorContext {
 
 export function errorResponse(error: S3Error, context: ErrorContext): S3Response {
   if (context.method === 'HEAD') {
-    // No body says what went wrong: MinIO's clients read these headers.
+    // There is no body to describe the error, so MinIO's clients read these headers.
     return {
       status: error.status,
       headers: {

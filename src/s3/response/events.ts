@@ -1,4 +1,4 @@
-/** What a request did, for those who want to hear of it. */
+/** Publishes the bucket notification events of a request. */
 import type { EventName } from '../../bucket/index.js';
 import { clientSize } from '../../content/index.js';
 import type { EventSource, EventDispatcher, ObjectContent } from '../../events/index.js';
@@ -20,7 +20,7 @@ export function publishEvent(
   return dispatcher.tell({ ...happening, modTimeNs: about.modTimeNs }, cause, () => contentOf(context, bucket, about));
 }
 
-/** Kept with the metadata that its client gave. */
+/** Stored with the user metadata, but omitted from events. */
 const UNTOLD: ReadonlySet<string> = new Set(['etag', TAGGING_KEY.toLowerCase()]);
 
 async function contentOf(context: S3Context, bucket: string, info: ObjectInfo): Promise<ObjectContent> {

@@ -1,4 +1,4 @@
-/** `x-amz-expiration`: when a version goes by itself, and by which rule of its bucket. */
+/** `x-amz-expiration`: when a version expires, and by which lifecycle rule. */
 import { isStorageError } from '../../base/index.js';
 import { datedVersion, expiries, expiryRules } from '../../bucket/index.js';
 import type { ObjectInfo } from '../../store/index.js';
@@ -22,7 +22,7 @@ export async function expirationHeader(
     const date = new Date(next.dueMs).toUTCString();
     return { 'x-amz-expiration': `expiry-date="${date}", rule-id="${encodeHeaderText(next.ruleId)}"` };
   } catch (error) {
-    // The object is there all the same.
+    // Omit the header rather than fail: the object still exists.
     if (isStorageError(error)) return {};
     throw error;
   }

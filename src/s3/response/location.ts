@@ -1,4 +1,4 @@
-/** Where an object that was just stored can be reached, by the name that the client has for the server. */
+/** The URL of a newly stored object, with the host name that the client used. */
 import { clientOf } from '../../net/index.js';
 import { trimKey } from '../parameters/values.js';
 import { encodePath } from '../request/query.js';

@@ -1,4 +1,4 @@
-/** The checksum kept with an object, between the record in its internal metadata and the words of the API. */
+/** Converts an object's checksum between its internal metadata record and its API form. */
 import { isStorageError } from '../../base/index.js';
 import {
   CHECKSUM_RECORD_KEY,
@@ -16,11 +16,11 @@ export interface ObjectChecksum {
   readonly scope: ChecksumScope;
   /** Parts of a multipart object; 0 for a plain PUT. */
   readonly partCount: number;
-  /** Raw checksums of the parts; empty where they were not kept. */
+  /** Raw checksums of the parts; empty if they were not stored. */
   readonly parts: readonly Uint8Array[];
 }
 
-/** The metadata entry that keeps a checksum. */
+/** The metadata entry that stores a checksum. */
 export function checksumMetadata(checksum: ObjectChecksum | undefined): Map<string, Uint8Array> {
   if (!checksum) return new Map();
   const isMultipart = checksum.partCount > 0;
@@ -28,7 +28,7 @@ export function checksumMetadata(checksum: ObjectChecksum | undefined): Map<stri
     algorithm: checksum.name,
     checksum: checksum.raw,
     isTrailing: false,
-    // The flag tells kinds of multipart checksums apart; a plain one is of the whole object anyway.
+    // The flag distinguishes multipart checksum types; a single-part checksum always covers the full object.
     isFullObject: isMultipart && checksum.scope === 'FULL_OBJECT',
     ...(isMultipart ? { partCount: checksum.partCount } : {}),
     ...(checksum.parts.length > 0 ? { parts: checksum.parts } : {}),
@@ -36,14 +36,14 @@ export function checksumMetadata(checksum: ObjectChecksum | undefined): Map<stri
   return new Map([[CHECKSUM_RECORD_KEY, encodeChecksumRecord(record)]]);
 }
 
-/** The checksum that was kept with an object; undefined where there is none, or one that cannot be read (sealed by encryption). */
+/** The stored checksum of an object; undefined if there is none or it is unreadable (encrypted). */
 export function storedChecksum(info: ObjectInfo): ObjectChecksum | undefined {
   if (info.metaSys.size === 0) return undefined;
   const bytes = findName(info.metaSys, CHECKSUM_RECORD_KEY);
   return bytes && checksumOf(bytes);
 }
 
-/** The checksum of a record as it is kept; undefined where it cannot be read. */
+/** Decodes a stored checksum record; undefined if it is unreadable. */
 export function checksumOf(bytes: Uint8Array): ObjectChecksum | undefined {
   try {
     const [record] = decodeChecksumRecords(bytes);
@@ -60,7 +60,7 @@ function fromRecord(record: ChecksumRecord): ObjectChecksum {
   return { name, raw, scope: isWhole ? 'FULL_OBJECT' : 'COMPOSITE', partCount, parts };
 }
 
-/** As headers and documents show it: base64, and for checksums of checksums the number of parts behind a dash. */
+/** The form in headers and XML: base64, followed by a dash and the part count for a composite checksum. */
 export function checksumText(checksum: ObjectChecksum): string {
   const base64 = checksumBase64(checksum);
   return checksum.scope === 'COMPOSITE' ? `${base64}-${checksum.partCount}` : base64;

@@ -1,16 +1,16 @@
-/** Objects that MinIO keeps compressed or encrypted, as clients see them: their etags, the sizes of their parts, their bytes. */
+/** The client's view of compressed or encrypted objects: their ETags, part sizes and bytes. */
 import { isStorageError } from '../../base/index.js';
 import { clientEtag, Content, isTransformed, type ContentKeys } from '../../content/index.js';
 import { CHECKSUM_RECORD_KEY, findName } from '../../format/index.js';
 import type { ByteRange, ObjectInfo, OpenedObject, VersionInfo } from '../../store/index.js';
 import type { S3Context } from '../handler.js';
 
-/** An object as its metadata tells it, without the client's key: in conditions. */
+/** An object as seen from its metadata alone, without an SSE-C key. Used for conditional requests. */
 export async function presented(context: S3Context, bucket: string, info: ObjectInfo): Promise<ObjectInfo> {
   return isTransformed(info) ? { ...info, metaUser: await withEtag(context, bucket, info) } : info;
 }
 
-/** In listings: a KMS that is away does not hide what there is, only the ETags that it opens. */
+/** For listings: if the KMS is unreachable, objects are still listed, but their ETags are not decrypted. */
 export async function listed<V extends VersionInfo>(context: S3Context, bucket: string, version: V): Promise<V> {
   if (version.kind !== 'object') return version;
   try {
@@ -21,7 +21,7 @@ export async function listed<V extends VersionInfo>(context: S3Context, bucket: 
   }
 }
 
-/** As presented, of a version that may be a delete marker. */
+/** Like `presented`, for a version that may be a delete marker. */
 export async function presentedVersion(context: S3Context, bucket: string, version: VersionInfo): Promise<VersionInfo> {
   return version.kind === 'object' ? await presented(context, bucket, version) : version;
 }
@@ -31,7 +31,7 @@ async function withEtag(context: S3Context, bucket: string, info: ObjectInfo): P
   return metaUser.set('etag', await clientEtag(info, { bucket, key: info.key }, { kms: context.kms }));
 }
 
-/** An object that a client is about to read, and what gives its bytes where they are not those that are kept. */
+/** An object that a client is about to read, with its decoder if the stored bytes differ from the client's. */
 export interface Readable {
   readonly info: ObjectInfo;
   readonly content: Content | undefined;
@@ -54,7 +54,7 @@ export async function readable(
   };
 }
 
-/** As readable, for those who only look: what the server has no key for is shown as far as it is known. */
+/** Like `readable`, for metadata only: if the server lacks the key, returns what is known without it. */
 export async function visible(
   context: S3Context,
   bucket: string,
@@ -77,13 +77,13 @@ function withChecksum(info: ObjectInfo, content: Content): ObjectInfo['metaSys']
     const record = content.checksumRecord();
     return new Map(record === undefined ? kept : [...kept, [CHECKSUM_RECORD_KEY, record]]);
   } catch (error) {
-    // A checksum that cannot be opened is none; the bytes are authenticated anyway.
+    // A checksum that cannot be decrypted is omitted; the bytes are authenticated anyway.
     if (isStorageError(error, 'content-corrupt')) return new Map(kept);
     throw error;
   }
 }
 
-/** The client's bytes; the whole object where no range is given. */
+/** The client's bytes; the whole object if no range is given. */
 export function readBytes(
   object: OpenedObject,
   content: Content | undefined,

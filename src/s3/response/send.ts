@@ -1,8 +1,8 @@
-/** Writing an answer: small bodies in one piece with the headers, streams with back pressure. */
+/** Writes a response: small bodies in one write with the headers, streams with backpressure. */
 import type { ServerResponse } from 'node:http';
 import type { S3Response, StreamedBody } from '../handler.js';
 
-/** The client hung up before it had everything; nothing is left to tell it. */
+/** The client disconnected before the response was complete, so nothing more can be sent. */
 export class ClientDisconnected extends Error {
   override readonly name = 'HungUp';
 }
@@ -14,17 +14,16 @@ export interface SendOptions {
 }
 
 export interface Sent {
-  /** Of the body. */
+  /** Body bytes. */
   readonly bytes: number;
   /** When the headers were written, by `monotonicMs`. */
   readonly firstByteMs: number;
 }
 
 /**
- * Sends an answer whole, or (`isLast` false) all but its very end: the caller may have to read what is left of the request
- * before it ends the response.
+ * Sends a response. If `isLast` is false it is not ended, because the caller may have to drain the request first.
  *
- * @throws whatever the stream throws before its first buffer (nothing is sent then), HungUp
+ * @throws whatever the stream throws before its first buffer (nothing is sent then), ClientDisconnected
  */
 export async function send(
   response: ServerResponse,
@@ -63,7 +62,7 @@ async function sendStream(
 ): Promise<Sent> {
   const iterator = body.stream[Symbol.asyncIterator]();
   try {
-    // Until the first buffer is there a failure can still be answered with its own status.
+    // Until the first buffer arrives, a failure can still be sent with its own status.
     let step = await iterator.next();
     if (body.length === undefined) return await sendOpenEnd(response, status, headers, { iterator, step }, options);
     headers['Content-Length'] = String(body.length);
@@ -84,7 +83,7 @@ async function sendStream(
   }
 }
 
-/** Node sends it in chunks, whose end tells the client that it has all. */
+/** Node.js uses chunked transfer encoding, whose last chunk marks the body as complete. */
 async function sendOpenEnd(
   response: ServerResponse,
   status: number,

@@ -1,4 +1,4 @@
-/** Who asks? One of four ways to sign a request, or AccessDenied: nobody is served without a signature. */
+/** Authentication: verifies one of four kinds of request signature, or throws AccessDenied. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { ALGORITHM, parseAmzDate } from './sigv4/scope.js';
@@ -7,12 +7,12 @@ import { verifyHeaderV2, verifyPresignedV2 } from './sigv2.js';
 
 const SIGNATURE_PARAMETERS = ['X-Amz-Signature', 'X-Amz-Credential', 'X-Amz-Algorithm', 'AWSAccessKeyId', 'Signature'];
 
-/** True where nothing says who asks: what the policy of a bucket allows everybody may be asked for so. */
+/** True if the request has no credentials. It may do only what the bucket policy allows anonymous users. */
 export function isAnonymous({ message, target: { query } }: RawRequest): boolean {
   return message.headers.authorization === undefined && !SIGNATURE_PARAMETERS.some((name) => query.has(name));
 }
 
-/** The session token that comes with temporary credentials; empty where there is none. */
+/** The session token of temporary credentials; empty if there is none. */
 export function sessionToken(request: RawRequest): string {
   return header(request, 'x-amz-security-token') ?? request.target.query.get('X-Amz-Security-Token') ?? '';
 }

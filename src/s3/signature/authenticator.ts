@@ -13,7 +13,7 @@ import { identityLookup, lookForSigner } from './signer.js';
 
 export interface SignedRequest {
   readonly who: Requester;
-  /** Of the credentials that signed: admin clients seal bodies with it. */
+  /** The secret key that signed the request; admin clients encrypt bodies with it. */
   readonly secretKey: string;
   readonly target: RequestTarget;
   readonly body: RequestBody;
@@ -27,8 +27,8 @@ export interface SignedRequest {
 }
 
 /**
- * Gives a check of one request. Any region is accepted, the empty one of MinIO's admin clients too, as long as it was
- * signed with. The check throws S3Errors and what the authority does.
+ * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
+ * MinIO's admin clients, and throws S3Errors and the authority's errors.
  */
 export function createAuthenticator(
   authority: Authority,

@@ -1,6 +1,6 @@
 /**
- * Signatures that this server makes itself, for people who hold no keys: of requests that came with a web session, and of links
- * that such a session gives out. The doors check them like all others.
+ * Signs on behalf of users who hold no keys: requests from a web session, and the presigned URLs that it issues. The
+ * API handlers verify these signatures like any other.
  */
 import type { IncomingMessage } from 'node:http';
 import { encodeUri, parseTarget } from '../request/query.js';
@@ -12,11 +12,11 @@ import { sign, SigningKeys } from './sigv4/signing-key.js';
 export interface Credentials {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Empty where they are no temporary ones. */
+  /** Empty unless the credentials are temporary. */
   readonly sessionToken: string;
 }
 
-/** What a browser may hold of its own is not for the doors. */
+/** Browser headers that must not reach the API handlers. */
 const OF_BROWSERS = ['authorization', 'cookie', 'origin'];
 const UNSIGNED = 'UNSIGNED-PAYLOAD';
 
@@ -29,7 +29,7 @@ export class OwnRequests {
     this.#region = region === '' ? 'us-east-1' : region;
   }
 
-  /** Signs a request that has come, in its place: from here on it is one of whoever has the credentials. */
+  /** Signs an incoming request in place, so that it is handled as a request made with these credentials. */
   sign(message: IncomingMessage, credentials: Credentials, nowMs: number): void {
     const amzDate = formatAmzDate(nowMs);
     const { sessionToken } = credentials;
@@ -48,10 +48,10 @@ export class OwnRequests {
   }
 
   /**
-   * The path and query of a link for everybody who has it.
+   * The path and query of a presigned GET URL.
    *
-   * @param message a request to the host that the link will name
-   * @param path encoded, with a query or none
+   * @param message a request to the host that the URL will name
+   * @param path encoded, with an optional query
    */
   link(
     message: IncomingMessage,
@@ -94,7 +94,7 @@ export class OwnRequests {
   }
 }
 
-/** Sets headers and takes those away that only a browser has, in both forms in which node keeps them. */
+/** Sets headers and removes the browser's own, in both `headers` and `rawHeaders`. */
 function replaceHeaders(message: IncomingMessage, headers: Readonly<Record<string, string>>): void {
   const gone = new Set([...OF_BROWSERS, ...Object.keys(headers)]);
   const { rawHeaders } = message;

@@ -1,4 +1,4 @@
-/** Whose signature a request has: secrets by access key, and what to do where one is not known yet. */
+/** Looks up secret keys by access key, and handles keys that are not known yet. */
 import { isStorageError } from '../../base/index.js';
 import type { Authority } from '../../iam/index.js';
 import { S3Error } from '../errors.js';
@@ -12,8 +12,8 @@ export const identityLookup =
   };
 
 /**
- * Resolves where a refused signature is worth another look, else throws the refusal: a server that has just started reads its
- * identities; a key that nobody knows may have been made on another node just now.
+ * Resolves if a rejected signature should be verified again, else throws the rejection. A server that has just started
+ * may still be loading identities, and an unknown key may just have been created on another node.
  */
 export async function lookForSigner(refusal: unknown, authority: Authority): Promise<void> {
   if (isStorageError(refusal, 'not-initialized')) return authority.ready();

@@ -60,7 +60,7 @@ function check(request: RawRequest, date: string, signature: string, identity: V
     canonicalAmzHeaders(request),
   ].join('\n');
   const subresource = canonicalSubresource(request);
-  // A bucket is also `/bucket/` to clients that think of it as a host of its own.
+  // Clients that assume virtual-hosted style sign a bucket as `/bucket/`.
   const paths = request.target.key === '' && !rawPath.endsWith('/') ? [rawPath, `${rawPath}/`] : [rawPath];
   const isRight = paths.some((path) => {
     const expected = createHmac('sha1', identity.secretKey)
@@ -87,6 +87,6 @@ function canonicalSubresource(request: RawRequest): string {
     const value = request.target.query.get(name);
     if (value !== undefined) pairs.push(value === '' ? name : `${name}=${value}`);
   }
-  // Signed as bytes, of which the rest of the text has one in each character.
+  // Signed as UTF-8 bytes; the rest of the string is latin1, with one byte per character.
   return pairs.length === 0 ? '' : Buffer.from(`?${pairs.join('&')}`, 'utf8').toString('latin1');
 }

@@ -1,4 +1,4 @@
-/** The actions of the token service: who asks, by what proof, and the credentials for it. */
+/** The STS actions: each authenticates the caller in its own way and issues temporary credentials. */
 import { createHash } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
 import type { Authority, ExternalIdentity } from '../../iam/index.js';
@@ -13,7 +13,7 @@ interface StsRequest {
   readonly body: Buffer;
   readonly context: AuthContext;
   readonly authority: Authority;
-  /** A parameter; empty where it is not there. */
+  /** Returns a parameter; empty if it is missing. */
   readonly value: (name: string) => string;
 }
 
@@ -31,7 +31,7 @@ const wishOf = ({ value }: StsRequest): Parameters<Authority['issueTemporary']>[
   revokeType: value('TokenRevokeType'),
 });
 
-/** For users of this server, by their own keys. */
+/** For built-in users, authenticated by their own credentials. */
 const assumeRole: StsAction = async (asked) => {
   const { request, body, context, authority } = asked;
   if (isAnonymous(request) || sessionToken(request) !== '') throw new S3Error('AccessDenied');
@@ -41,7 +41,7 @@ const assumeRole: StsAction = async (asked) => {
   return { credentials: await authority.issueTemporary(identity.accessKey, wishOf(asked)) };
 };
 
-/** For whom a source vouches. Nobody is asked for before it is known what he may do here. */
+/** Issues credentials for an external identity. The provider is contacted only once IAM is ready. */
 async function vouched(
   asked: StsRequest,
   identify: () => Promise<ExternalIdentity>,

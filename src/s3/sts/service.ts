@@ -1,4 +1,4 @@
-/** The security token service: credentials that last for a time, and may do less, for users of this server and of others. */
+/** The Security Token Service (STS): temporary, optionally restricted credentials for built-in and external users. */
 import { isStorageError, type Log } from '../../base/index.js';
 import type { Authority } from '../../iam/index.js';
 import { element, wrap, xmlDocument } from '../../xml/index.js';
@@ -21,13 +21,13 @@ const OF_OUTSIDERS = ['outsider-refused', 'outsider-denied', 'certificate-refuse
 const isForm = (request: RawRequest): boolean =>
   /^application\/x-www-form-urlencoded\b/i.test(header(request, 'content-type') ?? '');
 
-/** Requests of this service go to the root, as forms or with everything in their address. */
+/** STS requests are POSTs to the root path, with their parameters in a form or in the query string. */
 export function isStsRequest(request: RawRequest): boolean {
   const { bucket, query } = request.target;
   return request.method === 'POST' && bucket === '' && (isForm(request) || query.get('Action') !== undefined);
 }
 
-/** Never throws an error of the request: they have a form of their own here. */
+/** Client errors are returned in the STS error format, never thrown. */
 export async function handleSts(
   request: RawRequest,
   body: Buffer,
@@ -63,7 +63,7 @@ export async function handleSts(
   }
 }
 
-/** What clients are not told of why a source refused somebody. */
+/** Why an identity provider rejected a user. Not sent to clients. */
 export function reasonOf(cause: unknown): string | undefined {
   if (!(cause instanceof Error)) return typeof cause === 'string' ? cause : undefined;
   return cause.cause instanceof Error ? `${cause.message}: ${cause.cause.message}` : cause.message;
@@ -72,7 +72,7 @@ export function reasonOf(cause: unknown): string | undefined {
 function refused(error: unknown): S3Response {
   const known = isStorageError(error, ...OF_WISHES) ? new S3Error('InvalidParameterValue') : toS3Error(error);
   if (known.status >= 500) throw error;
-  // Which of key and signature was wrong is nobody's business here.
+  // Do not reveal whether the key or the signature was wrong.
   const code = known.status === 403 ? 'AccessDenied' : known.code;
   const message = isStorageError(error, ...OF_WISHES, ...OF_OUTSIDERS) ? error.message : known.message;
   const document = wrap('Error', element('Type', '') + element('Code', code) + element('Message', message));

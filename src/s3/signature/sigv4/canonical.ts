@@ -8,7 +8,7 @@ import { decodeHeaderText, headerValue } from '../../request/headers.js';
 import { decodeComponent, encodePath, encodeUri, type Query } from '../../request/query.js';
 import { ALGORITHM } from './scope.js';
 
-/** Hex SHA-256 of nothing. */
+/** Hex SHA-256 of the empty string. */
 export const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855';
 
 export interface SignedParts {
@@ -35,7 +35,7 @@ export function* stringsToSign(
   const encoded = encodePath(decodeComponent(rawPath, false));
   const specified = canonicalHeaders(request, parts, joinSpaces);
   const sorted = canonicalQuery(query, parts.signatureParameter, comparePairs);
-  // Nearly all clients sign this one: the others are not even made for them.
+  // Nearly all clients sign this one, so the others are computed only if it fails.
   yield toSign(encoded, sorted, specified);
   const paths = encoded === rawPath ? [encoded] : [encoded, rawPath];
   const asSent = canonicalQuery(query, parts.signatureParameter, compareNames);
@@ -59,7 +59,7 @@ function canonicalHeaders(request: RawRequest, parts: SignedParts, canonicalValu
   return `${headers}\n${parts.signedHeaders.join(';')}\n${parts.payloadHash}`;
 }
 
-/** The parser has cut blanks off both ends; `trim` would cut off the last byte of an "à" too, which is a space in latin1. */
+/** The parser has already trimmed both ends; `trim` would also remove the last byte of "à", a space in latin1. */
 function joinSpaces(value: string): string {
   return value.includes('  ') ? value.replace(/ +/g, ' ') : value;
 }

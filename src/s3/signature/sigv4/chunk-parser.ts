@@ -1,11 +1,11 @@
 /**
- * The `aws-chunked` body encoding, as a parser that is fed bytes and gives back the payload's. Chunk layout:
+ * An incremental parser for the `aws-chunked` body encoding, which returns the payload bytes. Chunk layout:
  *
  *   <hex size>[;chunk-signature=<64 hex>] CRLF <size bytes> CRLF      repeated; the last has size 0 and no data
  *   [<trailer name>:<value> CRLF]...  [x-amz-trailer-signature:<64 hex> CRLF]  CRLF
  *
- * Clients do not agree on how the lines behind the last chunk end (LF, CRLF or nothing) and where empty ones stand among
- * them, so that is left open. Each signature covers the one before it, so pieces cannot be left out, repeated or exchanged.
+ * Clients differ in how the lines after the last chunk end (LF, CRLF or nothing) and where they put empty lines, so any
+ * form is accepted. Each signature covers the previous one, so chunks cannot be omitted, repeated or reordered.
  * Sources: "Signature calculations: transferring payload in multiple chunks" and "Including trailing headers" of the S3
  * API reference.
  */
@@ -17,14 +17,14 @@ import type { SeedSignature } from './verify.js';
 
 /** A chunk header is at most 16 digits and a signature; a trailer a name and a base64 digest. */
 const LINE_BYTES_MAX = 4096;
-/** Behind the last chunk; nobody sends more than a checksum, its signature and some empty lines. */
+/** Lines after the last chunk; clients send only a checksum, its signature and some empty lines. */
 const TRAILER_LINES_MAX = 32;
 const TRAILER_SIGNATURE = 'x-amz-trailer-signature';
 
 export interface ChunkedEncoding {
-  /** Set where chunks are signed. */
+  /** Set if chunks are signed. */
   readonly seed?: SeedSignature;
-  /** Lower-case names that may come as trailers; empty where the encoding has none. */
+  /** Lower-case names of the allowed trailers; empty if the encoding has none. */
   readonly trailerNames: readonly string[];
   /** x-amz-decoded-content-length */
   readonly size: number;
@@ -91,7 +91,7 @@ export class ChunkParser {
     this.#state = 'data-end';
   }
 
-  /** Takes bytes up to and including the next line feed. @returns the offset behind them */
+  /** Consumes bytes up to and including the next line feed. @returns the offset after them */
   #readLine(bytes: Buffer, offset: number): number {
     const end = bytes.indexOf(0x0a, offset);
     const stop = end < 0 ? bytes.length : end;
@@ -140,7 +140,7 @@ export class ChunkParser {
     this.#advance('AWS4-HMAC-SHA256-PAYLOAD', [`${EMPTY_SHA256}\n${payloadHash}`], this.#chunkSignature);
   }
 
-  /** Checks a signature that covers the previous one and one of some texts, and takes its place. */
+  /** Verifies a signature that covers the previous signature and one of the `covered` texts, then chains from it. */
   #advance(algorithm: string, covered: readonly string[], given: string): void {
     const { seed } = this.encoding;
     if (!seed) return;
@@ -173,7 +173,7 @@ export class ChunkParser {
       if (!this.trailers.has(name)) throw malformedChunk(`the trailer ${name} is missing`);
     }
     if (trailerNames.length === 0) return;
-    // Specified are names in lower case and in order, and values without blanks around them; some sign what they send.
+    // The specification requires sorted lower-case names and trimmed values; some clients sign the lines as sent.
     const canonical = [...this.trailers].map(([name, value]) => `${name}:${value}`).sort();
     const covered = [canonical, this.#trailerLines].map((lines) => sha256(lines.map((line) => `${line}\n`).join('')));
     this.#advance('AWS4-HMAC-SHA256-TRAILER', covered, signature);

@@ -13,7 +13,7 @@ export interface CredentialScope {
   readonly scope: string;
 }
 
-/** Where a malformed part was sent, which decides what the error is called. */
+/** The error code for a malformed part, which depends on where it was sent. */
 export type AuthPlace = 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError';
 
 /**
@@ -55,7 +55,7 @@ export function parseCredentialScope(
   };
 }
 
-/** `yyyymmddThhmmssZ` as milliseconds since 1970; undefined where it is none. */
+/** `yyyymmddThhmmssZ` as milliseconds since 1970; undefined if invalid. */
 export function parseAmzDate(text: string): number | undefined {
   if (text.length !== 16 || text[8] !== 'T' || text[15] !== 'Z') return undefined;
   const iso = `${text.slice(0, 4)}-${text.slice(4, 6)}-${text.slice(6, 8)}T${text.slice(9, 11)}:${text.slice(11, 13)}:${text.slice(13, 15)}Z`;

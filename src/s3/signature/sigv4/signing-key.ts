@@ -44,7 +44,7 @@ export function sign(key: Buffer, stringToSign: string): string {
   return createHmac('sha256', key).update(stringToSign, 'latin1').digest('hex');
 }
 
-/** Compares without telling by its duration where two signatures part. */
+/** Constant-time comparison: its duration does not reveal where the signatures differ. */
 export function signaturesEqual(expected: string, given: string): boolean {
   if (expected.length !== given.length) return false;
   return timingSafeEqual(Buffer.from(expected, 'latin1'), Buffer.from(given, 'latin1'));

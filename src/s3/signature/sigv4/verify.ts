@@ -22,15 +22,15 @@ export interface AuthContext {
   readonly nowMs: number;
   readonly region: string;
   readonly keys: SigningKeys;
-  /** What credentials must name; default `s3`. */
+  /** The service that the credential scope must name; default `s3`. */
   readonly service?: 'sts';
-  /** Where the request does not name it, as clients of other services do not: the hash of its body. */
+  /** The body's hash, used if the request has no x-amz-content-sha256, which clients of other services omit. */
   readonly bodyHash?: string;
   /** Undefined for an access key that does not exist. */
   readonly lookup: (accessKey: string) => Identity | undefined;
 }
 
-/** What a streamed, chunk-signed body goes on from. */
+/** The start of the signature chain of a body with signed chunks. */
 export interface SeedSignature {
   readonly signature: string;
   readonly key: Buffer;
@@ -42,7 +42,7 @@ export interface Verified {
   readonly identity: Identity;
   /** The payload hash that was signed: hex SHA-256, UNSIGNED-PAYLOAD or one of the STREAMING names. */
   readonly payloadHash: string;
-  /** Absent where no version 4 signature seeds chunks. */
+  /** Present only for Signature Version 4. */
   readonly seed?: SeedSignature;
 }
 
@@ -193,15 +193,15 @@ export function knownIdentity(context: AuthContext, accessKey: string): Identity
 }
 
 /**
- * Headers that may come unsigned, as with MinIO: those that proxies such as CloudFront add on the way, and those that give nothing to who
- * adds them.
+ * Headers that may be unsigned, as in MinIO: those that proxies such as CloudFront add, and those that grant nothing to
+ * a client that adds them.
  */
 const HARMLESS =
   /^x-amz-(?:acl|cf-id|checksum-[a-z0-9-]+|expected-bucket-owner|id-2|request-id|request-payer|sdk-checksum-algorithm|user-agent)$/;
 
 /**
- * Host and every other x-amz- header must be signed, and what is said to be signed must be there. Else whoever holds a presigned
- * PUT could add x-amz-copy-source and read with the signer's rights.
+ * Host and all other x-amz- headers must be signed, and every signed header must be present. Otherwise the holder of a
+ * presigned PUT could add x-amz-copy-source and read with the signer's permissions.
  */
 function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[], exempt?: string): void {
   const refused = (name: string) =>
