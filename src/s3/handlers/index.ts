@@ -50,12 +50,12 @@ import { getBucketVersioning } from './versioning.js';
 
 type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
 
-/** Reads the parameters, then answers. */
+/** Parses the parameters, then calls the handler. */
 function operation<P>(read: (request: RawRequest) => P, handle: Handler<P>): Operation {
   return (context, request) => handle(context, request, read(request));
 }
 
-/** As `operation`; the key is looked at before anything else. */
+/** Like `operation`, but validates the key first. */
 function onObject<P>(read: (request: RawRequest) => P, handle: Handler<P>): Operation {
   return (context, request) => {
     checkKey(request.key);

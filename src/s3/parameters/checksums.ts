@@ -165,8 +165,8 @@ function isBase64(value: string): boolean {
 }
 
 /**
- * Returns the computed checksum in base64. @throws S3Error BadDigest on a mismatch, InvalidRequest for a malformed
- * trailer
+ * Returns the computed checksum in base64.
+ * @throws S3Error BadDigest on a mismatch, InvalidRequest for a malformed trailer
  */
 export function verifyChecksum(
   expected: ExpectedChecksum,
