@@ -1,8 +1,8 @@
 /**
  * Bundles the command line in dist/: each command, and the request worker, becomes one file that loads only what it
  * needs, in chunks that it shares with others. The framework is in them; other packages stay where npm puts them.
- * `require('mts')` runs dist/src as it was compiled; there the entries of threads become one file each, which starts in
- * half the time.
+ * `require('mts')` runs dist/src as it was compiled; there each thread's entry point is bundled into one file, which
+ * starts in half the time.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
@@ -13,8 +13,8 @@ const root = import.meta.dirname;
 const commands = readdirSync('commands', { recursive: true }).filter((file) => file.endsWith('.ts'));
 
 /**
- * An `import` of Node's own modules reads all that they export, and some load half of Node when they are looked at: without, a small command
- * starts in three quarters of the time (Node 24).
+ * Importing a built-in module reads all its exports, and some of those getters load much of Node. With `require`, a
+ * small command starts in three quarters of the time (Node 24).
  */
 function requireBuiltins(text) {
   return text.replace(/^import (?!type )([^;]+?) from '(node:[^']+)';$/gm, (_, names, module) => {
@@ -23,7 +23,7 @@ function requireBuiltins(text) {
   });
 }
 
-/** Files that a module names beside itself lie in dist/src, wherever the module's chunk is. */
+/** Paths relative to a module resolve in dist/src, wherever the module's chunk is. */
 const ownModules = {
   name: 'own-modules',
   setup({ onLoad }) {
@@ -35,7 +35,7 @@ const ownModules = {
   },
 };
 
-/** Only the framework is bundled, with what it needs but for the compiler that it would load for sources. */
+/** Bundles only the framework and its dependencies, except the TypeScript compiler that it would load for sources. */
 const onlyFramework = {
   name: 'only-framework',
   setup({ onResolve }) {
@@ -60,7 +60,7 @@ const separateHashes = {
   },
 };
 
-/** The framework loads all of itself at its start, and a command uses little of it: its modules load the others with their first use. */
+/** Makes the framework's modules load each other on first use: it loads all at startup, but a command uses few. */
 const lazyFramework = {
   name: 'lazy-framework',
   setup({ onLoad }) {
@@ -109,12 +109,12 @@ const commandLine = await build({
 const threads = await build({
   ...common,
   entryPoints: ['src/drive/thread/drive-thread.ts', 'src/hash/digest-thread.ts', 'src/content/cipher-thread.ts'],
-  // It has a binary beside it.
+  // It loads a native binary from its own directory.
   external: ['highwayhasher'],
   plugins: [ownModules],
 });
 
-/** Licences ask to go where the code goes. */
+/** The licences of bundled packages must be distributed with their code. */
 const inputs = Object.keys({ ...commandLine.metafile.inputs, ...threads.metafile.inputs }).flatMap(
   (path) => path.match(/^node_modules\/(?:@[^/]+\/)?[^/]+/) ?? [],
 );

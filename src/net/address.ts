@@ -11,7 +11,7 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** Throws a UsageError where the text is no address. */
+/** Throws a UsageError if the text is not a valid address. */
 export function parseListenAddress(text: string): ListenAddress {
   const match = /^(?:\[([0-9a-fA-F:.%]*)\]|([^:[\]/]*)):(\d*)$/.exec(text);
   const port = Number(match?.[3] ?? Number.NaN);
@@ -36,9 +36,9 @@ export function reachableHosts(host: string | undefined): string[] {
   return [...outside, '127.0.0.1'];
 }
 
-/** What this machine's resolver and interfaces say of hosts. */
+/** Host lookups through this machine's resolver and network interfaces. */
 export const systemHosts = {
-  /** Addresses of a host name, or the address itself; rejects where the name does not resolve. */
+  /** Addresses of a host name, or the address itself; rejects if the name does not resolve. */
   async addressesOf(host: string): Promise<string[]> {
     const found = await lookup(host, { all: true });
     return found.map(({ address }) => address.toLowerCase());

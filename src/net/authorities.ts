@@ -1,12 +1,12 @@
-/** Who stands behind certificates: the authorities that an operator put into `CAs`, beside the server's own certificate. */
+/** Loads the CA certificates that an operator put into `CAs`, beside the server's own certificate. */
 import { X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** PEM; what is none, or cannot be read, is left out. */
+/** Returns PEM certificates; invalid or unreadable ones are skipped. */
 export const loadCaCertificates = (folder: string): Promise<readonly string[]> => certificatesAt(join(folder, 'CAs'));
 
-/** Those in a file, or in the files of a folder. PEM; what is none, or cannot be read, is left out. */
+/** The PEM certificates in a file or in a directory's files; invalid or unreadable ones are skipped. */
 export async function certificatesAt(path: string): Promise<readonly string[]> {
   const files = await readdir(path).then(
     (names) => names.map((name) => join(path, name)),

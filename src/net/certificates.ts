@@ -1,6 +1,6 @@
 /**
- * TLS keys and certificates from a folder, as MinIO keeps them: `public.crt` and `private.key`, and the same in folders below it for clients that
- * ask for other hosts.
+ * TLS keys and certificates in MinIO's directory layout: `public.crt` and `private.key`, and the same in subdirectories
+ * for clients that request other host names (SNI).
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
@@ -17,15 +17,16 @@ interface KeyPair {
 }
 
 export interface Certificate extends KeyPair {
-  /** For clients that ask for a host which `cert` is not for. */
+  /** For clients that request a host name that `cert` does not cover. */
   readonly others?: readonly KeyPair[] | undefined;
-  /** Why a folder below has a certificate that is not used. */
+  /** Why certificates in subdirectories are not used. */
   readonly unused?: readonly string[] | undefined;
 }
 
 /**
- * The certificate in a folder; undefined where it has neither file. Throws a UsageError where it has one of them only, or they do not fit.
- * @param password of private keys that have one
+ * Loads a directory's certificate; undefined if it has neither file. Throws a UsageError if it has only one, or they do
+ * not match.
+ * @param password for encrypted private keys
  */
 export async function loadCertificate(folder: string, password?: string): Promise<Certificate | undefined> {
   const pair = await loadPair(folder, password);
@@ -73,7 +74,7 @@ function withoutPassword(key: Buffer, password: string | undefined): Buffer {
   return Buffer.from(createPrivateKey({ key, passphrase: password }).export({ type: 'pkcs8', format: 'pem' }));
 }
 
-/** Not `CAs`, where MinIO looks for authorities that it trusts, nor what Kubernetes keeps beside mounted files (`..data`). */
+/** Excludes `CAs`, where MinIO keeps trusted CAs, and Kubernetes' entries beside mounted files (`..data`). */
 async function foldersIn(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return entries
@@ -82,7 +83,7 @@ async function foldersIn(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** The same for a folder that somebody named: plain http is not what they meant. Throws a UsageError where it has no certificate. */
+/** For an explicitly configured directory, where plain HTTP is not intended: throws a UsageError if it has none. */
 export async function requireCertificate(folder: string, password?: string): Promise<Certificate> {
   const certificate = await loadCertificate(folder, password);
   if (certificate !== undefined) return certificate;
@@ -92,7 +93,7 @@ export async function requireCertificate(folder: string, password?: string): Pro
   );
 }
 
-/** What picks the certificate for the host that a client asks for; undefined: the one for all others. */
+/** Returns a function that selects the TLS context for an SNI host name; undefined selects the default. */
 export function contextsByHost(
   { cert, others = [] }: Certificate,
   options: SecureContextOptions,
@@ -108,7 +109,7 @@ export function contextsByHost(
       : undefined;
 }
 
-/** True where both would serve alike. */
+/** True if both have the same certificates and keys. */
 export function isSameCertificate(one: Certificate, other: Certificate): boolean {
   const pairsOf = (certificate: Certificate): KeyPair[] => [certificate, ...(certificate.others ?? [])];
   const [ones, others] = [pairsOf(one), pairsOf(other)];

@@ -1,14 +1,14 @@
-/** What the listener allows a client, each with its reason. */
+/** The listener's limits on clients, each with its reason. */
 export interface ListenerLimits {
   /** S3: request headers are at most 8 KiB in all. */
   readonly headersSize: number;
   /** The request line: a key of 1,024 bytes, percent-encoded, and the query of a presigned URL. */
   readonly requestLineSize: number;
-  /** Request line and headers must have come after this long. */
+  /** The request line and headers must arrive within this time. */
   readonly headersTimeoutMs: number;
-  /** An upload that brings no byte for this long, while we want some, is given up. Any progress counts: slow is not dead. */
+  /** An upload that sends nothing for this long while the server reads is aborted. Any progress resets the time. */
   readonly uploadIdleMs: number;
-  /** A download of which the client takes nothing for this long is given up. */
+  /** A download that the client does not read for this long is aborted. */
   readonly downloadIdleMs: number;
   /** Longer than the pools of common clients keep connections, so that they, not we, close idle ones. */
   readonly keepAliveMs: number;

@@ -14,10 +14,10 @@ import { contextsByHost, type Certificate } from './certificates.js';
 import { TrustedProxies, trustProxies } from './client.js';
 import { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 
-/** Called for plain requests and for those with `Expect: 100-continue`, which it must answer with writeContinue if it wants the body. */
+/** Also called for requests with `Expect: 100-continue`; the handler calls writeContinue if it wants the body. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Takes the sockets of upgrade requests that are for it; what became of them is its own matter, but they end with the listener. */
+/** Takes over the sockets of the upgrade requests that it accepts. They are still closed with the listener. */
 export interface UpgradeHandler {
   isForPeers(request: IncomingMessage): boolean;
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer): void;
@@ -27,23 +27,23 @@ interface ListenerOptions {
   readonly address: ListenAddress;
   readonly certificate?: Certificate | undefined;
   /**
-   * Authorities (PEM) for certificates of clients, which are asked for where this is there. Who has none, or a wrong one, is served all
-   * the same: a handler sees it at the socket.
+   * CA certificates (PEM) for client certificates, which are requested if this is set. A client with a missing or
+   * invalid certificate is still served; a handler can check the socket.
    */
   readonly clientAuthorities?: readonly string[] | undefined;
   /** Addresses and CIDR ranges whose forwarded headers are believed; undefined if none are configured. */
   readonly trustedProxies?: readonly string[] | undefined;
   readonly handler: RequestHandler;
-  /** Upgrade requests that are not for it are served as if they had asked for none, which is what HTTP wants. */
+  /** Upgrade requests that it does not accept are served as ordinary requests, as HTTP specifies. */
   readonly upgrades?: UpgradeHandler | undefined;
   readonly limits?: Partial<ListenerLimits>;
 }
 
 export interface Listener {
-  /** The port listened on, also where 0 was asked for. */
+  /** The actual port, also if port 0 was requested. */
   readonly port: number;
   readonly scheme: 'http' | 'https';
-  /** Takes another certificate for connections to come. */
+  /** Replaces the certificate for new connections. */
   setCertificate(certificate: Certificate): void;
   /**
    * Stops accepting, lets requests in flight finish, and closes their connections. What is not finished after `limitMs`
@@ -52,14 +52,14 @@ export interface Listener {
   close(limitMs: number): Promise<void>;
 }
 
-/** Listens. Throws a UsageError where the address cannot be had. */
+/** Listens. Throws a UsageError if the address cannot be bound. */
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const listener = new HttpListener(options);
   await listener.open();
   return listener;
 }
 
-/** A request in progress, and for how long nothing has moved on its connection. */
+/** A request in progress, and how long its connection has been idle. */
 interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -89,7 +89,7 @@ class HttpListener implements Listener {
     const settings = {
       maxHeaderSize: limits.headersSize + limits.requestLineSize,
       headersTimeout: limits.headersTimeoutMs,
-      // A large upload over a thin line takes hours; idle ones are found by progress instead.
+      // A large upload over a slow link takes hours; stalled ones are detected by lack of progress instead.
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(5000, Math.ceil(limits.headersTimeoutMs / 4)),
       keepAliveTimeout: limits.keepAliveMs,
@@ -118,7 +118,7 @@ class HttpListener implements Listener {
     this.#server.on('request', (request: IncomingMessage, response: ServerResponse) =>
       this.#serveInTurn(request, response),
     );
-    // What else a client may expect, it gets the answer to its request, as Amazon gives it.
+    // Like Amazon S3, serve a request with any other `Expect` value normally.
     for (const event of ['checkContinue', 'checkExpectation'])
       this.#server.on(event, (request: IncomingMessage, response: ServerResponse) =>
         this.#serveInTurn(request, response),
@@ -170,13 +170,13 @@ class HttpListener implements Listener {
     }
   }
 
-  /** Connections that were taken over last as long as requests do: those may need them. */
+  /** Upgraded connections stay open until the last request ends, because requests may need them. */
   #hangUpIfDone(): void {
     if (this.#closing !== undefined && this.#exchanges.size === 0)
       for (const socket of this.#upgraded) socket.destroy();
   }
 
-  /** A request that was sent before the last one was answered waits until its response has the connection. */
+  /** A pipelined request waits until its response has the connection. */
   #serveInTurn(request: IncomingMessage, response: ServerResponse): void {
     if (response.socket !== null) this.#serve(request, response);
     else response.once('socket', () => process.nextTick(() => this.#serve(request, response)));
@@ -217,12 +217,12 @@ class HttpListener implements Listener {
       upgrades.upgrade(request, socket, early);
       return;
     }
-    // Java's client asks every http server for HTTP/2 in passing. The request is read again without that wish.
+    // Java's client offers an HTTP/2 upgrade to every HTTP server. Parse the request again without it.
     socket.unshift(Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
     this.#server.emit('connection', socket);
   }
 
-  /** No byte went either way for a while. Only a client that we wait for is cut off; the server's own work may take long. */
+  /** Handles an idle socket. It is closed only if the server is waiting for the client; its own work may take long. */
   #idle(socket: Socket): void {
     const exchange = this.#exchanges.get(socket);
     if (exchange === undefined) {
@@ -233,7 +233,7 @@ class HttpListener implements Listener {
     const bytes = socket.bytesRead + socket.bytesWritten;
     exchange.idleMs = bytes === exchange.bytes ? exchange.idleMs + this.#server.timeout : this.#server.timeout;
     exchange.bytes = bytes;
-    // A body that nobody reads at the moment is held back by us, not by the client.
+    // A body that is not being read is held back by the server, not by the client.
     const waitsForBody = !request.complete && request.readableFlowing !== false && request.readableLength === 0;
     const waitsForReader = response.writableLength > 0;
     const limitMs = waitsForReader ? this.#limits.downloadIdleMs : waitsForBody ? this.#limits.uploadIdleMs : Infinity;
@@ -242,14 +242,14 @@ class HttpListener implements Listener {
   }
 }
 
-/** What is asked for, as a path: proxies and some balancers put the server's address before it (RFC 9112, 3.2.2). */
+/** The request target as a path: proxies and some load balancers send the absolute form (RFC 9112, 3.2.2). */
 function originForm(target: string): string {
   const origin = /^https?:\/\/[^/?#]*/i.exec(target)?.[0] ?? '';
   const path = target.slice(origin.length);
   return path === '' || path.startsWith('?') ? `/${path}` : path;
 }
 
-/** Request line and headers as they came, but for the wish to upgrade. */
+/** The request line and headers as received, without the upgrade headers. */
 function withoutUpgrade({ method, url, rawHeaders }: IncomingMessage): string {
   let text = `${method} ${url} HTTP/1.1\r\n`;
   for (let index = 0; index < rawHeaders.length; index += 2) {
@@ -266,7 +266,7 @@ function headersSizeOf(request: IncomingMessage): number {
   return size;
 }
 
-/** What node's parser could not take: answered as far as the connection still allows, then closed. */
+/** Responds to a request that node's parser rejected, if the connection still allows it, and closes it. */
 function refuseMalformed(error: NodeJS.ErrnoException, socket: Socket): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();

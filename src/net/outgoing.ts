@@ -1,4 +1,4 @@
-/** Requests to other servers, over connections that stay open and by the proxy that the environment names. */
+/** Requests to other servers, over keep-alive connections and through the proxy that the environment names. */
 import type { EnvHttpProxyAgent } from 'undici';
 import { trusted } from './trusted.js';
 
@@ -6,9 +6,9 @@ interface OutgoingOptions extends Pick<
   EnvHttpProxyAgent.Options,
   'connections' | 'connectTimeout' | 'keepAliveTimeout' | 'maxResponseSize'
 > {
-  /** PEM, beside the usual ones: who stands behind the certificates of the others. */
+  /** CA certificates (PEM) to trust in addition to the default ones. */
   readonly authorities: readonly string[];
-  /** What this side shows, PEM. */
+  /** The client certificate and key, in PEM. */
   readonly identity?: { readonly cert: string | Buffer; readonly key: string | Buffer; readonly passphrase?: string };
 }
 
@@ -16,7 +16,7 @@ const PROXIED_NEVER = ['localhost', '127.0.0.1', '[::1]'];
 
 export async function openAgent({ authorities, identity, ...options }: OutgoingOptions): Promise<EnvHttpProxyAgent> {
   const [undici, tls, ca] = await Promise.all([import('undici'), import('node:tls'), trusted(authorities)]);
-  // Made once: authorities take longer to read than a connection to open.
+  // Created once: parsing the CA certificates takes longer than opening a connection.
   const secure = { secureContext: tls.createSecureContext({ ca, ...identity }) };
   return new undici.EnvHttpProxyAgent({
     connect: secure,

@@ -1,8 +1,8 @@
-/** Whom providers and directories are trusted by: the authorities that Node brings, those of the machine, and the operator's. */
+/** The CAs trusted for outgoing TLS, as to identity providers and LDAP: Node's, the system's and the operator's. */
 import { readFile } from 'node:fs/promises';
 import { rootCertificates } from 'node:tls';
 
-/** Where systems keep theirs, in the order in which MinIO looks. */
+/** System CA bundles, in MinIO's search order. */
 const OF_SYSTEM = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',

@@ -1,4 +1,4 @@
-/** Messages in which Amazon answers a select: `application/vnd.amazon.eventstream`. */
+/** The message format of S3 Select responses: `application/vnd.amazon.eventstream`. */
 import { crc32 } from 'node:zlib';
 
 const TEXT_HEADER = 7;
@@ -34,7 +34,7 @@ export interface EventMessage {
   readonly payload: Uint8Array;
 }
 
-/** Throws an Error for what is no message, or a damaged one. */
+/** Throws an Error for an invalid or corrupted message. */
 export async function* readEventMessages(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<EventMessage, void> {
   let waiting = Buffer.alloc(0);
   for await (const chunk of bytes) {

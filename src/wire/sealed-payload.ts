@@ -1,5 +1,5 @@
 /**
- * The sealed bodies of MinIO's admin calls: secrets travel encrypted with a key derived from the caller's own secret key.
+ * The encrypted bodies of MinIO's admin API. The key is derived from the caller's own secret key.
  *
  * | offset | size | meaning |
  * |---|---|---|
@@ -8,8 +8,8 @@
  * | 33 | 8 | nonce of the stream |
  * | 41 | | chunks of 16,384 bytes (the last one shorter), each followed by its 16-byte tag |
  *
- * A chunk's nonce is the stream's and a little-endian counter from 1; what it is authenticated with says whether it is
- * the last one, so that nothing can be cut off.
+ * A chunk's nonce is the stream's nonce and a little-endian counter from 1. Its associated data says whether it is the
+ * last chunk, so that truncation is detected.
  */
 import { createCipheriv, createDecipheriv, pbkdf2, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -25,7 +25,7 @@ const TAG_SIZE = 16;
 const KEY_SIZE = 32;
 const LAST = 0x80;
 
-/** The body was not sealed with this secret, or is not whole. */
+/** The body was not encrypted with this secret, or is incomplete. */
 export class UnsealError extends Error {
   override readonly name = 'UnsealError';
 }
@@ -33,7 +33,7 @@ export class UnsealError extends Error {
 interface SealOptions {
   /** Default `argon2id-aes`, as senders with AES instructions choose. */
   readonly kind?: SealKind;
-  /** For tests: what is otherwise random. */
+  /** For tests; random by default. */
   readonly salt?: Uint8Array;
   readonly nonce?: Uint8Array;
 }
@@ -44,12 +44,12 @@ export async function sealPayload(secret: string, plain: Uint8Array, options: Se
   return Buffer.concat([salt, Uint8Array.of(KINDS.indexOf(kind)), nonce, ...sealAll(cipher, plain)]);
 }
 
-/** The chunks alone, of AES-256-GCM under a key of 32 bytes that is used once: the nonce is zero. */
+/** Only the chunks, without the header: AES-256-GCM with a single-use 32-byte key and a zero nonce. */
 export function sealChunks(key: Uint8Array, plain: Uint8Array): Buffer {
   return Buffer.concat(sealAll(new ChunkCipher('argon2id-aes', key, new Uint8Array(NONCE_SIZE)), plain));
 }
 
-/** What `sealChunks` sealed, or others with a nonce or cipher of their own. Throws UnsealError. */
+/** Decrypts the output of `sealChunks`, or chunks with another nonce or cipher. Throws UnsealError. */
 export function openChunks(
   key: Uint8Array,
   sealed: Uint8Array,

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import type * as Saxes from 'saxes';
 import { shortened, StorageError } from '../base/index.js';
 
-/** Used with the first document: commands that only know of the store read none, and would start later. */
+/** Loads the parser for the first document, so that commands that parse no XML start faster. */
 const load = createRequire(import.meta.url);
 
 /** S3's documents are at most five levels deep. */
@@ -95,7 +95,7 @@ class TreeBuilder {
   }
 }
 
-/** Looks from tag to tag, which takes no time: the parser goes through every character. */
+/** A fast check that jumps from tag to tag, before the parser processes every character. */
 function refuseHuge(bytes: Uint8Array, textLength: number): void {
   let count = 0;
   for (let start = 0; start < bytes.length;) {
@@ -116,7 +116,7 @@ function tooLong(limit: number): StorageError {
   return malformed(`A name or value is longer than ${limit} bytes.`);
 }
 
-/** The only child of that name, undefined where there is none. Throws document-malformed where there are several. */
+/** The only child of that name, undefined if there is none. Throws document-malformed if there are several. */
 export function child(parent: XmlElement, name: string): XmlElement | undefined {
   let found: XmlElement | undefined;
   for (const candidate of parent.children) {
@@ -139,7 +139,7 @@ export function parseRoot(bytes: Uint8Array, ...names: readonly string[]): XmlEl
   return root;
 }
 
-/** A document that is no XML, or not the one that is wanted. */
+/** The error for a document that is not XML, or not the expected document. */
 export function malformed(detail?: string): StorageError {
   return new StorageError(
     'document-malformed',

@@ -44,7 +44,7 @@ function escapeCharacter(character: string): string {
   }
 }
 
-/** `<name>text</name>`, escaped; nothing at all where the text is undefined. */
+/** `<name>text</name>`, escaped; empty if the text is undefined. */
 export function element(name: string, text: string | number | boolean | undefined): string {
   if (text === undefined) return '';
   return `<${name}>${typeof text === 'string' ? escapeXml(text) : text}</${name}>`;
@@ -60,7 +60,7 @@ export function xmlDocument(root: string, inner: string, namespace = S3_NAMESPAC
   return `${XML_DECLARATION}<${root} xmlns="${namespace}">${inner}</${root}>`;
 }
 
-/** As xmlDocument, without the line that says that it is XML. */
+/** As xmlDocument, without the XML declaration. */
 export function xmlRoot(root: string, inner: string): string {
   return `<${root} xmlns="${S3_NAMESPACE}">${inner}</${root}>`;
 }

@@ -1,4 +1,4 @@
-/** The answering side of a connection: hands calls and streams to their handlers, and sends what those give. */
+/** The server side of a connection: dispatches calls and streams to their handlers, and sends the results. */
 import { InFlightMap } from '../../base/index.js';
 import { isExpected, PeerError } from './errors.js';
 import { DataResponse, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
@@ -14,16 +14,16 @@ export interface Handlers {
 }
 
 export interface InboundEvents {
-  /** The caller's facts; gives why it is turned away, or undefined and our own. */
+  /** Checks the caller's cluster information; returns the reason to reject it, or this node's information. */
   facts(facts: unknown): { readonly why: string } | { readonly own: unknown };
-  /** The caller turned us down. */
+  /** The caller rejected this node. */
   refused(why: string): void;
-  /** A handler failed in a way it should not. */
+  /** A handler failed unexpectedly. */
   failed(operation: string, error: unknown): void;
   closed(why: string): void;
 }
 
-/** Its signal is made only when somebody asks for it: most calls are over before. */
+/** Creates its signal on first use: most calls end without needing one. */
 class Incoming implements IncomingCall {
   #controller: AbortController | undefined;
   isAborted = false;
@@ -56,7 +56,7 @@ export class InboundConnection {
   readonly #incoming = new InFlightMap<number, Incoming>();
   #streamCount = 0;
   #heldBytes = 0;
-  /** No call is taken before both sides' facts agree. */
+  /** No call is accepted before both sides' cluster information agrees. */
   #isAgreed = false;
 
   constructor(
@@ -128,7 +128,7 @@ export class InboundConnection {
     }
     const incoming = new Incoming(this.#caller, payload, data);
     this.#incoming.set(id, incoming);
-    // Not awaited in a row: handlers are called in the order in which their calls came.
+    // Not awaited: handlers are started in the order in which their calls arrived.
     let result: unknown;
     try {
       result = handler(incoming);
@@ -144,7 +144,7 @@ export class InboundConnection {
       },
       (error: unknown) => {
         this.#incoming.delete(id);
-        // Not given back for use: a hung write may still read it.
+        // Not returned to the pool: a hung write may still read it.
         this.#heldBytes -= data.length;
         if (!isExpected(error)) this.events.failed(operation, error);
         if (!incoming.isAborted) this.#fail(id, error);
@@ -211,7 +211,7 @@ export class InboundConnection {
     else isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
     if (isSent) return;
     if (value instanceof DataResponse) value.release();
-    // Nobody is left to hear it, or who asked takes nothing: the connection cannot be kept without the answer.
+    // The connection is closed or the caller is not reading; it cannot stay open with a response missing.
     this.#channel.close('the peer is not reading its responses');
   }
 

@@ -1,4 +1,4 @@
-/** Makes one connection to another node: the upgrade, and the proofs of both sides. */
+/** Opens one connection to another node: the HTTP upgrade and mutual authentication. */
 import { randomBytes } from 'node:crypto';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -25,7 +25,7 @@ import type { Lane } from './peer.js';
 import { describeSkew, type NodeOptions } from './server.js';
 import type { PeerTimeouts } from './timeouts.js';
 
-/** Where another node is. */
+/** The address of another node. */
 export interface PeerAddress {
   /** `host:port` as the endpoints name it. */
   readonly node: string;
@@ -38,7 +38,7 @@ export interface PeerAddress {
   readonly isWorker?: boolean;
 }
 
-/** The other side, or this one, turned the connection down: not a matter of the network. */
+/** One side rejected the connection: not a network failure. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
@@ -49,7 +49,7 @@ export interface Dialed {
   readonly keys: ReturnType<Handshake['sealKeys']>;
 }
 
-/** Rejects with a RefusedError, or with whatever the network says, once `signal` aborts or `timeouts.connectMs` are over. */
+/** Rejects with a RefusedError or a network error, at the latest when `signal` aborts or after `timeouts.connectMs`. */
 export async function dial(
   address: PeerAddress,
   lane: Lane,

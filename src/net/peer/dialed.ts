@@ -1,4 +1,4 @@
-/** The dialing side of a connection: the calls and streams under way on it, each of which ends. */
+/** The dialing side of a connection: tracks its calls and streams, and ensures that each of them ends. */
 import { BULK_BYTES_MIN, InFlightMap, type Clock } from '../../base/index.js';
 import { PeerError } from './errors.js';
 import type { CallOptions, PeerStream } from './peer.js';
@@ -18,9 +18,9 @@ interface PendingCall {
 }
 
 export interface DialedEvents {
-  /** The other side's facts came. */
+  /** The peer's cluster information arrived. */
   facts(facts: unknown): void;
-  /** The other side hangs up, and says why. */
+  /** The peer is closing the connection for this reason. */
   refused(why: string): void;
   closed(why: string): void;
   clockSeen(aheadMs: number, roundTripMs: number): void;
@@ -57,7 +57,7 @@ export class DialedConnection {
     this.#channel.send({ kind: KIND.facts, id: 0, head: encodeValue(facts) });
   }
 
-  /** Hangs up after having said why. */
+  /** Sends the reason, then closes the connection. */
   refuse(why: string): void {
     this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(why) });
     this.#channel.finish(why);
@@ -160,7 +160,7 @@ export class DialedConnection {
     how(call);
   }
 
-  /** Ends a call here, and tells the other side. */
+  /** Fails a call locally and cancels it on the peer. */
   #giveUp(id: number, error: Error): void {
     this.#abandon(id);
     this.#settle(id, (call) => call.reject(error));
@@ -171,13 +171,13 @@ export class DialedConnection {
     this.#channel.sendFrame(KIND.cancel, id, new Uint8Array(0));
   }
 
-  /** Sees to it that somebody looks when this deadline has passed. */
+  /** Ensures that the timer fires by this deadline. */
   #watch(deadlineAtMs: number): void {
     if (deadlineAtMs >= this.#timerAtMs) return;
     clearTimeout(this.#timer);
     this.#timerAtMs = deadlineAtMs;
     const waitMs = Math.max(0, deadlineAtMs - this.#clock.monotonicMs());
-    // Answers that came while this process itself was held up go first.
+    // First handle responses that arrived while this process itself was stalled.
     this.#timer = setTimeout(() => setImmediate(() => this.#expire()), waitMs + 1);
     this.#timer.unref();
   }

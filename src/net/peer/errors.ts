@@ -1,13 +1,13 @@
 import { isStorageError } from '../../base/index.js';
 
 /**
- * Why a call or a stream came to nothing between the nodes. `unreachable`: there is no connection, it broke, or the other side gave up.
- * `late`: there was no answer in time, or too much waits for there to be one. `unsupported`: the other side does not know what was said;
- * it runs another release.
+ * Why an internode call or stream failed. `unreachable`: there is no connection, it broke, or the peer canceled.
+ * `late`: no response in time, or too much is queued. `unsupported`: the peer does not know the operation because it
+ * runs another release.
  */
 export type PeerFault = 'unreachable' | 'late' | 'unsupported';
 
-/** A fault of the way to another node, or of the node as a whole; what a handler refuses arrives as its own error. */
+/** A failure of the connection or of the whole node. A handler's own error arrives as that error instead. */
 export class PeerError extends Error {
   override readonly name = 'PeerError';
 
@@ -19,7 +19,7 @@ export class PeerError extends Error {
   }
 }
 
-/** True for what a handler may fail with; anything else is a bug of it. */
+/** True for errors that a handler may throw; any other is a bug in the handler. */
 export function isExpected(error: unknown): boolean {
   return error instanceof PeerError || isStorageError(error);
 }

@@ -1,15 +1,15 @@
 /**
- * How two nodes prove to each other that they know the cluster's root credentials, on each connection anew:
+ * On each connection, two nodes prove to each other that they know the cluster's root credentials:
  *
- *   1. The dialing side asks for an HTTP/1.1 upgrade and says hello: protocol version, lane, its name, the name it dials,
- *      its process, its clock, a fresh nonce.
- *   2. The other side answers 101 with its hello. So far nobody has proved anything, and nothing was kept but a socket.
- *   3. The dialing side sends HMAC-SHA-256 over both hellos and, under TLS, over the channel (RFC 9266, so that nobody can sit between,
- *      whatever certificate he shows).
- *   4. Only who sent the right one gets the like back, with a byte that says whether he is let in.
+ *   1. The dialing side requests an HTTP/1.1 upgrade with a hello: protocol version, lane, its name, the name it
+ *      dials, its process, its clock, a fresh nonce.
+ *   2. The other side responds 101 with its hello. Neither is authenticated yet, and only a socket is held.
+ *   3. The dialing side sends HMAC-SHA-256 over both hellos and, under TLS, over the channel binding (RFC 9266, which
+ *      defeats a man in the middle with any certificate).
+ *   4. Only a correct proof gets a proof in return, with a byte that says whether the connection is accepted.
  *
- * The key comes from the root credentials by HKDF; the keys of the records from it and both hellos. A proof seen once is worth nothing: both nonces
- * are in it, and so are both names and both processes.
+ * The key is derived from the root credentials by HKDF, and the record keys from it and both hellos. A proof cannot be
+ * replayed: it covers both nonces, both names and both processes.
  */
 import { createHash, createHmac, hkdfSync, timingSafeEqual, type BinaryLike } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -23,20 +23,20 @@ export const PEER_PROTOCOL = 'mts-peer';
 export const HELLO_HEADER = 'x-mts-peer';
 /** Marks the connection of a request worker, which a worker of the other node can serve itself. Not part of the proof. */
 export const WORKER_HEADER = 'x-mts-worker';
-/** Rises with every change that an older release could not understand. */
+/** Incremented for every change that an older release could not understand. */
 export const PEER_VERSION = 1;
 
 export const PROOF_BYTES = 32;
-/** The other side's answer to the proof: a verdict and its own proof. */
+/** The response to the proof: a verdict and the responder's own proof. */
 export const VERDICT_BYTES = 1 + PROOF_BYTES;
 export const VERDICT = { welcome: 0, credentials: 1, clock: 2 } as const;
 
 export interface Hello {
   readonly version: number;
   readonly lane: Lane;
-  /** Who says it. */
+  /** The sender. */
   readonly node: string;
-  /** To whom. */
+  /** The recipient. */
   readonly to: string;
   readonly processId: string;
   readonly timeMs: number;
@@ -44,7 +44,7 @@ export interface Hello {
   readonly nonce: string;
 }
 
-/** Fields of one length at most and of a few characters: nothing else is looked at before the proof. */
+/** Fields have bounded lengths and restricted character sets: nothing else is parsed before authentication. */
 const HELLO =
   /^(\d{1,5}) (control|data) ([\w.:[\]%-]{1,300}) ([\w.:[\]%-]{1,300}) ([\w-]{1,64}) (\d{1,15}) ([0-9a-f]{64})$/;
 
@@ -52,7 +52,7 @@ export function formatHello({ version, lane, node, to, processId, timeMs, nonce 
   return [version, lane, node, to, processId, Math.round(timeMs), nonce].join(' ');
 }
 
-/** undefined where the text is no hello of any version. */
+/** undefined if the text is not a hello of any version. */
 export function parseHello(text: string | undefined): Hello | undefined {
   const match = HELLO.exec(text ?? '');
   if (match === null) return undefined;
@@ -73,7 +73,7 @@ export function internodeKey(accessKey: string, secretKey: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secretKey, accessKey, 'mts-internode', 32));
 }
 
-/** Of a socket that no other machine reaches: what goes over it needs no seal. */
+/** The channel of a socket that no other machine can reach: its records need no authentication tag. */
 export const LOCAL_CHANNEL = 'local';
 
 /** What the proofs are bound to: key material of the TLS session in hexadecimal, `plain`, or `local`. */
@@ -104,7 +104,7 @@ export class Handshake {
     return this.#proof(`answering ${verdict}`);
   }
 
-  /** Keys of the records; undefined under TLS, which seals them, and where nobody could listen. */
+  /** The record keys; undefined under TLS, which protects the records, and on a local socket. */
   sealKeys(): { readonly dialing: Uint8Array; readonly answering: Uint8Array } | undefined {
     if (this.channel !== 'plain') return undefined;
     const derive = (side: string): Uint8Array =>
@@ -117,7 +117,7 @@ export class Handshake {
   }
 }
 
-/** Compares in a time that tells nothing of where they differ. */
+/** Compares in constant time. */
 export function isSameProof(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -1,52 +1,52 @@
 /**
- * What one node sees of another: calls with an answer, and streams of values, over connections that both sides have
- * proved themselves on. Nothing here knows drives or locks; they register operations by name.
+ * The internode API: request-response calls and streams of values, over mutually authenticated connections. Nothing
+ * here knows drives or locks; they register operations by name.
  *
  * Values: whatever MessagePack carries: null, booleans, numbers, bigints, strings, byte strings, arrays, plain objects.
- * `undefined` in an object is left out, elsewhere it arrives as null; an answer of null arrives as undefined.
+ * `undefined` in an object is left out, elsewhere it arrives as null; a null response arrives as undefined.
  *
- * Errors: what a handler throws as a StorageError arrives with its code, message and names. What is the matter between the nodes is a
- * PeerError: a connection that is not there or breaks, a deadline that passed. An aborted signal rejects with its reason; a bug of the
- * handler arrives as a plain Error. Nothing is ever repeated by this layer: a call that failed may have been carried out.
+ * Errors: a StorageError thrown by a handler arrives with its code, message and names. An internode failure is a
+ * PeerError: a missing or broken connection, or a missed deadline. An aborted signal rejects with its reason; a bug in
+ * the handler arrives as a plain Error. This layer never retries: a failed call may have been executed.
  */
 
 /** Each lane is a connection of its own, so that locks and pings never wait behind data. */
 export type Lane = 'control' | 'data';
 
 /**
- * `connected`: both lanes are there. `refused`: one side turned the other down (credentials, versions, clocks, cluster
- * facts); it is tried again, and `why` names the difference. `unreachable`: no answer, or none any more.
+ * `connected`: both lanes are up. `refused`: one side rejected the other (credentials, versions, clocks, cluster
+ * information); it is retried, and `why` names the difference. `unreachable`: the peer does not respond.
  */
 export interface PeerState {
   readonly kind: 'connected' | 'connecting' | 'unreachable' | 'refused' | 'closed';
-  /** A sentence for people; empty while connected. */
+  /** A human-readable reason; empty while connected. */
   readonly why: string;
 }
 
 export interface CallOptions {
   /** The call ends within this. Default `PEER_TIMEOUTS.callMs`. */
   readonly deadlineMs?: number;
-  /** Aborting tells the handler too, and leaves the outcome open. */
+  /** Aborting also signals the handler; the call's outcome is then unknown. */
   readonly signal?: AbortSignal | undefined;
   /** Default `data`. */
   readonly lane?: Lane;
-  /** Sent after the payload as it is, without a copy; not changed before the call ends. Such calls are handed over in the order they were made. */
+  /** Sent after the payload without a copy; do not modify it until the call ends. Such calls are delivered in order. */
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
   readonly inOrder?: boolean;
-  /** Filled with the data of the answer, which must have exactly this length. */
+  /** Filled with the response's data, which must have exactly this length. */
   readonly into?: Uint8Array;
-  /** The call is made on this connection or not at all: for what the other side forgets with the connection. */
+  /** Makes the call on this connection or not at all: for state that the peer drops with the connection. */
   readonly connection?: number | undefined;
 }
 
 /** Values both ways. Iterating takes what the other side sends; leaving the loop early cancels the stream. */
 export interface PeerStream extends AsyncIterable<unknown> {
-  /** Resolves when there is room for more. Rejects once the stream has failed. */
+  /** Resolves when flow control allows more. Rejects once the stream has failed. */
   send(value: unknown): Promise<void>;
   /** No more from this side. */
   end(): void;
-  /** Gives up both directions; the other side's signal aborts. Harmless after the end. */
+  /** Aborts both directions and the other side's signal. Harmless after the end. */
   cancel(): void;
 }
 
@@ -60,18 +60,18 @@ export interface Peer {
   /** How far the other clock is ahead of ours, by the midpoint of the best recent ping; undefined before the first. */
   readonly clockOffsetMs: number | undefined;
   readonly roundTripMs: number | undefined;
-  /** Number of the present data connection, for `CallOptions.connection`; undefined where there is none. */
+  /** Number of the current data connection, for `CallOptions.connection`; undefined if there is none. */
   readonly connection: number | undefined;
   call(operation: string, payload: unknown, options?: CallOptions): Promise<unknown>;
   /** Fails through the stream, never by throwing. There is no deadline but the connection's. */
   open(operation: string, payload: unknown, options?: Pick<CallOptions, 'signal' | 'lane'>): PeerStream;
-  /** Tells of every change of `state.kind` or `state.why`, until the result is called. */
+  /** Reports every change of `state.kind` or `state.why`. Returns a function that unsubscribes. */
   onChange(listener: (state: PeerState) => void): () => void;
-  /** Ends all calls as `unreachable` and connects no more. */
+  /** Fails all calls as `unreachable` and stops reconnecting. */
   close(): Promise<void>;
 }
 
-/** Who asks. */
+/** The node that makes a call. */
 export interface Caller {
   /** `host:port` by which it names itself. */
   readonly node: string;
@@ -83,13 +83,13 @@ export interface Caller {
 export interface IncomingCall {
   readonly caller: Caller;
   readonly payload: unknown;
-  /** What followed the payload, in shared memory; the handler's until it settles, and not longer. */
+  /** The data after the payload, in shared memory; valid only until the handler settles. */
   readonly data: Uint8Array;
-  /** Aborts when the caller gives up, runs out of time or its connection breaks. */
+  /** Aborts when the caller cancels or times out, or its connection breaks. */
   readonly signal: AbortSignal;
 }
 
-/** An answer with data behind the value; `release` is called when the memory is no longer needed. */
+/** A response with data after the value; `release` is called when the memory is no longer needed. */
 export class DataResponse {
   constructor(
     readonly value: unknown,
@@ -102,16 +102,16 @@ export type CallHandler = (call: IncomingCall) => unknown;
 /** The stream ends when the handler settles; a rejection is what the other side's iteration throws. */
 export type StreamHandler = (stream: PeerStream, opened: Omit<IncomingCall, 'data'>) => Promise<void>;
 
-/** The operations that this node answers. Registering a name twice is a bug. */
+/** The operations that this node serves. Registering a name twice is a bug. */
 export interface PeerService {
   handle(operation: string, handler: CallHandler): void;
   handleStream(operation: string, handler: StreamHandler): void;
 }
 
-/** What every node of the cluster must see alike, told at each connection and checked by both sides. */
+/** Information that all nodes must agree on, exchanged on each connection and checked by both sides. */
 export interface ClusterInfo {
-  /** This node's facts at the moment. */
+  /** This node's current information. */
   own(): unknown;
-  /** Why a node with such facts must not be talked to, as a sentence for the logs of both; undefined where it may. */
+  /** Why a node with this information must be rejected, as a sentence for both logs; undefined to accept it. */
   check(node: string, facts: unknown): string | undefined;
 }

@@ -1,4 +1,4 @@
-/** Another node, over two connections that are made again whenever they break. */
+/** Another node, over two connections that reconnect whenever they break. */
 import { pause, type Random } from '../../base/index.js';
 import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
@@ -15,12 +15,12 @@ export interface PeerOptions extends NodeOptions {
   readonly hasOneConnection?: boolean;
 }
 
-/** Begins to connect at once, and goes on until it is closed. */
+/** Starts connecting at once, and keeps reconnecting until it is closed. */
 export function connectPeer(options: PeerOptions): Peer {
   return new RemotePeer(options);
 }
 
-/** Pings that the clock's offset is chosen from: the one with the shortest way tells it best. */
+/** Pings kept for the clock offset: the one with the shortest round trip is the most accurate. */
 const PINGS_KEPT = 8;
 
 interface ClockSample {
@@ -111,7 +111,7 @@ class RemotePeer implements Peer {
     return new PeerError('unreachable', `node ${this.node} cannot be reached: ${why}`);
   }
 
-  /** Works out the state from those of the lanes, and tells. */
+  /** Derives the state from those of the lanes, and reports a change. */
   #look(): void {
     const state = this.#isClosed
       ? { kind: 'closed' as const, why: 'this node is shutting down' }
@@ -158,13 +158,13 @@ interface LaneEvents {
 /** One lane: dials, holds the connection while it lasts, dials again. */
 class LaneLink {
   state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
-  /** There while both sides agree. */
+  /** Set while both sides' cluster information agrees. */
   connection: DialedConnection | undefined;
   processId: string | undefined;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   #count = 0;
-  /** What the next connection is proved with. */
+  /** The key that authenticates the next connection. */
   #key: Uint8Array;
 
   constructor(
@@ -193,7 +193,7 @@ class LaneLink {
     }
   }
 
-  /** One connection from its dialing to its end. Gives whether it ever served. Never rejects. */
+  /** Runs one connection from dialing to its end. Returns whether it was ever usable. Never rejects. */
   async #connectOnce(signal: AbortSignal): Promise<boolean> {
     let isServed = false;
     try {
@@ -236,7 +236,7 @@ class LaneLink {
         });
         const hangUp = (): void => connection.close('this node is shutting down');
         signal.addEventListener('abort', hangUp, { once: true });
-        // Closed already where the socket broke meanwhile: `close` comes all the same.
+        // If the socket broke in the meantime, the channel still reports the close.
         connection.sendFacts(facts.own());
       });
       throw why;

@@ -27,14 +27,14 @@ import { countSocket } from './internode-traffic.js';
 import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './peer.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
-/** Connections that have not proved themselves: each costs a socket until it does, or its time is up. */
+/** Limit on unauthenticated connections: each holds a socket until it authenticates or times out. */
 const UNPROVED_MAX = 256;
-/** Who was refused has this long to hear it. */
+/** How long a rejected client has to read the rejection. */
 const SEND_OFF_MS = 2000;
 /** The same difference with the same node is logged once in this time. */
 const LOG_AGAIN_MS = 60_000;
 const LOGGED_MAX = 1000;
-/** What is logged, in the same time, of who has proved nothing, for each address that he comes from: he may call himself anything. */
+/** Log lines per address in that time for unauthenticated clients, which can claim any name. */
 const STRANGERS_LINES_MAX = 16;
 const STRANGERS_MAX = 100;
 
@@ -46,7 +46,7 @@ export interface NodeOptions {
   readonly processId: string;
   /** See `internodeKey`. */
   readonly key: Uint8Array;
-  /** The one before it, while nodes are given new root credentials one after the other. */
+  /** The previous key, during a rolling rotation of the root credentials. */
   readonly formerKey?: Uint8Array | undefined;
   readonly clock: Clock;
   readonly log: Log;
@@ -54,7 +54,7 @@ export interface NodeOptions {
   readonly facts?: ClusterInfo;
 }
 
-/** Facts of nodes that have none. */
+/** For nodes that have no cluster information to compare. */
 export const NO_CLUSTER_INFO: ClusterInfo = { own: () => null, check: () => undefined };
 
 export class PeerServer implements PeerService {
@@ -65,7 +65,7 @@ export class PeerServer implements PeerService {
   readonly #connections = new Set<InboundConnection>();
   readonly #unproved = new Set<Socket>();
   readonly #logged = new Map<string, number>();
-  /** Lines by address, of those who proved nothing since then. */
+  /** Lines logged for unauthenticated clients since `#strangersSinceMs`, by address. */
   readonly #strangers = new Map<string, Set<string>>();
   #strangersSinceMs = -Infinity;
   #isClosed = false;
@@ -90,11 +90,11 @@ export class PeerServer implements PeerService {
   }
 
   /**
-   * Takes over the socket of an upgrade request, as node's http servers hand it out. `channel` is what the caller's end of the
-   * connection is bound to, where another process took the request and passes the bytes on.
+   * Takes over the socket of an upgrade request from a node HTTP server. `channel` is the channel binding of the
+   * caller's connection, if another process accepted the request and relays the bytes.
    */
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer, channel?: string): void {
-    // Who breaks off while we talk is no failure of ours.
+    // A client that disconnects during the handshake is not a server error.
     socket.on('error', () => socket.destroy());
     if (!(socket instanceof Socket) || this.#isClosed || this.#unproved.size >= UNPROVED_MAX) {
       socket.destroy();
@@ -108,7 +108,7 @@ export class PeerServer implements PeerService {
       .finally(() => this.#unproved.delete(socket));
   }
 
-  /** Hangs up on everybody, and takes nobody any more. */
+  /** Closes all connections and rejects new ones. */
   close(): void {
     this.#isClosed = true;
     for (const socket of this.#unproved) socket.destroy();
@@ -157,7 +157,7 @@ export class PeerServer implements PeerService {
     const handshake = proved ?? new Handshake(key, hellos, channel);
     const verdict = this.#judge(socket, hello, proved !== undefined, clock.now());
     if (verdict !== VERDICT.welcome) {
-      // Who proved nothing is given nothing that could be worked on.
+      // An unauthenticated client gets no proof that it could attack offline.
       return sendOff(
         socket,
         Buffer.concat([
@@ -218,7 +218,7 @@ export class PeerServer implements PeerService {
     this.#connections.add(connection);
   }
 
-  /** A few different lines for each address; of more addresses than a cluster has nodes, one line for all. */
+  /** Logs a few distinct lines per address; beyond more addresses than a cluster has nodes, one line for all. */
   #warnOfStranger(socket: Socket, message: string): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#strangersSinceMs >= LOG_AGAIN_MS) {
@@ -276,7 +276,7 @@ function refuse(socket: Socket, status: string): void {
   );
 }
 
-/** The last word to somebody. What he still says is thrown away, and not for long: unread, it would keep the socket open for ever. */
+/** Sends a last message, then briefly discards further input, which if unread would keep the socket open forever. */
 function sendOff(socket: Socket, word: string | Uint8Array): void {
   const timer = setTimeout(() => socket.destroy(), SEND_OFF_MS);
   timer.unref();

@@ -9,9 +9,9 @@ import { decodeValue, encodeValue } from './wire/values.js';
 const CREDIT_BYTES = STREAM_WINDOW_BYTES / 4;
 
 export class ChannelStream implements PeerStream {
-  /** Values that came and were not taken. */
+  /** Values received and not yet consumed. */
   #waiting: Uint8Array[] = [];
-  /** Came, and not credited yet. */
+  /** Received, and not credited yet. */
   #heldBytes = 0;
   #takenBytes = 0;
   /** Sent, and not credited yet. */
@@ -22,7 +22,7 @@ export class ChannelStream implements PeerStream {
   #wakeReader: (() => void) | undefined;
   #wakeSenders: (() => void)[] = [];
 
-  /** @param forget called once, when nothing can come any more */
+  /** @param forget called once, when nothing more can arrive */
   constructor(
     private readonly channel: Channel,
     private readonly id: number,
@@ -69,7 +69,7 @@ export class ChannelStream implements PeerStream {
     }
   }
 
-  /** A value came. */
+  /** Queues a received value. */
   receive(bytes: Uint8Array): void {
     if (this.#heldBytes >= STREAM_WINDOW_BYTES) throw new ProtocolError('a stream sent more values than requested');
     this.#heldBytes += bytes.length;
@@ -77,13 +77,13 @@ export class ChannelStream implements PeerStream {
     this.#wakeReader?.();
   }
 
-  /** The other side took so many bytes. */
+  /** The other side consumed this many bytes. */
   credited(bytes: number): void {
     this.#sentBytes = Math.max(0, this.#sentBytes - bytes);
     this.#wake();
   }
 
-  /** The other side sends no more values. With `isOver`, it takes none either. */
+  /** The other side sends no more values. With `isOver`, it accepts none either. */
   ended(isOver: boolean): void {
     this.#isEnded = true;
     this.#wakeReader?.();
@@ -99,7 +99,7 @@ export class ChannelStream implements PeerStream {
     this.forget();
   }
 
-  /** Ends both directions with an error, after the values that came. */
+  /** Ends both directions with an error, after the values already received. */
   fail(error: Error): void {
     if (this.#failure !== undefined || this.#isOver) return;
     this.#failure = error;

@@ -2,13 +2,13 @@
 export interface PeerTimeouts {
   /** A call without a deadline of its own ends within this. */
   readonly callMs: number;
-  /** From the dialing to the proof of both sides. */
+  /** From dialing until both sides are authenticated. */
   readonly connectMs: number;
   /** Pause between two pings of a connection. */
   readonly pingMs: number;
-  /** A connection over which nothing came for this long is dead: three pings. Writers wait this long for a black hole, once. */
+  /** A connection silent for this long (three pings) is dead. Writers wait this long, once, for a black-holed node. */
   readonly deadMs: number;
-  /** First pause before dialing again; it doubles up to the longest one, each drawn between its half and its whole. */
+  /** First reconnect delay; it doubles up to `retryLongestMs`, with jitter between 50% and 100% of its value. */
   readonly retryMs: number;
   readonly retryLongestMs: number;
   /** Clocks further apart are logged. */

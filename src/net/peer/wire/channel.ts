@@ -1,6 +1,6 @@
 /**
- * A connection of two nodes that have proved themselves: messages in and out, pings, and its end. Messages of one turn of
- * the event loop leave together, because sealing and writing a record costs more than a small call.
+ * An authenticated connection between two nodes: messages, pings and closing. The messages of one turn of the event
+ * loop are sent together, because sealing and writing a record costs more than a small call.
  */
 import type { Socket } from 'node:net';
 
@@ -12,7 +12,7 @@ import { Outbox, type OutgoingMessage } from './outbox.js';
 import { readInPlace } from './read-in-place.js';
 import { RecordReader, RecordWriter, type SealKey } from './records.js';
 
-/** Memory of what is shorter is not worth the call that gives it back. */
+/** Smaller buffers are not worth the call that frees them. */
 const FREED_BYTES_MIN = 16 * 1024;
 /** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
 const WRITING_BYTES_MAX = 1024 * 1024;
@@ -22,13 +22,13 @@ export interface ChannelOptions {
   readonly keys: { readonly out: SealKey; readonly in: SealKey };
   readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
-  /** The dialing side pings; both hang up where nothing comes. */
+  /** The dialing side pings; both sides close a silent connection. */
   readonly pings: boolean;
 }
 
 export interface ChannelEvents extends Omit<InboxEvents, 'frame'> {
   frame(kind: number, id: number, body: Buffer): void;
-  /** Once. `why` is a sentence's end: "it hung up". */
+  /** Called once. `why` ends a sentence: "the peer closed the connection". */
   closed(why: string): void;
   /** @param aheadMs how far the other clock is ahead of ours */
   clockSeen(aheadMs: number, roundTripMs: number): void;
@@ -78,7 +78,7 @@ export class Channel {
     this.#timer = setInterval(() => this.#look(), timeouts.pingMs);
     this.#timer.unref();
     if (options.pings) this.#ping();
-    // Broken before anybody listened.
+    // The socket broke before the listeners were attached.
     if (socket.destroyed) setImmediate(() => this.close('the peer closed the connection'));
   }
 
@@ -86,7 +86,7 @@ export class Channel {
     return this.#isClosed;
   }
 
-  /** False where too much waits already; nothing is sent then. */
+  /** Returns false, and sends nothing, if the channel is closed or too much is queued. */
   send(message: OutgoingMessage): boolean {
     if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
     this.#outbox.add(message);
@@ -111,13 +111,13 @@ export class Channel {
     this.#schedule();
   }
 
-  /** Sends no more of messages with this id, and takes no more of them. */
+  /** Discards the unsent and the partly received messages with this ID. */
   drop(id: number): void {
     this.#outbox.drop(id);
     this.#inbox.drop(id);
   }
 
-  /** Hangs up at once. */
+  /** Closes the connection at once. */
   close(why: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -128,7 +128,7 @@ export class Channel {
     this.events.closed(why);
   }
 
-  /** Hangs up once all that waits has been handed to the kernel. */
+  /** Closes the connection once the queued data has been handed to the kernel. */
   finish(why: string): void {
     if (this.#isClosed) return;
     this.#pump();
@@ -138,7 +138,7 @@ export class Channel {
   #schedule(): void {
     if (this.#isPumping) return;
     this.#isPumping = true;
-    // Not a microtask: what answers of this turn give rise to shall travel together.
+    // Not a microtask, so that the messages triggered by this turn's responses are sent together.
     setImmediate(() => {
       this.#isPumping = false;
       this.#pump();
@@ -154,7 +154,7 @@ export class Channel {
       const last = pieces.length - 1;
       socket.cork();
       for (let index = 0; index < last; index++) socket.write(pieces[index] ?? '');
-      // Called with an error too where the connection breaks.
+      // Also called, with an error, if the connection breaks.
       socket.write(pieces[last] ?? '', batch.release);
       socket.uncork();
     }
@@ -178,12 +178,12 @@ export class Channel {
   #look(): void {
     const { timeouts, pings } = this.options;
     if (pings) this.#ping();
-    // Of its silence this may be the last look in time.
+    // The silence may reach `deadMs` before the next interval.
     const leftMs = this.#silentInMs();
     if (leftMs >= timeouts.pingMs) return;
     const timer = setTimeout(
       () => {
-        // What came while this process itself was held up (stopped, asleep) is read first.
+        // First read data that arrived while this process itself was stopped or suspended.
         setImmediate(() => {
           if (this.#silentInMs() <= 0) this.close(`no data received from the peer for ${timeouts.deadMs} ms`);
         });
@@ -215,7 +215,7 @@ export class Channel {
       if (body.length !== 16) throw new ProtocolError('invalid pong length');
       const roundTripMs = clock.monotonicMs() - body.readDoubleBE(0);
       const theirsMs = body.readDoubleBE(8);
-      // Half the way back has passed since the other side looked at its clock.
+      // Half the round trip has passed since the other side read its clock.
       if (roundTripMs >= 0 && Number.isFinite(theirsMs))
         this.events.clockSeen(theirsMs + roundTripMs / 2 - clock.now(), roundTripMs);
     } else {

@@ -1,17 +1,17 @@
 /**
- * What travels between two nodes once they have proved themselves.
+ * The wire format between two nodes after authentication.
  *
- * A *record* is what is sealed: a length (4 bytes, big endian, of the body and the tag), a body of whole frames, and on plain TCP a
- * tag of 16 bytes (see records.ts). A *frame* within it:
+ * A *record* is the unit of integrity protection: a length (4 bytes, big endian, of the body and the tag), a body of
+ * whole frames, and on plain TCP a tag of 16 bytes (see records.ts). A *frame* within it:
  *
  *   offset  length  meaning
  *   0       1       kind
- *   1       4       id of the call or stream, 0 where it is about the connection
+ *   1       4       id of the call or stream, 0 for the connection itself
  *   5       4       length of what follows
  *
  * A *message* (kinds below `more`) is a head in MessagePack and data as it is. Its first frame begins with their two lengths
- * (4 bytes each); what does not fit follows in frames of kind `more`. A message with data, or a long one, goes out in such
- * pieces behind others of its sort; short ones pass between the pieces.
+ * (4 bytes each); what does not fit follows in frames of kind `more`. Long messages and those with data are sent in
+ * such pieces, one message after another; short ones are interleaved between the pieces.
  */
 export const KIND = {
   /** Head: [operation, payload]. */
@@ -26,14 +26,14 @@ export const KIND = {
   item: 5,
   /** No more values from this side. */
   end: 6,
-  /** Head: the facts of the side that sends it. */
+  /** Head: the sender's cluster information. */
   facts: 7,
-  /** Head: why this side hangs up. */
+  /** Head: why this side closes the connection. */
   refuse: 8,
   more: 9,
-  /** The caller gives up. */
+  /** The caller cancels. */
   cancel: 10,
-  /** 4 bytes: so many bytes of a stream's values were taken. */
+  /** 4 bytes: how many bytes of a stream's values were consumed. */
   credit: 11,
   /** 8 bytes that come back in the pong. */
   ping: 12,
@@ -44,7 +44,7 @@ export type MessageKind = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
 
 export const FRAME_HEADER_BYTES = 9;
 export const MESSAGE_LENGTHS_BYTES = 8;
-/** Body of a record, at most: what must have come whole before any of it is looked at. */
+/** Largest record body. A record is buffered in full before any of it is parsed. */
 export const RECORD_BYTES_MAX = 1024 * 1024;
 /** Short messages that are sealed together. */
 export const BATCH_BYTES = 64 * 1024;
@@ -52,20 +52,20 @@ export const BATCH_BYTES = 64 * 1024;
 export const PIECE_BYTES = 768 * 1024;
 /** Longest head: an xl.meta with thousands of versions has a few MiB. */
 export const HEAD_BYTES_MAX = 64 * 1024 * 1024;
-/** Most data of one message: drives are asked for 16 MiB at most. */
+/** Most data in one message: drive requests are at most 16 MiB. */
 export const DATA_BYTES_MAX = 64 * 1024 * 1024;
-/** Messages of which only a part has come, and data that handlers hold, in bytes: a bound on memory per connection. */
+/** Bytes of partly received messages, and of data that handlers hold: a bound on memory per connection. */
 export const INCOMING_BYTES_MAX = 256 * 1024 * 1024;
-/** Waiting to be sent on one connection: enough for every drive of a node to have some pieces of data under way. */
+/** Send queue of one connection: enough for every drive of a node to have some pieces of data in flight. */
 export const OUTGOING_BYTES_MAX = 256 * 1024 * 1024;
-/** Calls under way on one connection, far more than a server's requests need. */
+/** Calls in flight on one connection, far more than a server's requests need. */
 export const CALLS_MAX = 16_384;
 /** Streams open on one connection: a walk per listing and drive. */
 export const STREAMS_MAX = 4096;
-/** Values of a stream that may be under way before the other side takes one. One value may go beyond. */
+/** Bytes of a stream's values that may be in flight unconsumed. One value may exceed it. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
 
-/** What came is not what a node sends: the connection is given up. */
+/** The peer sent invalid data: the connection is closed. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }

@@ -1,4 +1,4 @@
-/** Frames as they come in, put together to messages. */
+/** Reassembles incoming frames into messages. */
 import { copyBytes } from '../../../base/index.js';
 import {
   DATA_BYTES_MAX,
@@ -12,13 +12,13 @@ import {
 } from './frames.js';
 
 export interface InboxEvents {
-  /** A whole message. The head is the taker's. */
+  /** A complete message. The listener owns `head`. */
   message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void;
   /** Any other frame but `more`. */
   frame(kind: number, id: number, body: Buffer): void;
-  /** Where to put the data of a message that begins; undefined where nobody wants it. */
+  /** The buffer for a new message's data; undefined to discard the data. */
   memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | undefined;
-  /** Memory of a message that will not become whole. */
+  /** Returns the buffer of a message that will not be completed. */
   giveBack(kind: MessageKind, memory: Uint8Array): void;
 }
 
@@ -39,7 +39,7 @@ export class Inbox {
 
   constructor(private readonly events: InboxEvents) {}
 
-  /** Takes the body of a record. Throws a ProtocolError where it is not made of frames. */
+  /** Parses the body of a record. Throws a ProtocolError if it does not consist of frames. */
   take(body: Buffer): void {
     let at = 0;
     while (at < body.length) {
@@ -53,7 +53,7 @@ export class Inbox {
     }
   }
 
-  /** Forgets what has come of a message of this id. */
+  /** Discards the partly received message with this ID. */
   drop(id: number): void {
     const partial = this.#partials.get(id);
     if (partial === undefined) return;
@@ -98,7 +98,7 @@ export class Inbox {
 
   #continue(id: number, body: Buffer): void {
     const partial = this.#partials.get(id);
-    // The rest of what was given up here, while it was under way.
+    // The rest of a message that this side dropped while it was in flight.
     if (partial === undefined) return;
     if (body.length > partial.totalBytes - partial.filled)
       throw new ProtocolError('a message exceeds its declared length');

@@ -1,6 +1,6 @@
 /**
- * What waits to be sent on one connection: short messages, sealed together, and long ones or those whose order matters, one
- * after the other in pieces between them.
+ * The send queue of one connection. Short messages are batched into one record. Long and ordered messages are sent one
+ * after another, in pieces between those batches.
  */
 import {
   BATCH_BYTES,
@@ -16,7 +16,7 @@ export interface OutgoingMessage {
   readonly id: number;
   readonly head: Uint8Array;
   readonly data?: readonly Uint8Array[] | undefined;
-  /** In line with the long ones, however short it is. */
+  /** Queued in order with the long messages, however short it is. */
   readonly inOrder?: boolean | undefined;
   /** Called once, when the connection needs the memory no longer. */
   readonly release?: (() => void) | undefined;
@@ -33,7 +33,7 @@ interface Line {
   offset: number;
 }
 
-/** What goes into one record, and whose memory is free once it is written. */
+/** The contents of one record, and the callback that releases their memory once it is written. */
 export interface Batch {
   readonly pieces: Uint8Array[];
   readonly bytes: number;
@@ -50,7 +50,7 @@ export class Outbox {
     return this.#shortBytes + this.#lineBytes;
   }
 
-  /** A frame that is no message. */
+  /** Queues a frame that is not a message. */
   addFrame(kind: number, id: number, body: Uint8Array): void {
     const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + body.length);
     writeHeader(frame, kind, id, body.length);
@@ -83,7 +83,7 @@ export class Outbox {
     message.release?.();
   }
 
-  /** Takes back what is left of messages with this id. */
+  /** Discards the unsent parts of messages with this ID. */
   drop(id: number): void {
     this.#line = this.#line.filter((line) => {
       if (line.message.id !== id) return true;
@@ -94,13 +94,13 @@ export class Outbox {
     });
   }
 
-  /** What goes next into a record; undefined where nothing waits. */
+  /** The contents of the next record; undefined if nothing is queued. */
   take(): Batch | undefined {
     if (this.#short.length === 0 && this.#line.length === 0) return undefined;
     const pieces: Uint8Array[] = [];
     let bytes = this.#takeShort(pieces);
     let release: (() => void) | undefined;
-    // Short ones in the line travel together; a long one fills the rest of the record.
+    // Short ordered messages share a record; a long one fills the rest of it.
     const releases: (() => void)[] = [];
     for (let line = this.#line[0]; line !== undefined && bytes < BATCH_BYTES; line = this.#line[0]) {
       bytes += this.#takePiece(line, pieces);

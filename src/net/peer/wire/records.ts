@@ -1,8 +1,8 @@
 /**
  * Records between two nodes. On plain TCP each carries a tag: AES-256-GCM over its bytes as additional data, keyed for
- * this connection and direction, with the record's number as nonce. So nothing can be changed, left out, repeated, moved
- * or put in, at the cost of one pass at some GB/s; the bytes themselves can be read by who listens, as S3 over http can. TLS gives
- * both, so there records have no tag.
+ * this connection and direction, with the record's number as nonce. This detects modified, dropped, replayed, reordered
+ * and injected records, at the cost of one pass at several GB/s. The bytes are not encrypted, as with S3 over HTTP. TLS
+ * provides both integrity and encryption, so its records have no tag.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 
@@ -52,7 +52,7 @@ export class RecordReader {
   /** Size of the incomplete record, including its length and tag; 0 until its length has arrived. */
   #wantedBytes = 0;
 
-  /** @param take given each body that is proved right; a view that is valid until it returns */
+  /** @param take receives each verified body, as a view that is valid until it returns */
   constructor(
     private readonly key: SealKey,
     private readonly take: (body: Buffer) => void,

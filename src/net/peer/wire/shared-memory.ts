@@ -1,9 +1,9 @@
 /**
- * Shared memory for data that comes in or goes out, used again and again: a drive's thread reads and writes it in place, and
+ * A pool of shared memory for incoming and outgoing data: a drive's thread reads and writes it in place, and allocating
  * fresh memory would cost as much as the copy that is saved.
  */
 
-/** Kept unused at most. */
+/** Limit on unused memory in the pool. */
 const KEPT_BYTES_MAX = 64 * 1024 * 1024;
 const SMALLEST_BYTES = 4096;
 
@@ -11,7 +11,7 @@ export class SharedMemory {
   readonly #free = new Map<number, SharedArrayBuffer[]>();
   #freeBytes = 0;
 
-  /** Memory of exactly this length, with anything in it. */
+  /** Memory of exactly this length, with arbitrary contents. */
   take(lengthBytes: number): Uint8Array {
     const size = Math.max(SMALLEST_BYTES, 2 ** Math.ceil(Math.log2(lengthBytes)));
     const buffer = this.#free.get(size)?.pop();
@@ -19,7 +19,7 @@ export class SharedMemory {
     return new Uint8Array(buffer ?? new SharedArrayBuffer(size), 0, lengthBytes);
   }
 
-  /** Gives back what `take` gave. Only for memory that nobody touches any more. */
+  /** Returns memory from `take` to the pool. It must no longer be in use. */
   give(memory: Uint8Array): void {
     const { buffer } = memory;
     if (!(buffer instanceof SharedArrayBuffer) || this.#freeBytes + buffer.byteLength > KEPT_BYTES_MAX) return;

@@ -5,7 +5,7 @@ import { STORAGE_ERROR_CODES, StorageError, type StorageErrorCode } from '../../
 import { PeerError, type PeerFault } from '../errors.js';
 import { ProtocolError } from './frames.js';
 
-/** 64-bit integers come back as bigints exactly where they went in as such. */
+/** 64-bit integers are decoded as bigints only if they were encoded as bigints. */
 const OPTIONS = { useBigInt64: true, ignoreUndefined: true } as const;
 
 /** Encoder and decoder keep their last buffer, so they are not reused after a value larger than this. */
@@ -25,7 +25,7 @@ export function encodeValue(value: unknown): Uint8Array {
 /** Byte strings in the result are views of `bytes`. Throws a ProtocolError. */
 export function decodeValue(bytes: Uint8Array): unknown {
   try {
-    // Not a Buffer: byte strings shall come out as plain as they went in.
+    // Not a Buffer, so that byte strings are decoded as plain Uint8Arrays.
     const reader = bytes.length <= REUSED_BYTES_MAX ? decoder : new Decoder(OPTIONS);
     return reader.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (error) {
@@ -33,11 +33,11 @@ export function decodeValue(bytes: Uint8Array): unknown {
   }
 }
 
-/** An error as it crosses the wire; its cause and its stack stay where it happened. */
+/** Encodes an error for the wire, without its cause and stack. */
 export function encodeFailure(error: unknown): Uint8Array {
   if (error instanceof PeerError) {
     const { fault, message } = error;
-    // Release 0.1.0 reads the code, by which it takes all of this for the failure of a drive.
+    // Release 0.1.0 reads only the code, and treats all of these as drive failures.
     return encodeValue({ code: fault === 'late' ? 'drive-timeout' : 'drive-not-found', message, fault });
   }
   if (!(error instanceof StorageError))
@@ -46,7 +46,7 @@ export function encodeFailure(error: unknown): Uint8Array {
   return encodeValue({ code, message, bucket, key, versionId, uploadId, partNumber, modTimeNs, drive });
 }
 
-/** The error again. A code that only a newer release knows becomes `drive-faulty`: never an absence. */
+/** Decodes an error. A code that only a newer release knows becomes `drive-faulty`, never a not-found error. */
 export function decodeFailure(bytes: Uint8Array, node: string): Error {
   const value = decodeValue(bytes);
   if (typeof value !== 'object' || value === null) throw new ProtocolError('an error value is not an object');
