@@ -19,9 +19,7 @@ import type {
 
 /** Place of a byte string in the buffers of its batch, or in the arena. */
 export type BytesRef = readonly [buffer: number, offset: number, length: number];
-/**
- * As `buffer`: the arena. The thread gets it at startup, because sending shared memory would dominate a message's cost.
- */
+/** As `buffer`: the arena, sent once at startup because passing shared memory would dominate a message's cost. */
 export const ARENA = -1;
 
 /** A part file of a transaction; `writer` tells the thread's open files apart. */
