@@ -1,6 +1,4 @@
-/**
- * Time and chance, handed in to everything that needs them so that tests can replay a whole life from a seed.
- */
+/** Time and randomness, injected everywhere so that tests can replay a whole run from a seed. */
 import { randomBytes, randomUUID } from 'node:crypto';
 
 export interface Clock {
@@ -8,7 +6,7 @@ export interface Clock {
   now(): number;
   /** Wall clock in nanoseconds since 1970, strictly increasing within this clock: the mod times of versions. */
   nextModTimeNs(): bigint;
-  /** Milliseconds that only ever go forward; for durations. */
+  /** Monotonic milliseconds, for durations. */
   monotonicMs(): number;
 }
 
@@ -29,7 +27,7 @@ export class SystemClock implements Clock {
 
   nextModTimeNs(): bigint {
     const wall = BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000)) * 1000n;
-    // performance.now() does not follow a wall clock that was set meanwhile, Date.now() does: trust it when they part.
+    // Date.now() follows changes of the wall clock and performance.now() does not: trust the former if they diverge.
     const coarse = BigInt(Date.now()) * 1_000_000n;
     const apart = wall > coarse ? wall - coarse : coarse - wall;
     const nowNs = apart > 1_000_000_000n ? coarse : wall;

@@ -1,9 +1,9 @@
-/** What somebody meant who mistyped a name. */
+/** Suggestions for mistyped names. */
 
-/** More wrong letters than this, and a name is not taken for a mistyped one. */
+/** The largest edit distance that counts as a typo. */
 const TYPING_ERRORS_MAX = 2;
 
-/** The name that differs in the fewest letters; undefined where all differ in too many. */
+/** The name with the smallest edit distance; undefined if none is close enough. */
 export function closest(typed: string, names: readonly string[]): string | undefined {
   const near = names
     .filter((name) => Math.abs(name.length - typed.length) <= TYPING_ERRORS_MAX)
@@ -33,7 +33,7 @@ export function shortened(text: string): string {
   return text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}...` : text;
 }
 
-/** Letters to add, drop or replace to make one text the other. */
+/** The Levenshtein distance. */
 function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i += 1) {

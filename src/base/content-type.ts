@@ -1,6 +1,4 @@
-/**
- * The content type that a file's name suggests; what mc says of the common extensions.
- */
+/** The content type for a file name, matching mc for the common extensions. */
 import { extname } from 'node:path';
 
 const TYPES: Readonly<Record<string, string>> = {

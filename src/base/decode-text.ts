@@ -1,6 +1,6 @@
 /**
- * The text of a file as people's editors save it: UTF-8, also with a byte-order mark, or UTF-16 (Windows), known by its mark or, where
- * the first character is of ASCII, by the zero beside it.
+ * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 (Windows), detected by its
+ * mark or by the zero byte of an ASCII first character.
  */
 export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   const [first, second] = bytes;

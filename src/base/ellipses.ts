@@ -5,7 +5,7 @@
  */
 import { UsageError } from './errors.js';
 
-/** More drives than any machine room has: a slip of the finger must not fill the memory. */
+/** More drives than any data center has: a typo must not exhaust memory. */
 const DRIVES_MAX = 65_536;
 const RANGE = /\{([0-9a-z]*)\.\.\.([0-9a-z]*)\}/;
 const SYNTAX_HINT = 'write a range as {N...M} with three dots and N no greater than M, for example /mnt/drive{1...4}';
@@ -73,7 +73,7 @@ function rangeLabels(argument: string, startText: string, endText: string): stri
   });
 }
 
-/** Each bound for itself is decimal or else hexadecimal: {8...c} is 8 to 12, written 8, 9, a, b, c. */
+/** Each bound is parsed separately, as decimal or else hexadecimal: {8...c} is 8 to 12, written 8, 9, a, b, c. */
 function boundOf(argument: string, text: string): { readonly value: number; readonly isHex: boolean } {
   if (/^\d{1,15}$/.test(text)) return { value: Number(text), isHex: false };
   if (/^[0-9a-f]{1,12}$/.test(text)) return { value: Number.parseInt(text, 16), isHex: true };

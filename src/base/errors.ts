@@ -1,9 +1,9 @@
 /**
  * The errors of the storage layers. Each interface (S3, admin, command line) maps a code to its message with one table;
- * nobody else builds messages for people from an error.
+ * no other code builds user-facing messages from an error.
  */
 
-/** What one drive can answer. Seen only by `drive`, `cluster` and `store`. */
+/** The errors of a single drive. Seen only by `drive`, `cluster` and `store`. */
 const DRIVE_ERROR_CODES = [
   'drive-not-found',
   'drive-unformatted',
@@ -24,7 +24,7 @@ const DRIVE_ERROR_CODES = [
 ] as const;
 export type DriveErrorCode = (typeof DRIVE_ERROR_CODES)[number];
 
-/** What the store answers, all that leaves it. */
+/** The only errors that leave the store. */
 const OBJECT_ERROR_CODES = [
   'bucket-not-found',
   'bucket-exists',
@@ -80,7 +80,7 @@ const OBJECT_ERROR_CODES = [
 ] as const;
 export type ObjectErrorCode = (typeof OBJECT_ERROR_CODES)[number];
 
-/** What is wrong with users, groups, policies and their keys. */
+/** Errors about users, groups, policies and credentials. */
 const IDENTITY_ERROR_CODES = [
   'user-not-found',
   'group-not-found',
@@ -108,7 +108,7 @@ const IDENTITY_ERROR_CODES = [
 type IdentityErrorCode = (typeof IDENTITY_ERROR_CODES)[number];
 
 export type StorageErrorCode = DriveErrorCode | ObjectErrorCode | IdentityErrorCode;
-/** Every code, for who reads one from elsewhere. */
+/** Every code, for validating one received from elsewhere. */
 export const STORAGE_ERROR_CODES: readonly StorageErrorCode[] = [
   ...DRIVE_ERROR_CODES,
   ...OBJECT_ERROR_CODES,
@@ -121,17 +121,17 @@ export interface StorageErrorDetails {
   readonly versionId?: string | undefined;
   readonly uploadId?: string | undefined;
   readonly partNumber?: number | undefined;
-  /** When the delete marker was written that stands where an object was asked for. */
+  /** The mod time of the delete marker that was found instead of the requested object. */
   readonly modTimeNs?: bigint | undefined;
   /** The replication status of that delete marker, or of a version's deletion that is still being replicated. */
   readonly replication?: { readonly ofMarker: string | undefined; readonly ofDeletion: string | undefined } | undefined;
-  /** The drive as people know it: its path or URL. */
+  /** The drive's path or URL. */
   readonly drive?: string | undefined;
-  /** What lies below: one error, or each drive's own where a quorum failed. */
+  /** The underlying error, or each drive's error if a quorum failed. */
   readonly cause?: unknown;
 }
 
-/** An expected failure. `message` is a sentence for people; `code` decides how each interface reports it. */
+/** An expected failure. `message` is a human-readable sentence; `code` decides how each interface reports it. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly bucket?: string | undefined;
@@ -159,7 +159,7 @@ export function isStorageError(error: unknown, ...codes: readonly StorageErrorCo
   return error instanceof StorageError && (codes.length === 0 || codes.includes(error.code));
 }
 
-/** What a person did wrong on the command line, or a start-up that cannot work: the message says what, the hint what to do. */
+/** A command-line mistake, or a startup that cannot work. The message gives the problem, the hint the remedy. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   constructor(

@@ -14,7 +14,7 @@ export const PUT_SIZE_MAX = 5 * 1024 * 1024 * 1024;
 export const LIST_KEYS_MAX = 1000;
 /** MinIO's erasure sets hold 2 to 16 drives (one in single-drive mode). */
 export const SET_DRIVES_MAX = 16;
-/** Bytes of an object that are coded together by every server since 2021. */
+/** The erasure block size of every server since 2021. */
 export const BLOCK_SIZE_BYTES = 1024 * 1024;
 
 /**

@@ -1,4 +1,4 @@
-/** What a room may say while it works. The server room gives it a destination; tests collect it. */
+/** The logger for all modules. The server module gives it a destination; tests collect its output. */
 export interface Log {
   info(message: string, fields?: Record<string, unknown>): void;
   warn(message: string, fields?: Record<string, unknown>): void;

@@ -1,4 +1,4 @@
-/** What most say, where drives or records do not agree: the first of those that come most often. */
+/** The most frequent value, for drives or records that disagree. The first wins a tie. */
 export function mostFrequent<T>(values: readonly T[], keyOf: (value: T) => unknown = (value) => value): T | undefined {
   const found = new Map<unknown, { readonly value: T; count: number }>();
   for (const value of values) {

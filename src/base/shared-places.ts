@@ -1,27 +1,27 @@
 /**
- * Chunks that a thread works on where they lie. Sending shared memory along with each message costs more than all the rest of it: the thread is
- * sent a large one once, and keeps it.
+ * Passes chunks of shared memory to a thread by reference. Attaching the shared buffer to each message costs more than
+ * the rest of the message, so a large buffer is sent once and the thread retains it.
  */
 
 import { assert } from './errors.js';
 
-/** Bytes of a memory that the thread keeps. */
+/** A range of a buffer that the thread retains. */
 export interface SharedPlace {
   readonly memory: number;
   readonly offset: number;
   readonly length: number;
 }
 
-/** What a thread is told to keep. */
+/** The message that makes a thread retain a buffer. */
 export interface RetainedMemory {
   readonly kind: 'memory';
   readonly memory: number;
   readonly buffer: SharedArrayBuffer;
 }
 
-/** Shared memory from this size on is one that many chunks will lie in. */
+/** A shared buffer of at least this size is expected to hold many chunks. */
 const KEPT_BYTES_MIN = 8 * 1024 * 1024;
-/** The newest two: those of single requests come and go. */
+/** Only the newest two are retained: the buffers of single requests are short-lived. */
 const KEPT_MAX = 2;
 
 /** The side that has the chunks. */
@@ -31,7 +31,7 @@ export class PlaceSender {
 
   constructor(private readonly thread: { postMessage(message: RetainedMemory): void }) {}
 
-  /** What stands for a chunk in the next message to the thread. */
+  /** The representation of a chunk in the next message to the thread. */
   placeOf(chunk: Uint8Array): Uint8Array | SharedPlace {
     const { buffer, byteOffset: offset, length } = chunk;
     if (!(buffer instanceof SharedArrayBuffer) || buffer.byteLength < KEPT_BYTES_MIN) return chunk;

@@ -1,4 +1,4 @@
-/** Byte counts as people read them: powers of 1024, one decimal below ten, none above. */
+/** Human-readable sizes: powers of 1024, one decimal below ten, none above. */
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
 /** `19 MiB`, `2.9 KiB`, `12 B`. */

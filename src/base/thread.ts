@@ -10,7 +10,7 @@ export function startThread(
   youngHeapMb: number,
   { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
-  // Node refuses it for scripts that are files, and threads inherit it from a program that is given on the command line.
+  // Node rejects --input-type for script files, and threads inherit it from a program given on the command line.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));
   return new Worker(script, {
     ...options,

@@ -1,10 +1,10 @@
 /**
- * What a running server can show of its work to whoever listens: one event per request, drive call or step of its own.
- * While nobody listens it costs one comparison per event.
+ * Tracing of a running server: one event per request, drive call or internal step. Without listeners it costs one
+ * comparison per event.
  */
 
 export type TraceKind = 'http' | 'storage' | 'internal' | 'healing' | 'scanner' | RecordKind;
-/** What other programs are told: changes of objects, and who asked for what. */
+/** Records for external targets: bucket notifications and the audit log. */
 export type RecordKind = 'event' | 'request';
 
 export interface TraceHttp {
@@ -35,7 +35,7 @@ export interface TraceEvent {
   readonly bytes?: number;
   readonly error?: string;
   readonly http?: TraceHttp;
-  /** Of a RecordKind: what is told. */
+  /** The payload of a RecordKind event. */
   readonly record?: object;
 }
 
@@ -46,17 +46,17 @@ export class Tracer {
   readonly #listeners = new Map<TraceKind, Set<TraceListener>>();
   readonly #wantedListeners = new Set<WantedListener>();
 
-  /** True where somebody wants such events; the caller makes one only then. */
+  /** True if this kind has a listener; the caller creates an event only then. */
   wants(kind: TraceKind): boolean {
     return this.#listeners.size > 0 && this.#listeners.has(kind);
   }
 
-  /** What somebody wants at the moment. */
+  /** The kinds that currently have listeners. */
   get wanted(): readonly TraceKind[] {
     return [...this.#listeners.keys()];
   }
 
-  /** Tells whenever that changes, until the result is called. */
+  /** Calls `listener` whenever `wanted` changes. Returns a function that unsubscribes. */
   onWanted(listener: WantedListener): () => void {
     this.#wantedListeners.add(listener);
     return () => this.#wantedListeners.delete(listener);
@@ -66,7 +66,7 @@ export class Tracer {
     for (const listener of this.#listeners.get(event.kind) ?? []) listener(event);
   }
 
-  /** Events of these kinds from now on, until the result is called. */
+  /** Subscribes to events of these kinds. Returns a function that unsubscribes. */
   listen(kinds: Iterable<TraceKind>, listener: TraceListener): () => void {
     const wanted = [...kinds];
     for (const kind of wanted) {

@@ -1,4 +1,4 @@
-/** Flags as MinIO's and mc's commands take them, in oclif's terms: `--force=false`, and an option given again. */
+/** Adapts MinIO's and mc's flag syntax to oclif: `--force=false`, and repeated options. */
 import { UsageError } from './errors.js';
 
 interface FlagKind {
@@ -26,8 +26,8 @@ export function switchOf(text: string): boolean | undefined {
 }
 
 /**
- * `--force=false` and `--force=true` as oclif says them: `--no-force`, `--force`. Any other value throws a UsageError. The flags that
- * oclif is given must be `lenient`.
+ * Rewrites `--force=false` and `--force=true` to oclif's `--no-force` and `--force`. Any other value throws a
+ * UsageError. The flags passed to oclif must be `lenient`.
  */
 export function spellBooleans(argv: readonly string[], flags: Readonly<Record<string, FlagKind>>): string[] {
   const known = new Map(
@@ -50,8 +50,8 @@ export function spellBooleans(argv: readonly string[], flags: Readonly<Record<st
 }
 
 /**
- * The flags, for oclif's parser alone: its help would show each as `--[no-]force`. An option may be given again, as with mc,
- * where oclif would refuse it; `lastValues` takes the last.
+ * The flags for oclif's parser only: its help would show each as `--[no-]force`. An option may be repeated, as with mc,
+ * which oclif would otherwise reject; `lastValues` takes the last.
  */
 export function lenient<F extends object>(flags: F): F {
   return Object.fromEntries(
@@ -66,7 +66,7 @@ export function lenient<F extends object>(flags: F): F {
   ) as F;
 }
 
-/** What `lenient` flags gave, each value in the form that its flag has. */
+/** The values parsed with `lenient` flags, each converted to the form that its flag declares. */
 export function lastValues(
   values: Readonly<Record<string, unknown>>,
   flags: Readonly<Record<string, FlagKind>>,

@@ -1,4 +1,6 @@
-/** Patterns of `find`, and of what MinIO leaves out of versioning: `*` is any text, also with slashes, `?` any one character. */
+/**
+ * Patterns of `find` and of MinIO's versioning exclusions: `*` matches any text, including slashes; `?` one character.
+ */
 
 /** True when the whole text fits the pattern. Time grows with the product of both lengths at most. */
 export function matchesWildcard(pattern: string, text: string): boolean {

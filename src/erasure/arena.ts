@@ -1,9 +1,9 @@
 /**
- * The arena: one shared memory, in which stripes live from the socket to the drives, so that the SIMD kernel, the digest threads and
- * the drive threads work on the same bytes. Its size is fixed: who finds it full waits, first come, first served.
+ * The arena: one shared memory that holds stripes from the socket to the drives, so that the SIMD kernel, the digest
+ * threads and the drive threads work on the same bytes. Its size is fixed: when it is full, callers wait in FIFO order.
  *
- * The memory is cut into slots, each of which is one large slab or seven small ones. The slab released last is given out first and
- * fresh slots are opened only when none is free, so pages that were never needed are never touched.
+ * The memory is divided into slots, each of which is one large slab or seven small ones. Slabs are reused in LIFO order
+ * and new slots are opened only when none is free, so pages that were never needed are never touched.
  */
 import { assert } from '../base/index.js';
 
@@ -19,7 +19,7 @@ export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE
 /** Slabs of up to this many bytes come from the arena; larger ones get memory of their own. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
-/** Second slabs at once: who uploads beside others keeps the drives busy without one. */
+/** The most second slabs in use at once: concurrent uploads keep the drives busy without one. */
 const SPARE_SLABS_MAX = 1;
 
 const WASM_PAGE_SIZE = 65536;
@@ -27,16 +27,16 @@ const ARENA_SIZE_DEFAULT = 96 * 1024 * 1024;
 
 /** A piece of shared memory for one holder. */
 export interface Slab {
-  /** Of exactly the size asked for. What is in it is left over from the holder before. */
+  /** Exactly the requested size. It still contains the previous holder's data. */
   readonly bytes: Uint8Array;
-  /** Gives the memory back. Once released, `bytes` belongs to somebody else; releasing it again does nothing. */
+  /** Frees the slab; `bytes` may then belong to another holder. Idempotent. */
   release(): void;
 }
 
 export interface ArenaOptions {
-  /** Bytes of all slabs together; 96 MiB unless given. */
+  /** The total size of all slabs; 96 MiB by default. */
   readonly sizeBytes?: number;
-  /** Bytes at the start of the memory that are never given out. */
+  /** Bytes at the start of the memory that are never allocated. */
   readonly reservedBytes?: number;
 }
 
@@ -62,13 +62,13 @@ export class Arena {
     this.#slotCount = Math.floor(sizeBytes / SLOT_SIZE);
     assert(this.#slotCount >= 1, `an arena fits one slab of ${SLOT_SIZE} bytes`);
     const pages = Math.ceil((this.#slotsStart + this.#slotCount * SLOT_SIZE) / WASM_PAGE_SIZE);
-    // All of it at once: address space costs nothing, and a memory that never grows keeps one buffer for ever.
+    // Allocated in full: address space is free, and a memory that never grows keeps the same buffer.
     this.memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   }
 
   /**
-   * A slab, when there is one. Holders of a slab must not wait for a second one, or all might wait for each other for ever: they ask with
-   * `trySpare` and make do with the one they have. Rejects with the signal's reason when aborted meanwhile.
+   * Waits for a slab. A holder must not wait for a second one, which could deadlock: it calls `trySpare`, and otherwise
+   * continues with one. Rejects with the signal's reason on abort.
    */
   acquire(size: number, signal?: AbortSignal): Promise<Slab> {
     if (signal?.aborted) return Promise.reject(reasonOf(signal));
@@ -78,7 +78,7 @@ export class Arena {
       const abort = (): void => {
         this.#waiters.delete(waiter);
         reject(reasonOf(signal));
-        // Behind the one that gave up there may be some that fit.
+        // Waiters behind the aborted one may fit now.
         this.#serve();
       };
       const waiter: Waiter = {
@@ -93,7 +93,7 @@ export class Arena {
     });
   }
 
-  /** A slab if one is free and nobody waits. */
+  /** A slab if one is free and there are no waiters. */
   tryAcquire(size: number): Slab | undefined {
     if (size > LARGE_SLAB_SIZE) return { bytes: new Uint8Array(new SharedArrayBuffer(size)), release: () => undefined };
     return this.#waiters.size > 0 ? undefined : this.#take(size);
@@ -164,7 +164,7 @@ export class Arena {
     };
   }
 
-  /** Serves those who wait, strictly in turn: a large request is never overtaken for ever by small ones. */
+  /** Serves waiters in strict FIFO order, so that small requests never starve a large one. */
   #serve(): void {
     for (const waiter of this.#waiters) {
       const slab = this.#take(waiter.size);

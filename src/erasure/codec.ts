@@ -1,6 +1,6 @@
 /**
- * The body that this process codes with, and its codecs. Chosen once, when first asked: as the environment variable MTS_ERASURE says (simd,
- * wasm, reference), else SIMD where WebAssembly has it, else the wasm package.
+ * This process's erasure implementation and its codecs. Chosen once, on first use: by the environment variable
+ * MTS_ERASURE (simd, wasm, reference), else SIMD if WebAssembly supports it, else the wasm package.
  */
 import { assert, SET_DRIVES_MAX, UsageError } from '../base/index.js';
 import { Arena, type Slab } from './arena.js';
@@ -28,20 +28,20 @@ export function erasureCodec(dataShards: number, parityShards: number): Codec {
   return codec;
 }
 
-/** Which body this process codes with. */
+/** The name of the implementation that this process uses. */
 export function erasureBodyName(): BodyName {
   return processBody().name;
 }
 
 /**
- * A slab of the process's arena, when there is one; see Arena.acquire. Whoever holds a slab must not wait for another: that is what
- * `trySpareSlab` is for.
+ * Waits for a slab of the process's arena; see Arena.acquire. The holder of a slab must not wait for another, but use
+ * `trySpareSlab`.
  */
 export function acquireSlab(size: number, signal?: AbortSignal): Promise<Slab> {
   return processArena().acquire(size, signal);
 }
 
-/** A slab of the process's arena if one is free and nobody waits for one. */
+/** A slab of the process's arena if one is free and there are no waiters. */
 export function tryAcquireSlab(size: number): Slab | undefined {
   return processArena().tryAcquire(size);
 }
@@ -51,12 +51,12 @@ export function trySpareSlab(size: number): Slab | undefined {
   return processArena().trySpare(size);
 }
 
-/** The memory of the process's arena: whoever hands it to a thread once can then speak of places in it. */
+/** The memory of the process's arena. Once it is sent to a thread, messages can refer to offsets in it. */
 export function arenaMemory(): SharedArrayBuffer {
   return processArena().memory.buffer;
 }
 
-/** Opens a body by name. `memory` is the arena's, with KERNEL_RESERVED_SIZE bytes at its start kept free. */
+/** Opens an implementation by name. `memory` is the arena's, with its first KERNEL_RESERVED_SIZE bytes kept free. */
 export function openBody(name: BodyName, memory: WebAssembly.Memory): ErasureBody {
   switch (name) {
     case 'simd':
@@ -76,7 +76,7 @@ function processBody(): ErasureBody {
   return (body ??= openBody(chooseBody(process.env['MTS_ERASURE']), processArena().memory));
 }
 
-/** @throws UsageError for a name that is none */
+/** @throws UsageError for an unknown name */
 export function chooseBody(wanted: string | undefined): BodyName {
   switch (wanted) {
     case undefined:

@@ -41,13 +41,13 @@ export function blockCount(partSize: number, { blockSizeBytes }: BlockShape): nu
 export interface Block {
   /** From 0. */
   readonly index: number;
-  /** Of its first byte in the part. */
+  /** The offset of its first byte in the part. */
   readonly offset: number;
   /** Bytes of the part in it. */
   readonly size: number;
   /** Bytes of each shard's piece. */
   readonly shardSize: number;
-  /** Of its frame in each framed shard file; the frame has FRAME_HASH_SIZE + `shardSize` bytes. */
+  /** The offset of its frame in each framed shard file; the frame has FRAME_HASH_SIZE + `shardSize` bytes. */
   readonly frameOffset: number;
 }
 
@@ -64,7 +64,7 @@ export function blockAt(index: number, partSize: number, { dataShards, blockSize
   };
 }
 
-/** Bytes that a range takes of a block: `from` to before `to`. */
+/** The bytes of a block that a range covers: `from` inclusive, `to` exclusive. */
 export interface BlockSlice extends Block {
   readonly from: number;
   readonly to: number;

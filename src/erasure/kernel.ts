@@ -1,6 +1,6 @@
 /**
- * What the bodies of the erasure code agree on. Three implement it (SIMD, the wasm package, plain TypeScript) and one contract
- * suite, test/contracts/kernel.ts, holds them to the same answers.
+ * The interface of the erasure code. It has three implementations (SIMD, the wasm package, plain TypeScript), and one
+ * contract suite, test/contracts/kernel.ts, checks that their results are the same.
  */
 export type BodyName = 'simd' | 'wasm' | 'reference';
 
@@ -21,8 +21,9 @@ export interface Codec {
   /** Computes the m parity shards from the k data shards, which stay as they are. */
   encode(data: readonly Uint8Array[], parity: readonly Uint8Array[]): void;
   /**
-   * Rebuilds the shards whose indexes (0-based) are in `wanted` into `targets`, from any k present ones. A target may be the very memory
-   * of a present one, which is lost then; else they do not overlap. Throws an assertion where fewer than k are present.
+   * Rebuilds the shards whose indexes (0-based) are in `wanted` into `targets`, from any k present ones. A target may
+   * be exactly the buffer of a present shard, which is then overwritten; otherwise they must not overlap. Fails an
+   * assertion if fewer than k are present.
    */
   reconstruct(
     shards: readonly (Uint8Array | undefined)[],

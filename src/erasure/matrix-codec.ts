@@ -5,7 +5,7 @@ import { assert } from '../base/index.js';
 import { parityFits, type Codec, type Kernel } from './kernel.js';
 import { decodingMatrix, encodingMatrix, type Matrix } from './matrix.js';
 
-/** Sets of present shards seen at a time are few: the drives that are missing. An inversion costs 10 to 50 us. */
+/** Few sets of present shards occur at a time, as they follow the missing drives. An inversion costs 10 to 50 us. */
 const DECODING_MATRIX_COUNT_MAX = 128;
 
 export class MatrixCodec implements Codec {

@@ -33,7 +33,7 @@ export function times(left: Matrix, right: Matrix): Matrix {
   });
 }
 
-/** Gauss and Jordan. The matrix must be regular. */
+/** Gauss-Jordan elimination. The matrix must be invertible. */
 export function invert(matrix: Matrix): Matrix {
   const size = matrix.length;
   const rows = matrix.map((row, index): Uint8Array => {

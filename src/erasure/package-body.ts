@@ -1,6 +1,7 @@
 /**
- * The portable body: the wasm of the package @subspace/reed-solomon-erasure.wasm, which needs no SIMD. It knows one matrix (MinIO's),
- * wants its shards in one piece and rebuilds data shards only, so it is a codec of its own rather than a kernel.
+ * The portable implementation: the wasm of the package @subspace/reed-solomon-erasure.wasm, which needs no SIMD. It
+ * supports one matrix (MinIO's), needs contiguous shards and rebuilds only data shards, so it is a codec of its own
+ * rather than a kernel.
  *
  * Its wasm is called directly: the package's own wrapper frees the flags that it passes to `reconstruct`, although the callee has done so
  * already, and from the second call on the heap is corrupt (version 0.2.5). It also saves two copies.
@@ -13,7 +14,7 @@ interface PackageExports {
   readonly memory: { readonly buffer: ArrayBuffer };
   __wbindgen_malloc(size: number): number;
   __wbindgen_free(address: number, size: number): void;
-  /** Works in place on k+m shards in one piece, which stay the caller's. */
+  /** Works in place on k+m contiguous shards, which the caller still owns. */
   encode(shards: number, size: number, dataShards: number, parityShards: number): number;
   /** As `encode`; takes over the flags, one byte for each shard, 1 for a present one, and frees them. */
   reconstruct(
@@ -85,7 +86,7 @@ class PackageCodec implements Codec {
     return parityFits(this, shards);
   }
 
-  /** Copies the shards into the wasm's memory, one behind the other, room being left for missing ones. */
+  /** Copies the shards contiguously into the wasm's memory, leaving space for missing ones. */
   #withShards(shards: readonly (Uint8Array | undefined)[], size: number, work: (address: number) => void): void {
     const total = this.#shardCount * size;
     const address = this.#exports.__wbindgen_malloc(total);

@@ -1,6 +1,4 @@
-/**
- * The definition of the erasure code as plain TypeScript: slow, obvious, the judge of the fast bodies.
- */
+/** The erasure code in plain TypeScript: slow and obvious, the reference for the fast implementations. */
 import { multiply } from './galois.js';
 import type { ErasureBody, Kernel } from './kernel.js';
 import { MatrixCodec } from './matrix-codec.js';

@@ -1,6 +1,6 @@
 /**
- * The fast body: the AssemblyScript kernel of assembly/kernel.ts, which works in the arena's memory. Shards that lie elsewhere, and results
- * that take the place of what they are made of, are copied through windows at the start of that memory.
+ * The fast implementation: the AssemblyScript kernel of assembly/kernel.ts, which works in the arena's memory. Shards
+ * outside it, and outputs that overwrite their inputs, are copied through windows at the start of that memory.
  */
 import { readFileSync } from 'node:fs';
 import { assert, copyBytes } from '../base/index.js';
@@ -42,7 +42,7 @@ interface KernelExports {
   ): void;
 }
 
-/** True where this machine's WebAssembly knows 128-bit SIMD: a module of one function that uses it is valid. */
+/** True if WebAssembly supports 128-bit SIMD here, tested by validating a module of one function that uses it. */
 export function hasWasmSimd(): boolean {
   const module = '0061736d01000000010501600001' + '7b' + '03020100' + '0a0a010800' + '4100fd0ffd62' + '0b';
   return WebAssembly.validate(Buffer.from(module, 'hex'));
@@ -108,7 +108,7 @@ class SimdKernel implements Kernel {
         if (!isOwn)
           copyBytes(input.subarray(start, start + size), this.#bytes.subarray(windowOf(index), windowOf(index) + size));
       });
-      // What is left over in the window beyond a short piece is multiplied along and not copied out.
+      // Stale bytes in the window past a short piece are multiplied too, but not copied out.
       this.#run(inputs.length, outputs.length, Math.max(size, VECTOR_SIZE));
       outputs.forEach((output, index) => {
         const window = windowOf(inputs.length + index);

@@ -1,4 +1,4 @@
-/** What the types of Node leave out of the WebAssembly that it has; only what is used here. */
+/** The WebAssembly declarations that Node's types omit; only those used here. */
 declare namespace WebAssembly {
   class Memory {
     constructor(descriptor: { readonly initial: number; readonly maximum: number; readonly shared: true });

@@ -1,4 +1,4 @@
-/** Heals that nobody asked for: objects that operations noticed as damaged. It also counts what the background's heals did. */
+/** Background heals of objects that operations reported as damaged, and the counters of all background heals. */
 import { setMaxListeners } from 'node:events';
 import { StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -7,7 +7,7 @@ import { WAITING_MAX, type DamageNotices, type DamagedObject } from './damage-no
 import type { HealQueue } from './heal-queue.js';
 import type { BackgroundHealStatus, HealFailure, HealItem } from './types.js';
 
-/** A write that is just ending looks like damage: it has this long. */
+/** The delay before a heal, because a write that is just finishing looks like damage. */
 const DELAY_MS = 1000;
 const FAILURES_MAX = 100;
 
@@ -16,7 +16,7 @@ export interface BackgroundOptions {
   readonly queue: HealQueue;
   readonly schedule: Schedule;
   readonly heal: (object: DamagedObject) => Promise<HealItem[]>;
-  /** Told of what must not happen. */
+  /** Called with unexpected errors. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -29,7 +29,7 @@ export class BackgroundHeals {
   #itemsFailed = 0;
 
   constructor(private readonly options: BackgroundOptions) {
-    // Each object that waits listens: as many as may wait, which node would take for a leak and say so.
+    // Each queued object adds a listener, which would trigger Node's leak warning.
     setMaxListeners(WAITING_MAX, this.#stopped.signal);
     options.notices.listen((object) => {
       const heal = this.#heal(object).finally(() => this.#underWay.delete(heal));
@@ -48,7 +48,7 @@ export class BackgroundHeals {
     };
   }
 
-  /** Counts what a heal did. */
+  /** Adds a heal's results to the counters. */
   count(items: readonly HealItem[]): void {
     for (const { outcome, size, bucket, object, versionId, reason } of items) {
       if (outcome === 'healed') {
@@ -62,7 +62,7 @@ export class BackgroundHeals {
     }
   }
 
-  /** Resolves when nothing waits or is under way. */
+  /** Resolves when no heal is queued or running. */
   async idle(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.all(this.#underWay);
   }
@@ -81,7 +81,7 @@ export class BackgroundHeals {
         this.count(await heal(object));
       });
     } catch (error) {
-      // Stopped, or other requests hold the object: the next read notices again.
+      // Stopped, or other requests hold the object's lock: the next read reports it again.
       if (!(error instanceof StorageError)) onFailure(error);
     } finally {
       notices.take(object);

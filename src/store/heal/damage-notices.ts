@@ -1,21 +1,21 @@
 /**
- * Objects of which an operation noticed that some drive lacks or has damaged what it should have. They wait here for healing, which is opened
- * after the operations. What waits is bounded, and an object waits once.
+ * The queue of objects that operations found missing or corrupted on some drive. It buffers them for healing, which is
+ * initialized after the operations. The queue is bounded and holds each object once.
  */
 import type { ErasureSet } from '../../cluster/index.js';
 import type { HealNotices } from '../context.js';
 import type { HealScan } from './types.js';
 
-/** Objects that wait; what comes beyond is left to the next read, or to the scanner. */
+/** The queue limit. Further objects are left to the next read or the scanner. */
 export const WAITING_MAX = 10_000;
 
 export interface DamagedObject {
   readonly set: ErasureSet;
   readonly volume: string;
   readonly path: string;
-  /** How it is to be looked at. */
+  /** The scan mode for the heal. */
   scan: HealScan;
-  /** True where a request waits for the heal. */
+  /** True if a request waits for the heal. */
   readonly isUrgent?: boolean;
 }
 
@@ -23,7 +23,7 @@ export class DamageNotices implements HealNotices {
   readonly #waiting = new Map<string, DamagedObject>();
   #onNew: ((object: DamagedObject) => Promise<void>) | undefined;
 
-  /** Objects that wait. */
+  /** The number of queued objects. */
   get count(): number {
     return this.#waiting.size;
   }
@@ -44,13 +44,13 @@ export class DamageNotices implements HealNotices {
     await this.#onNew?.({ set, volume, path, scan: 'normal', isUrgent: true });
   }
 
-  /** Tells of every object that waits, and of each that comes. */
+  /** Calls `onNew` for every queued object, and for each new one. */
   listen(onNew: (object: DamagedObject) => Promise<void>): void {
     this.#onNew = onNew;
     for (const object of this.#waiting.values()) void onNew(object);
   }
 
-  /** The object waits no more: what is noticed from here on is something new. */
+  /** Dequeues the object, so that a later report queues it again. */
   take(object: DamagedObject): void {
     if (this.#waiting.get(nameOf(object)) === object) this.#waiting.delete(nameOf(object));
   }

@@ -1,4 +1,6 @@
-/** Objects whose xl.meta cannot be read on some drives: it is written anew where the set knows the object, and removed where the object is gone. */
+/**
+ * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
+ */
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './heal-version.js';
@@ -8,8 +10,8 @@ import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import { removeUnreadable } from './unreadable.js';
 
 /**
- * Writes a new xl.meta where one cannot be read, with all versions at once: one by one, those still to come would pass for
- * absent. Waits for another heal where some version is undecided. True where anything was written.
+ * Replaces an unreadable xl.meta with all versions at once: written one by one, the remaining versions would appear
+ * absent. Defers to a later heal if any version is undecided. Returns true if anything was written.
  */
 export async function rewriteDamaged(subject: HealSubject, look: Survey): Promise<boolean> {
   const { set, volume, path } = subject;
@@ -51,7 +53,7 @@ export const REMNANT: VersionResult = {
   reason: 'its metadata is unreadable, and all other drives confirm that it was deleted',
 };
 
-/** Slots with an xl.meta that cannot be read, where most drives, and all others, know that the object is gone: it will never be read again. */
+/** Slots with an unreadable xl.meta, if they are a minority and all other drives prove the object deleted. */
 export function remnantsOf({ answers }: Survey): number[] {
   const damaged = answers.flatMap((answer, slot) => (answer.kind === 'corrupt' ? [slot] : []));
   const isGone = answers.every((answer) => answer.kind === 'corrupt' || (answer.kind === 'absent' && answer.isProof));
@@ -59,8 +61,8 @@ export function remnantsOf({ answers }: Survey): number[] {
 }
 
 /**
- * Removes what a removal left on drives that are known to have missed a change; elsewhere the folder may have been lost on the others, so
- * that is for `onRemnant` to take. Undefined where there is no remnant.
+ * Removes a deletion's remnants from drives that are known to have missed a change. Other remnants go to `onRemnant`,
+ * because the other drives may have lost the directory instead. Undefined if there is no remnant.
  */
 export async function healRemnants(
   subject: HealSubject,

@@ -1,4 +1,4 @@
-/** Whether a drive has room for what it should hold: as much as the other drives of its set do. */
+/** Checks whether a drive can hold as much as the other drives of its set. */
 import { formatSize } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
@@ -9,12 +9,12 @@ export interface DriveCapacity {
   readonly freeBytes: number;
   readonly hasFiles: number;
   readonly freeFiles: number;
-  /** What the other drives hold, the least of them: their file systems may have files of others as well. 0 where none can tell. */
+  /** The lowest usage among the other drives, whose file systems may also hold unrelated files. 0 if unknown. */
   readonly needsBytes: number;
   readonly needsFiles: number;
 }
 
-/** undefined where the drive does not say. */
+/** undefined if the drive does not report its capacity. */
 export async function capacityOf(set: ErasureSet, drive: Drive): Promise<DriveCapacity | undefined> {
   const own = await outcomeOf(drive.info());
   if (!own.ok) return undefined;
@@ -36,7 +36,7 @@ export async function capacityOf(set: ErasureSet, drive: Drive): Promise<DriveCa
   };
 }
 
-/** Why a drive cannot hold what it should, and what to do; undefined where nothing says that it cannot. */
+/** Why a drive is too small, and the remedy; undefined if there is no sign that it is. */
 export function tooSmall(drive: Drive, room: DriveCapacity): string | undefined {
   const { hasBytes, needsBytes, hasFiles, needsFiles } = room;
   const what = `drive ${drive.endpoint} is too small for its set`;
@@ -45,7 +45,7 @@ export function tooSmall(drive: Drive, room: DriveCapacity): string | undefined 
       `${what}: it has ${formatSize(hasBytes)} and needs ${formatSize(needsBytes)} to match the other drives; ` +
       'replace it with a larger drive'
     );
-  // File systems that make inodes as they need them say 0.
+  // File systems that allocate inodes dynamically report 0.
   if (hasFiles > 0 && needsFiles > hasFiles)
     return (
       `${what}: it has ${hasFiles} inodes and needs ${needsFiles} to match the other drives; recreate its file ` +
@@ -54,7 +54,7 @@ export function tooSmall(drive: Drive, room: DriveCapacity): string | undefined 
   return undefined;
 }
 
-/** The same of a drive that is full before it has everything. */
+/** Like `tooSmall`, for a drive that ran out of space during its rebuild. */
 export function fullTooSoon(drive: Drive, room: DriveCapacity): string {
   const { hasBytes, needsBytes } = room;
   return (

@@ -53,16 +53,19 @@ export interface DriveHealOptions {
     modTimeMaxNs: bigint,
     signal: AbortSignal,
   ) => Promise<HealItem[]>;
-  /** Called when the drive has everything, before it is said to be whole. */
+  /** Called when the drive has all data, before it is marked healthy. */
   readonly onFilled: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
-  /** Called when it is said to be whole on the drive itself, before it is here: whoever sees that may go by it everywhere. */
+  /**
+   * Called after the tracker is marked finished and before this node marks the drive healthy, so that a healthy status
+   * here holds on every node.
+   */
   readonly onWhole: () => Promise<void>;
-  /** What there is to heal, as it was counted last. */
+  /** The totals to heal, from the last usage count. */
   readonly total: () => { readonly objects: number; readonly bytes: number };
 }
 
 const FAILURES_MAX = 100;
-/** What servers keep for themselves comes first; named as real servers name it in their trackers. */
+/** System data is healed first, under the names that MinIO uses in its trackers. */
 const SYSTEM_QUEUE = [`${SYSTEM_VOLUME}/config`, `${SYSTEM_VOLUME}/buckets`];
 
 export class DriveHeal {
@@ -85,7 +88,10 @@ export class DriveHeal {
     return this.#task?.record();
   }
 
-  /** True where the drive is done. False where it must wait: another drive of the set is healed, or drives went away. Throws aborted. */
+  /**
+   * True if the rebuild finished. False if it must wait: another drive of the set is being healed, or drives went
+   * offline. Throws aborted.
+   */
   async run(signal: AbortSignal): Promise<boolean> {
     const { locker, log, troubles } = this.options;
     const { set } = this;
@@ -154,7 +160,7 @@ export class DriveHeal {
     await this.#save();
   }
 
-  /** Says it at the beginning where the drive will not hold what was counted. It is filled as far as it goes all the same. */
+  /** Warns up front if the drive cannot hold the counted data. It is still rebuilt as far as possible. */
   async #foresee(): Promise<void> {
     const { set, drive } = this;
     const room = await capacityOf(set, drive);
@@ -228,8 +234,8 @@ export class DriveHeal {
   }
 
   /**
-   * True where every drive of the set says so itself: then there is nothing to bring. One that does not answer counts as being
-   * healed, and may hold all the same what this one lacks.
+   * True if every drive of the set has an unfinished tracker, so that there is nothing to heal from. An unresponsive
+   * drive counts as healing, but may still hold what this one lacks.
    */
   async #areAllNew(): Promise<boolean> {
     const trackers = await Promise.all(
@@ -238,7 +244,7 @@ export class DriveHeal {
     return trackers.every((read) => read?.ok === true && read.value?.isFinished === false);
   }
 
-  /** Throws what keeps the drive from being given anything more. */
+  /** Throws the error that prevents any further writes to the drive. */
   #stopIfBlocked(items: readonly HealItem[], codes: readonly StorageErrorCode[] = []): void {
     const own = items.flatMap((item) => driveOf(item, this.set, this.slot) ?? []);
     const failure = own.find(({ code }) => code === 'drive-full' || (code !== undefined && codes.includes(code)));
@@ -246,7 +252,7 @@ export class DriveHeal {
       throw new StorageError(failure.code, failure.reason ?? '', { drive: failure.endpoint });
   }
 
-  /** An object that cannot be healed now is one failure; the drive goes on. */
+  /** An object that cannot be healed now counts as one failure; the rebuild continues. */
   async #healOne(work: () => Promise<HealItem[]>, bucket: string, object: string): Promise<HealItem[] | HealFailure> {
     try {
       return await work();

@@ -1,4 +1,4 @@
-/** Finds drives that are to be healed as a whole and heals those of this server, one of each set at a time; knows all trackers. */
+/** Finds drives that need a rebuild and rebuilds the local ones, one per set at a time. Keeps all healing trackers. */
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { HealingTracker } from '../../format/index.js';
@@ -34,7 +34,7 @@ export class DriveHeals {
     );
   }
 
-  /** Looks at all drives of a set, and heals what is to be healed; resolves when that is done. */
+  /** Checks all drives of a set and runs the rebuilds that are due; resolves when they have ended. */
   async round(set: ErasureSet, signal: AbortSignal): Promise<void> {
     await this.#readTrackers(set);
     const retries = await this.#nextRound(set);
@@ -50,7 +50,7 @@ export class DriveHeals {
     }
   }
 
-  /** Drives that could not be filled are tried less and less often, and at once when they have another amount of room. */
+  /** Blocked rebuilds are retried with backoff, and immediately when the drive's free space changes. */
   async #nextRound(set: ErasureSet): Promise<Retries> {
     const retries = this.#retries.get(set) ?? new Retries();
     this.#retries.set(set, retries);
@@ -72,7 +72,8 @@ export class DriveHeals {
         if (read.value === undefined) this.#trackers.delete(drive);
         else this.#trackers.set(drive, read.value);
         const isUnfinished = read.value?.isFinished === false;
-        // A remote drive's own server heals it, and this one learns of the end here. Another server may have asked for the heal of a local one.
+        // A remote drive's own server heals it; this one learns of completion here. Another server may have requested
+        // the heal of a local drive.
         if (!drive.isLocal || isUnfinished) set.setHealing(drive, isUnfinished);
       }),
     );

@@ -1,12 +1,12 @@
-/** What keeps drives from being given all that they should have: files that the server may not change, too little room. Said once, and known until it is over. */
+/** Problems that keep a drive from being healed, such as permissions or space. Logged once, tracked until resolved. */
 import type { Log } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { DriveProblem, HealDrive, HealItem } from './types.js';
 
-/** Names that are remembered of each drive; the others are met again. */
+/** The most names tracked per drive; the others are encountered again later. */
 const NAMES_MAX = 1000;
-/** Anything may fail once, and go well a moment later. */
+/** Failures before a problem is reported, because a single one may be transient. */
 const TIMES_MIN = 3;
 
 type Trouble = Pick<DriveProblem, 'kind' | 'reason'>;
@@ -16,9 +16,9 @@ interface Refusal extends Trouble {
 }
 
 export class DriveProblems {
-  /** Objects and buckets that the drive did not take. */
+  /** Objects and buckets that could not be healed on the drive. */
   readonly #refused = new WeakMap<Drive, Map<string, Refusal>>();
-  /** What stops the heal of the whole drive, or will. */
+  /** The problem that blocks the drive's rebuild, or will. */
   readonly #blocked = new WeakMap<Drive, Trouble>();
 
   constructor(private readonly log: Log) {}
@@ -30,7 +30,7 @@ export class DriveProblems {
     return trouble && { endpoint: drive.endpoint, driveId: drive.id ?? '', kind: trouble.kind, reason: trouble.reason };
   }
 
-  /** What the heal of an object, or of a bucket's folder, says of the drives. */
+  /** Records the per-drive results of an object or bucket heal. */
   learn(set: ErasureSet, name: string, items: readonly HealItem[]): void {
     for (const [slot, drive] of set.drives.entries()) {
       if (drive?.state !== 'online') continue;
@@ -40,7 +40,7 @@ export class DriveProblems {
     }
   }
 
-  /** Something was to be brought to the drive: it failed so, or went well. */
+  /** Records the result of one heal attempt on the drive. */
   tried(drive: Drive, name: string, failure: Pick<HealDrive, 'code' | 'reason'> | undefined): void {
     const refused = this.#refused.get(drive) ?? new Map<string, Refusal>();
     if (failure?.code === undefined) {
@@ -57,13 +57,13 @@ export class DriveProblems {
       this.log.warn(`a drive cannot be healed: ${now.reason}`, { drive: drive.endpoint });
   }
 
-  /** True where its heal as a whole cannot go on. */
+  /** True if the drive's rebuild cannot continue. */
   isBlocked(drive: Drive): boolean {
     const trouble = this.#blocked.get(drive);
     return trouble !== undefined && trouble.kind !== 'small';
   }
 
-  /** The heal of the whole drive cannot go on, or will not come to its end; undefined: it can. */
+  /** Sets the problem that keeps the drive's rebuild from continuing or finishing; undefined clears it. */
   block(drive: Drive, trouble: Trouble | undefined): void {
     const isKnown = this.#blocked.has(drive);
     if (trouble === undefined) this.#blocked.delete(drive);
@@ -72,7 +72,7 @@ export class DriveProblems {
   }
 }
 
-/** What an item says of the drive in a slot: that of a bucket has the drives of all sets. */
+/** An item's entry for the drive in a slot. A bucket's item has the drives of all sets. */
 export function driveOf({ drives }: HealItem, set: ErasureSet, slot: number): HealDrive | undefined {
   return drives.find((one) => one.slot === slot && one.setIndex === set.setIndex && one.poolIndex === set.poolIndex);
 }

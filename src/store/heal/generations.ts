@@ -1,8 +1,9 @@
 /**
- * Finds drives that are older than they look: an old copy put back under the right identity, or an identity written by hand onto
- * an empty drive. Each drive has a number that grows while it takes part in changes; it is kept on the drive, in
- * `.minio.sys/mts/generation/<slot>`, and on the others of its set. A drive that says less than the others remember missed what was
- * written in between, without any note of it: it is healed as a whole, and what it lacks proves nothing until then.
+ * Detects stale drives: an old copy restored under the right identity, or an identity written by hand onto an empty
+ * drive. Each drive has a generation number that increases while it takes part in changes. The number is stored in
+ * `.minio.sys/mts/generation/<slot>`, on the drive and on the others of its set. A drive with a lower number than the
+ * others recorded has missed writes that are not in the heal journal: it is rebuilt, and until then an object's absence
+ * from it proves nothing.
  *
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
@@ -24,16 +25,16 @@ export interface GenerationsOptions {
 
 export class Generations {
   /**
-   * Drives that were online when they were looked at last, with what they said then. Who says no less needs no judgement; who says
-   * less was exchanged in between, too quickly to be seen offline.
+   * Drives that were online at the last check, with their generation then. A drive needs no new check unless its
+   * generation is lower: it was then swapped too quickly to be seen offline.
    */
   readonly #known = new Map<Drive, number>();
-  /** Changes there were when the numbers were raised last. */
+  /** The change count when the generations were last incremented. */
   #raisedAt = -1;
 
   constructor(private readonly options: GenerationsOptions) {}
 
-  /** Judges drives of this server that were not there before. Never rejects for what drives do. */
+  /** Checks the local drives that have newly come online. Never rejects for drive errors. */
   async judge(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
       // Counted once, before any drive of the set is given a number.
@@ -52,7 +53,7 @@ export class Generations {
     }
   }
 
-  /** Raises the numbers of this server's drives where anything changed since the last time. */
+  /** Increments the generations of the local drives if anything has changed since the last call. */
   async raise(): Promise<void> {
     const changes = this.options.changes();
     if (changes === this.#raisedAt) return;
@@ -65,13 +66,13 @@ export class Generations {
     }
   }
 
-  /** A drive that was healed as a whole is as young as the others remember. */
+  /** Sets a rebuilt drive's generation to the one that the other drives recorded. */
   async catchUp(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const remembered = await this.#remembered(set, slot, drive);
     if (remembered > 0) await write(drive, slot, remembered);
   }
 
-  /** What the drive says of itself. */
+  /** Returns the drive's own generation. */
   async #judgeOne(set: ErasureSet, slot: number, drive: Drive, canSpare: () => Promise<boolean>): Promise<number> {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
@@ -94,10 +95,10 @@ export class Generations {
 
   async #raiseOne(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const own = await read(drive, slot);
-    // It is to be judged first: a higher number would hide what it missed.
+    // The drive must be checked first: a higher number would hide what it missed.
     if (own < (this.#known.get(drive) ?? 0)) return;
     const next = Math.max(own, await this.#remembered(set, slot, drive)) + 1;
-    // Its own first: after a crash in between it is ahead of what others remember, which does no harm.
+    // The drive's own copy first: a crash in between leaves it ahead of the others' records, which is harmless.
     await write(drive, slot, next);
     this.#known.set(drive, next);
     await onEachDrive(set, async (other) => {

@@ -1,4 +1,4 @@
-/** Heals a bucket: its folder on every drive of every set. */
+/** Heals a bucket: its directory on every drive of every set. */
 import { StorageError, isStorageError } from '../../base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -12,8 +12,8 @@ type BucketContext = Pick<StoreContext, 'deployment' | 'locker'>;
 type BucketHealOptions = Pick<HealOptions, 'isDryRun' | 'remove'> & { readonly onLostBucket?: OnLostBucket };
 
 /**
- * Makes the folder where it is missing and some set has the bucket on half of its drives. One on fewer drives everywhere is what a
- * removal or a failed making left: it is reported, and with `remove` removed where nothing is in it.
+ * Creates missing directories if some set has the bucket on half of its drives. A bucket on fewer drives in every set
+ * is left over from a deletion or a failed creation: it is reported, and with `remove` it is removed if empty.
  */
 export async function healBucket(
   context: BucketContext,
@@ -23,7 +23,7 @@ export async function healBucket(
   const look = await lookAtBucket(context, bucket, { ...options, isDryRun: true });
   if (options.isDryRun || (look.outcome !== 'healable' && look.outcome !== 'dangling')) return look;
   try {
-    // A bucket that is just being made or removed is on some drives only, and must not be completed by anybody else.
+    // A bucket that is being created or deleted is on only some drives, and a heal must not complete it.
     return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, () => lookAtBucket(context, bucket, options));
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
@@ -31,7 +31,7 @@ export async function healBucket(
   }
 }
 
-/** Looks at the folders, and repairs them unless it is a dry run. */
+/** Checks the directories, and repairs them unless it is a dry run. */
 async function lookAtBucket(
   { deployment }: BucketContext,
   bucket: string,
@@ -83,7 +83,7 @@ async function lookAtBucket(
   };
 }
 
-/** By slot: what the repair of a drive failed with, undefined where it succeeded; drives without need are left out. */
+/** By slot: the error of the drive's repair, or undefined on success. Drives that need no repair are omitted. */
 async function repair(
   set: ErasureSet,
   outcomes: readonly DriveOutcome<unknown>[],
@@ -92,7 +92,7 @@ async function repair(
   { remove, onLostBucket }: BucketHealOptions,
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
-  // On a set that is new nothing of it was lost.
+  // A new set has not lost any of the bucket's data.
   const wasHere = outcomes.filter(({ error }) => error === undefined).length >= set.size / 2;
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(

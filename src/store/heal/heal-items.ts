@@ -1,23 +1,26 @@
-/** What a heal says of an object: an item for each version, a drive for each slot. */
+/** The report of an object heal: an item for each version, with a drive for each slot. */
 import { StorageError, type StorageErrorCode } from '../../base/index.js';
 import { SYSTEM_VOLUME, decodeObjectPath } from '../../format/index.js';
 import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';
 
-/** What became of one version. */
+/** The heal result of one version. */
 export interface VersionResult {
   readonly outcome: HealOutcome;
   readonly reason: string;
-  /** Slots that have it now. */
+  /** Slots that were healed. */
   readonly healed?: ReadonlySet<number>;
-  /** By slot: why it has it not. */
+  /** By slot: why the heal failed. */
   readonly failures?: ReadonlyMap<number, unknown>;
-  /** Bit rot was met on the way. */
+  /** True if bitrot was detected during the heal. */
   readonly isDamaged?: boolean;
 }
 
-/** `results` are of the versions of `now`, in their order, or what became of metadata that cannot be read; `before` is what the drives said first. */
+/**
+ * `results` has one entry per version of `now`, in order, or the result for unreadable metadata. `before` is the
+ * initial survey.
+ */
 export function healItems(
   subject: HealSubject,
   before: Survey,
@@ -57,13 +60,13 @@ export function healItems(
   });
 }
 
-/** What a drive's failure says in an item. */
+/** The item fields that describe a drive's failure. */
 export function failureReason(error: unknown): { readonly reason: string; readonly code?: StorageErrorCode } {
   const reason = error instanceof Error ? error.message : String(error);
   return error instanceof StorageError ? { reason, code: error.code } : { reason };
 }
 
-/** Where no drive has metadata that can be read but some have, or had, damaged metadata, that is all that can be said. */
+/** The only item for an object whose metadata is readable on no drive but is, or was, corrupted on some. */
 function unreadableItem(
   subject: HealSubject,
   before: Survey,

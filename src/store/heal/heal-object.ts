@@ -1,7 +1,6 @@
 /**
- * Heals one object of a set, version by version: what the quorum agrees on is brought to every drive that is there and lacks it, has
- * another state of it, or has it damaged. Nothing that can be read is ever deleted here: versions that too few drives have are handed
- * to `onStray`.
+ * Heals one object of a set, version by version: writes what the quorum agrees on to every online drive where it is
+ * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onStray`.
  */
 import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../format/index.js';
@@ -15,13 +14,16 @@ import type { HealItem } from './types.js';
 import { isCertain, isHealthy, judge } from './verdict.js';
 import type { LockedHealOptions, ObjectHealOptions } from './heal-options.js';
 
-/** An item for each version that some drive holds; none where no drive knows the object. Never rejects for what drives do; throws aborted, timed-out. */
+/**
+ * Returns an item for each version on any drive, or none if no drive has the object. Never rejects for drive errors;
+ * throws aborted, timed-out.
+ */
 export async function healObject({ set, ...place }: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
   const { confirm } = options;
   if (confirm === undefined && options.isLikely !== true) {
     const subject = { ...place, set: withCurrentDrives(set) };
     const look = await survey(subject, options.scan);
-    // Most objects are whole, and looking needs no lock.
+    // Most objects are healthy, and checking needs no lock.
     const isRemnant = remnantsOf(look).length > 0;
     if (
       options.isDryRun ||
@@ -64,12 +66,12 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
   if (isBare && now.answers.some(({ kind }) => kind === 'corrupt')) {
-    // Damaged metadata shows as what a removal left once the versions of too few drives are put aside.
+    // Once the dangling versions are quarantined, corrupted metadata is recognized as a deletion's remnant.
     const rest = await healLocked(subject, options);
     return { items: [...items, ...rest.items], silent: rest.silent };
   }
   if (!isDamaged || options.scan !== 'normal') return { items, silent: silentSlots(now) };
-  // Rebuilding met bit rot that sizes do not show.
+  // The rebuild found bitrot that a size check does not detect.
   const { items: again, silent } = await healLocked(subject, { ...options, scan: 'deep' });
   const both = again.map((item) => {
     const first = items.find(({ versionId }) => versionId === item.versionId);

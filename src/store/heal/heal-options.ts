@@ -11,16 +11,16 @@ export interface ObjectHealOptions {
   readonly signal?: AbortSignal | undefined;
   /** Versions with a later mod time are skipped. */
   readonly modTimeMaxNs?: bigint | undefined;
-  /** Most likely there is something to heal: it is locked at once instead of being looked at first. */
+  /** The object probably needs healing: lock it immediately instead of checking it first. */
   readonly isLikely?: boolean | undefined;
-  /** Called with the outcome, and the slots of drives that could not say what they have, while the object is still locked. */
+  /** Called under the object's lock with the outcome, and the slots of drives that could not report their state. */
   readonly confirm?: ((items: readonly HealItem[], silent: ReadonlySet<number>) => Promise<void>) | undefined;
   /** Slots that are known to have missed a change of the object. */
   readonly missedBy?: ReadonlySet<number> | undefined;
-  /** Judges a version that can never be read again. The caller holds the object's lock. */
+  /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
   readonly onStray?:
     ((stray: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
-  /** Takes what a removal left behind. The caller holds the object's lock. */
+  /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
 }
 
@@ -30,13 +30,13 @@ export interface DanglingVersion {
   readonly entry: XlVersionEntry;
   /** Slots that hold its metadata. */
   readonly holders: readonly number[];
-  /** False while some drive cannot be asked or says nothing certain: it may still have what is missing. */
+  /** False while some drive is unreachable or inconclusive: it may still have what is missing. */
   readonly isCertain: boolean;
-  /** What is said of it where nothing is done. */
+  /** The result to report if no action is taken. */
   readonly verdict: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
-/** Metadata that cannot be read, of an object that all other drives know to be gone. */
+/** Unreadable metadata of an object that all other drives confirm as deleted. */
 export interface Remnant {
   readonly subject: HealSubject;
   /** Slots of the drives that have it. */
@@ -44,5 +44,5 @@ export interface Remnant {
   readonly verdict: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
-/** With the object's lock in hand. */
+/** The options while the object's lock is held. */
 export type LockedHealOptions = ObjectHealOptions & { readonly lock: LockHandle };

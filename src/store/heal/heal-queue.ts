@@ -1,11 +1,8 @@
-/**
- * Who heals first: the background's work on a set waits here for its turn, a few at once, by priority. Within a priority it is
- * first come, first served.
- */
+/** A priority queue for background heals, with a concurrency limit per set. FIFO within a priority. */
 import { StorageError } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 
-/** What servers need for themselves; what a read noticed; what a drive missed; a new drive; the scanner. */
+/** System objects, damage found by reads, missed writes, drive rebuilds, the scanner. */
 const PRIORITIES = ['system', 'read', 'journal', 'drive', 'scanner'] as const;
 export type HealPriority = (typeof PRIORITIES)[number];
 
@@ -23,10 +20,10 @@ export class HealQueue {
   readonly #sets = new Map<ErasureSet, Turns>();
   #isClosed = false;
 
-  /** `atOnce`: of each set. */
+  /** `atOnce`: the concurrency per set. */
   constructor(private readonly atOnce: number) {}
 
-  /** Resolves with what the work gives, when its turn has come and it is done. Throws aborted when the queue is closed before. */
+  /** Runs `work` in its turn and returns its result. Throws aborted if the queue is closed first. */
   async run<T>(set: ErasureSet, priority: HealPriority, work: () => Promise<T>): Promise<T> {
     const turns = this.#turns(set);
     if (this.#isClosed) throw closed();
@@ -38,14 +35,14 @@ export class HealQueue {
     try {
       return await work();
     } finally {
-      // Whoever is next takes over the turn.
+      // The next waiter inherits the turn.
       const next = this.#next(turns);
       if (next === undefined) turns.running--;
       else next.start();
     }
   }
 
-  /** Refuses who waits, and all who come; what is under way ends by itself. */
+  /** Rejects waiting and future work; running work continues to its end. */
   close(): void {
     this.#isClosed = true;
     for (const turns of this.#sets.values())

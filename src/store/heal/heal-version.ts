@@ -1,4 +1,4 @@
-/** Brings a version that the set agrees on to the drives that lack it, have another state of it, or have it damaged. */
+/** Writes a version that the set agrees on to the drives where it is missing, outdated or corrupted. */
 import { StorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
@@ -80,7 +80,7 @@ function resultOf(failures: ReadonlyMap<number, unknown>, wanting: ReadonlyMap<n
   return { outcome: 'failed', reason: failureReason(first).reason, healed, failures };
 }
 
-/** The record for one drive, with the shard where that is to be inline. An intact shard keeps its form. */
+/** The record for one drive, with the shard if it is to be inline. An intact shard keeps its form. */
 export function changeFor(
   { data, shards, isNumberedBySlot }: SurveyedVersion,
   { agreed: { entry, version } }: AgreedState,
@@ -112,7 +112,7 @@ async function replace(
     staged.error.code === 'volume-not-found' &&
     volume !== SYSTEM_VOLUME
   ) {
-    // The object is there by quorum, so its bucket is.
+    // The object has a quorum, so its bucket exists.
     await outcomeOf(makeMissingFolder(set, set.drives.indexOf(drive), volume, onLostBucket));
     staged = await stage();
   }

@@ -1,6 +1,6 @@
 /**
- * Heals one object or one bucket, whoever wants it: here what drives refuse is remembered, what they lost has them healed as a whole, and
- * versions that too few of them have are judged.
+ * Heals one object or bucket, for all callers. Records drive failures, starts a rebuild of drives that lost data, and
+ * handles dangling versions.
  */
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
@@ -31,7 +31,7 @@ export interface HealerOptions {
 export class Healer {
   constructor(private readonly options: HealerOptions) {}
 
-  /** What somebody asked for. */
+  /** A heal that an operator requested. */
   async onRequest(
     set: ErasureSet,
     volume: string,
@@ -57,7 +57,7 @@ export class Healer {
     return isDryRun ? Promise.all(shown.map((item) => withRemoval(set, name, item))) : shown;
   }
 
-  /** What nobody asked for: strays are judged with patience. */
+  /** A background heal: dangling versions are quarantined only after a delay. */
   async inBackground(
     subject: Omit<HealSubject, 'context'>,
     options: Pick<ObjectHealOptions, 'scan' | 'modTimeMaxNs' | 'signal' | 'isLikely'>,
@@ -70,7 +70,7 @@ export class Healer {
     });
   }
 
-  /** Brings drives a change that they missed. A version that only they have is one whose removal they missed. */
+  /** Heals a change that drives missed. If only they have a version, they missed its deletion. */
   missed(
     { set, volume, path, slots }: MissedObject,
     confirm: NonNullable<ObjectHealOptions['confirm']>,
@@ -92,7 +92,7 @@ export class Healer {
     return item;
   }
 
-  /** Has a drive that lost much healed as a whole, and says so. */
+  /** Logs that a drive lost much data, and marks it for a rebuild. */
   async losses(set: ErasureSet, slot: number, what: string): Promise<void> {
     const drive = set.drives[slot];
     if (drive === undefined || set.isHealing(drive)) return;
@@ -114,13 +114,13 @@ export class Healer {
 }
 
 /**
- * True where it is noted of exactly these drives that they missed a change: the others, who all lack what these have, know of its removal. One of
- * them that missed something too may never have had it.
+ * True if the heal journal lists exactly these drives as having missed a change: all the others then lack the version
+ * because it was deleted. Another drive that also missed something may never have had it.
  */
 async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
   const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
   const noted = new Set(notes.flatMap(({ value }) => value ?? []));
-  // A removal is answered when most drives have made it.
+  // A deletion is acknowledged once a majority of drives has applied it.
   const isMinority = holders.length > 0 && holders.length < set.size / 2;
   return isMinority && noted.size === holders.length && holders.every((slot) => noted.has(slot));
 }

@@ -1,4 +1,4 @@
-/** Healing as the store offers it: what was asked for, and what goes on in the background. */
+/** The store's healing: requested heals and background healing. */
 import { StorageError } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
@@ -51,7 +51,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly activeThrottles?: Set<Throttle>;
   readonly cluster?: JobCluster | undefined;
   readonly context: StoreContext;
-  /** Where operations tell what they notice. */
+  /** Receives the damage that operations detect. */
   readonly notices: DamageNotices;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
@@ -59,13 +59,13 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   /** Small objects below `.minio.sys`. */
   readonly objects: SystemObjects;
   readonly activity: Activity;
-  /** Tells other servers that a drive has been healed; resolves when those that answer know. */
+  /** Notifies other servers that a drive has been healed. Resolves when all reachable ones know. */
   readonly announceDrives?: (() => Promise<void>) | undefined;
 }
 
-/** Of all heals of a set: small objects wait for their drive's journal, which takes many at once. */
+/** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
 const SET_OBJECTS_AT_ONCE = 16;
-/** A drive that is back has what it missed soon after: within this and the time to notice that it is back. */
+/** Missed writes are healed within this time after a drive is detected as back online. */
 const JOURNAL_PAUSE_MS = 5000;
 const DRIVES_PAUSE_MS = 10_000;
 /** An old copy of a drive is recognized when it is older than this. */
@@ -76,7 +76,7 @@ const SCAN_SLICE_KEYS = 200;
 export class StoreHealing implements Healing {
   readonly quarantine: DriveQuarantine;
   readonly unreadable: UnreadableObjects;
-  /** Heals what operations noticed. */
+  /** Heals the damage that operations detect. */
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
   readonly #queue = new HealQueue(SET_OBJECTS_AT_ONCE);
@@ -90,7 +90,7 @@ export class StoreHealing implements Healing {
   readonly #rounds: readonly PeriodicTask[];
   #boot: Promise<void> | undefined;
 
-  /** Each part is given what was opened before it. */
+  /** Each component is given the ones created before it. */
   constructor(private readonly options: HealingOptions) {
     const { context, notices, schedule, objects, activity, cycleMs, cluster } = options;
     const { speeds = () => DEFAULT_SPEEDS, isBusy = () => activity.isBusy } = options;
@@ -99,7 +99,7 @@ export class StoreHealing implements Healing {
     const pacing = { clock, schedule, isBusy, active: options.activeThrottles };
     const queue = this.#queue;
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
-    // A mistake in the background must not take the server with it.
+    // A bug in background work must not crash the server.
     const onFailure = (error: unknown): void =>
       log.error('a healing step failed; healing continues', {
         error: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -230,7 +230,7 @@ export class StoreHealing implements Healing {
     return this.#journal.status();
   }
 
-  /** Judges the drives before the first request: an old copy must prove nothing. */
+  /** Checks the drives before the first request: a stale drive must not prove an object absent. */
   async prepare(): Promise<void> {
     await this.#scanner.learn();
     await this.#generations.judge();
@@ -254,7 +254,7 @@ export class StoreHealing implements Healing {
     return [...buckets].sort((a, b) => b.createdMs - a.createdMs).map(({ name }) => name);
   }
 
-  /** Folders of buckets cost little to look at, and everything else needs them. */
+  /** Bucket directories are cheap to check, and everything else depends on them. */
   async #healBuckets(): Promise<void> {
     try {
       for (const bucket of await this.#newestFirst()) this.noticed.count([await this.#healer.bucket(bucket)]);
@@ -264,7 +264,7 @@ export class StoreHealing implements Healing {
     }
   }
 
-  /** What is taken from a drive by hand is noticed without a look at each object. */
+  /** Detects buckets that were manually deleted from a drive, without checking each object. */
   async #findLostBuckets(): Promise<void> {
     for (const set of allSets(this.#deployment))
       for (const bucket of await missingFolders(set)) await this.#healer.bucket(bucket);

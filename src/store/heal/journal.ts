@@ -1,7 +1,7 @@
 /**
- * Brings drives what they missed while they were away, late or full. Whoever writes notes it on the drives that took the change
- * (transaction.ts); here the notes are read when the drive is there again, each object or bucket is healed, and the note is
- * forgotten once the drive has what it should. A server does that for its own drives.
+ * Heals the writes that drives missed while offline, late or full. The writer adds a heal journal entry on the drives
+ * that took the change (transaction.ts). When the drive is back, each listed object or bucket is healed, and its entry
+ * is removed once the drive is up to date. Each server does this for its own drives.
  */
 import { StorageError, isStorageError, type Log } from '../../base/index.js';
 import { allSets, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
@@ -18,9 +18,9 @@ import type { HealQueue } from './heal-queue.js';
 import { Retries } from './retries.js';
 import type { HealItem, JournalStatus } from './types.js';
 
-/** Notes of one drive that are read at once. */
+/** Journal entries read from one drive at a time. */
 const BATCH = 1000;
-/** Objects that are brought at once. */
+/** Objects that are healed concurrently. */
 const AT_ONCE = 4;
 
 export interface JournalOptions {
@@ -29,15 +29,15 @@ export interface JournalOptions {
   readonly locker: Locker;
   readonly log: Log;
   readonly troubles: DriveProblems;
-  /** Heals an object that the drives in `slots` missed a change of; `confirm` is called with the outcome while the object is locked. */
+  /** Heals an object whose change the drives in `slots` missed. `confirm` gets the outcome under the object's lock. */
   readonly heal: (missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>) => Promise<void>;
-  /** A drive missed more than was noted: has it healed as a whole. Resolves when that is sure to happen. */
+  /** Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once it is guaranteed. */
   readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
 }
 
 export interface MissedObject extends ChangedName {
   readonly set: ErasureSet;
-  /** Drives that are there again and missed a change. */
+  /** Drives that missed a change and are back online. */
   readonly slots: ReadonlySet<number>;
 }
 
@@ -51,7 +51,7 @@ export class Journal {
 
   constructor(private readonly options: JournalOptions) {}
 
-  /** What is noted at this moment on the drives of this server. Those of others have notes that these lack. */
+  /** The current journal entries on this server's drives. Other servers' drives have entries that these lack. */
   status(): Promise<JournalStatus[]> {
     return Promise.all(
       allSets(this.options.deployment).map(async (set) => ({
@@ -71,7 +71,7 @@ export class Journal {
     );
   }
 
-  /** Looks at all notes once, and brings what can be brought. */
+  /** Makes one pass over all journal entries and heals what it can. */
   async round(signal: AbortSignal): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
       await this.#bring(set, signal);
@@ -79,7 +79,7 @@ export class Journal {
     }
   }
 
-  /** By slot: what the drives that are asked have noted. */
+  /** By slot: the pending entries on the selected drives. */
   async #pending(set: ErasureSet, isAsked: (drive: Drive) => boolean): Promise<ReadonlyMap<number, Pending>> {
     const pending = new Map<number, Pending>();
     for (const { slot, count, isAll } of await this.#list(set, 0, isAsked)) {
@@ -132,7 +132,7 @@ export class Journal {
     await onEachDrive(set, (drive) => drive.forgetMissed(slot, 'all'));
   }
 
-  /** `forgotten`: notes that are done with; `isMore`: there were more than one batch of them. */
+  /** `forgotten`: the number of completed entries; `isMore`: there was more than one batch. */
   async #bringBatch(
     set: ErasureSet,
     slots: ReadonlySet<number>,
@@ -141,7 +141,7 @@ export class Journal {
     const retries = this.#retriesOf(set);
     const names = new Map<string, { readonly name: ChangedName; readonly slots: Set<number> }>();
     let isMore = false;
-    // Those that wait for their next turn must not hide the ones behind them.
+    // Entries that are waiting for a retry must not hide the ones behind them.
     for (const { slot, count, changes } of await this.#list(set, BATCH + retries.count)) {
       if (!slots.has(slot)) continue;
       isMore ||= count > changes.length;
@@ -153,7 +153,7 @@ export class Journal {
     }
     if (!isMore) retries.keepOnly(names);
     let forgotten = 0;
-    // Buckets that went come after their objects.
+    // Deleted buckets come after their objects.
     const ordered = [...names]
       .filter(([key]) => retries.isDue(key))
       .sort(([, a], [, b]) => Number(a.name.path === '') - Number(b.name.path === ''));
@@ -167,7 +167,7 @@ export class Journal {
     return { forgotten, isMore };
   }
 
-  /** Gives how many notes are done with. Never rejects for what drives do. */
+  /** Returns the number of completed entries. Never rejects for drive errors. */
   async #bringOne(missed: MissedObject): Promise<number> {
     const { set, volume, path, slots } = missed;
     let forgotten = 0;
@@ -184,7 +184,7 @@ export class Journal {
           );
         else
           await this.options.heal(missed, async (items, silent) => {
-            // That nobody has it counts only where enough could say so.
+            // Absence from all drives counts only if enough of them are online.
             if (items.length === 0 && set.drives.filter((drive) => drive?.state === 'online').length < set.size / 2 + 1)
               return;
             await forget(
@@ -213,13 +213,13 @@ export class Journal {
   }
 }
 
-/** True where nothing is left to be done about a version on a drive. Strays are the scanner's. */
+/** True if a version needs no more work on a drive. Dangling versions are left to the scanner. */
 function isBrought({ outcome, drives }: HealItem, slot: number): boolean {
   if (outcome === 'failed') return drives[slot]?.before !== 'ok' && drives[slot]?.after === 'ok';
   return outcome !== 'skipped' && outcome !== 'healable';
 }
 
-/** A bucket that the set has is made on drives that missed it, one that is gone is removed from them. Gives the slots that are done. */
+/** Applies a bucket's creation or deletion to the drives that missed it. Returns the slots that are done. */
 async function bringBucket(
   set: ErasureSet,
   bucket: string,
@@ -237,7 +237,7 @@ async function bringBucket(
   for (const slot of slots) {
     const drive = set.drives[slot];
     if (drive?.state !== 'online') continue;
-    // Nothing in it can be read any more: its objects went with it.
+    // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
     const outcome = await outcomeOf(isThere ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
     const isDone = outcome.ok || isStorageError(outcome.error, isThere ? 'volume-exists' : 'volume-not-found');
     troubles.tried(drive, bucket, isDone ? undefined : failureReason(outcome.error));

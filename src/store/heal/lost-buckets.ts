@@ -1,11 +1,14 @@
-/** Buckets whose folder is gone from a drive, with all that was in it: what the drive lacks of them proves nothing, and it is healed. */
+/** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
 import type { ErasureSet } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
 
-/** Called before the folder is made again: afterwards nothing would tell. Resolves when the bucket is sure to be healed on the drive. */
+/**
+ * Called before the directory is recreated, which would hide the loss. Resolves once the bucket's heal on the drive is
+ * guaranteed.
+ */
 export type OnLostBucket = (set: ErasureSet, slot: number, bucket: string) => Promise<void>;
 
-/** Makes the folder of a bucket that the set has on a drive without it. Throws what the drive does. */
+/** Creates the directory of an existing bucket on a drive that lacks it. Throws what the drive throws. */
 export async function makeMissingFolder(
   set: ErasureSet,
   slot: number,
@@ -13,7 +16,7 @@ export async function makeMissingFolder(
   onLost: OnLostBucket | undefined,
 ): Promise<void> {
   if (onLost !== undefined) {
-    // A drive that was away when the bucket was made never had anything in it that is not noted.
+    // If the drive was offline when the bucket was created, everything it lacks is in the heal journal.
     const notes = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
     if (!notes.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
   }

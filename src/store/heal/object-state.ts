@@ -1,6 +1,6 @@
 /**
- * What the drives of a set hold of one object, and what each should hold: pure functions from the drives' answers to states.
- * Which version is the right one is decided where reads decide it (quorum.ts).
+ * Pure functions that derive an object's actual and expected state on each drive from the drives' responses. The
+ * correct version is decided as for reads (quorum.ts).
  */
 import { framedFileSize, shardFileSize, shardSize } from '../../erasure/index.js';
 import type { FileHash, ObjectVersion, XlMeta, XlVersionEntry } from '../../format/index.js';
@@ -8,10 +8,10 @@ import { decideFreeVersion, decideVersion, type AgreedVersion, type DriveVersion
 import { sameHeader } from '../same-version.js';
 import type { HealDriveState } from './types.js';
 
-/** One drive's answer about an object's xl.meta. */
+/** One drive's response for an object's xl.meta. */
 export type MetaResponse =
   | { readonly kind: 'meta'; readonly meta: XlMeta }
-  /** `isProof`: false for a drive that is being healed, whose lack says nothing. */
+  /** `isProof`: false for a drive that is being healed, where absence proves nothing. */
   | { readonly kind: 'absent'; readonly isProof: boolean }
   | { readonly kind: 'corrupt' | 'offline' | 'unknown'; readonly reason: string };
 
@@ -26,7 +26,7 @@ export type VersionState = {
   | { readonly kind: 'agreed'; readonly agreed: AgreedVersion }
   /** Too few hold it, and all others are known to lack it. `entry` is one of theirs. */
   | { readonly kind: 'stray'; readonly entry: XlVersionEntry }
-  /** Nothing can be known until more drives answer. */
+  /** Undecided until more drives respond. */
   | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly why: string }
 );
 
@@ -109,7 +109,7 @@ export function stateOfSizes(sizes: readonly number[], shapes: readonly PartShap
   return shapes.every(({ fileSizeBytes }, i) => sizes[i] === fileSizeBytes) ? 'ok' : 'corrupt';
 }
 
-/** What a drive is to be brought, metadata and data taken together. */
+/** A drive's combined metadata and data state. */
 export function driveState(meta: HealDriveState, data: DataState | undefined): HealDriveState {
   return meta === 'ok' && data !== undefined ? data : meta;
 }

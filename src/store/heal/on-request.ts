@@ -1,4 +1,4 @@
-/** Heals that somebody asked for: the deployment, a bucket, what is in a folder, or one object, an item for each version. */
+/** Requested heals of the deployment, a bucket, a prefix or one object, with an item for each version. */
 import { StorageError } from '../../base/index.js';
 import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../format/index.js';
@@ -8,7 +8,7 @@ import type { Healer } from './healer.js';
 import { SYSTEM_PREFIXES, isListingCache } from './system-prefixes.js';
 import type { HealItem, HealOptions, HealTarget } from './types.js';
 
-/** Objects of one heal under way at once: enough to keep the drives busy. */
+/** Objects healed concurrently per request: enough to keep the drives busy. */
 const OBJECTS_AT_ONCE = 4;
 
 export class RequestedHeals {
@@ -34,7 +34,7 @@ export class RequestedHeals {
     }
   }
 
-  /** The object and the folder of that name; where there is neither, all keys that begin so. */
+  /** Heals the object and the directory with this name; if neither exists, all keys with this prefix. */
   async *#named(
     sets: readonly ErasureSet[],
     bucket: string,

@@ -1,7 +1,7 @@
 /**
- * Versions that too few drives have, put aside instead of deleted: on each drive that holds something of one, the folder
- * `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data dir, and `about.json`. The id is made of the version's
- * name and mod time, so that doing it again after a crash goes on where it stopped. MinIO does not look there.
+ * Quarantines dangling versions instead of deleting them. Each drive that holds part of one gets the directory
+ * `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data dir, and `about.json`. The id is derived
+ * from the version's name and mod time, so that a retry after a crash resumes. MinIO ignores this directory.
  */
 import { createHash } from 'node:crypto';
 
@@ -27,10 +27,10 @@ import type { Quarantine, QuarantinedObject } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
 
 const FOLDER = 'mts/quarantine';
-/** Two looks at least this far apart must agree, on a version at least this old. */
+/** Two checks at least this far apart must agree, on a version at least this old. */
 const SECOND_LOOK_MS = 10 * 60_000;
 const AGE_MIN_MS = 60 * 60_000;
-/** Strays that are remembered between looks; what is forgotten waits a little longer. */
+/** The most dangling versions remembered between checks; forgotten ones only wait longer. */
 const SEEN_MAX = 100_000;
 
 interface About {
@@ -46,12 +46,12 @@ interface About {
 type Judgement = DanglingVersion['verdict'];
 
 export class DriveQuarantine implements Quarantine {
-  /** Strays -> when they were seen first, monotonic. */
+  /** When each dangling version was first seen, in monotonic time. */
   readonly #seen = new Map<string, number>();
 
   constructor(private readonly context: Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'>) {}
 
-  /** Judges a stray of the background's heals: it is put aside when it has been one for long enough. */
+  /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
   async judge(stray: DanglingVersion): Promise<Judgement> {
     const { clock } = this.context;
     if (!isPast(stray)) return stray.verdict;
@@ -67,7 +67,7 @@ export class DriveQuarantine implements Quarantine {
     return nowMs - firstMs < SECOND_LOOK_MS || ageMs < AGE_MIN_MS ? stray.verdict : this.put(stray);
   }
 
-  /** Puts a stray aside, where it is certain that it is one. The caller holds the object's lock. */
+  /** Quarantines a version if it is certain to be dangling. The caller holds the object's lock. */
   async put(stray: DanglingVersion): Promise<Judgement> {
     if (!isPast(stray)) return stray.verdict;
     const { subject, entry } = stray;
@@ -84,7 +84,7 @@ export class DriveQuarantine implements Quarantine {
     return this.#moveAll(stray, id, about, (drive) => this.#move(subject, drive, entry.header.versionId, id, about));
   }
 
-  /** Puts aside what a removal left. The caller holds the object's lock. */
+  /** Quarantines a deletion's remnant. The caller holds the object's lock. */
   async putRemnant(remnant: Remnant): Promise<Judgement> {
     const {
       subject: { volume, path },
@@ -167,7 +167,7 @@ export class DriveQuarantine implements Quarantine {
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
         const about = await aboutOf(drives, id);
-        // What cannot be told now may be young.
+        // An unreadable entry may be recent.
         if (
           about === 'unreadable' ||
           (about !== 'absent' && this.context.clock.now() - about.quarantinedMs < olderThanMs)
@@ -180,7 +180,7 @@ export class DriveQuarantine implements Quarantine {
     return count;
   }
 
-  /** Copy of the metadata first, then the data, then the removal: a crash in between leaves something to do again, and nothing lost. */
+  /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
   async #move(
     { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
     drive: Drive,
@@ -241,7 +241,7 @@ export class DriveQuarantine implements Quarantine {
   }
 }
 
-/** True where all drives of the set are there, none is being healed, and each said for certain what it has. */
+/** True if all drives of the set are online, none is being healed, and each gave a conclusive response. */
 function isPast({ isCertain, subject }: DanglingVersion): boolean {
   const { set } = subject;
   return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
@@ -280,7 +280,7 @@ async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
   return entries;
 }
 
-/** `absent` where no drive has it: what a crash left before anything was moved. */
+/** `absent` if no drive has about.json: the entry is from a crash before anything was moved. */
 async function aboutOf(drives: readonly Drive[], id: string): Promise<About | 'absent' | 'unreadable'> {
   let isAbsent = true;
   for (const drive of drives) {

@@ -1,6 +1,6 @@
 /**
- * Shards of a version rebuilt onto drives that lack them: stripe by stripe, from any good ones, the next stripe read while
- * the last one is written. Every frame that is read is verified.
+ * Rebuilds a version's shards onto the drives that lack them, stripe by stripe from any intact shards. The next stripe
+ * is read while the previous one is written. Every frame that is read is verified.
  */
 import { StorageError } from '../../base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';
@@ -17,7 +17,7 @@ import type { CheckedShard } from './shard-check.js';
 
 export interface RebuildJob {
   readonly volume: string;
-  /** The object's folder. */
+  /** The object's directory. */
   readonly path: string;
   readonly version: ObjectVersion;
   readonly sources: readonly CheckedShard[];
@@ -28,7 +28,7 @@ export interface RebuildJob {
 }
 
 export interface Rebuilt {
-  /** Why targets have no whole part files; those that have are left out. */
+  /** The errors of targets whose part files are incomplete. */
   readonly failures: ReadonlyMap<number, unknown>;
   /** Slots of sources with frames that do not match their hash. */
   readonly damaged: ReadonlySet<number>;
@@ -38,8 +38,8 @@ export interface Rebuilt {
 type Frames = ReadonlyMap<number, Uint8Array>;
 
 /**
- * Writes `<dataDir>/part.N` of every part into the transaction on all targets; durable when this resolves. Throws read-quorum where
- * too few shards are good, aborted.
+ * Writes `<dataDir>/part.N` of every part into the transaction on all targets; staging makes the files durable. Throws
+ * read-quorum if too few shards are intact, aborted.
  */
 export async function rebuildParts(job: RebuildJob): Promise<Rebuilt> {
   const { version, volume, path, sources, targets } = job;
@@ -97,7 +97,7 @@ async function rebuildPart(
       const step = blocks.next();
       if (step.done === true) return undefined;
       const stripe = rebuildStripe(job, { ...step.value, partNumber: part.number }, readers, memory, wanted);
-      // Awaited below; a rejection until then has an owner.
+      // Awaited below; until then a rejection must not count as unhandled.
       stripe.catch(() => undefined);
       return stripe;
     };
@@ -126,7 +126,7 @@ async function rebuildStripe(
     const shards = await readShards(block, erasure, readers, place, latency);
     const frames = new Map<number, Uint8Array>();
     const targets = wanted.map((shard) => {
-      // Memory of its own: a drive that hangs may write from it whenever it wakes.
+      // A separate buffer: a hung drive may still write from it when it recovers.
       const frame = new Uint8Array(new SharedArrayBuffer(FRAME_HASH_SIZE + block.shardSize));
       frames.set(shard, frame);
       return frame.subarray(FRAME_HASH_SIZE);

@@ -1,6 +1,6 @@
 /**
- * When what failed is tried again: in the next round, then in the second, the fourth, ... after it, and at last in every 60th
- * (with rounds of five seconds: every five minutes). Nothing is given up.
+ * Exponential backoff in rounds: a failure is retried after 1, 2, 4, ... rounds, and finally every 60 rounds (five
+ * minutes with rounds of five seconds). Retries never stop.
  */
 const ROUNDS_MAX = 60;
 
@@ -14,7 +14,7 @@ export class Retries {
   #round = 0;
   #circumstances = '';
 
-  /** What failed under other `circumstances` may well succeed now: all of it is tried again. */
+  /** If `circumstances` have changed, all failures are retried immediately. */
   nextRound(circumstances: string): void {
     this.#round++;
     if (circumstances !== this.#circumstances) this.#failed.clear();
@@ -40,7 +40,7 @@ export class Retries {
     this.#failed.delete(name);
   }
 
-  /** Forgets what is not to be done any more. */
+  /** Forgets the failures that are no longer pending. */
   keepOnly(names: ReadonlyMap<string, unknown>): void {
     for (const name of this.#failed.keys()) if (!names.has(name)) this.#failed.delete(name);
   }

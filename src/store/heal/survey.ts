@@ -1,4 +1,4 @@
-/** What the drives of a set hold of one object right now: their metadata, and whether the data that it names is there and whole. */
+/** Surveys one object on the drives of a set: its metadata, and whether its data is present and intact. */
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -29,13 +29,13 @@ import { versionStates, type DataState, type MetaResponse, type VersionState } f
 import { NO_PARTS, checkShard, goodShardCount, hasData, type CheckedShard } from './shard-check.js';
 import type { HealScan } from './types.js';
 
-/** The folder of an object in a set. */
+/** The directory of an object in a set. */
 export interface HealSubject {
   readonly context: Pick<StoreContext, 'lanes' | 'locker' | 'clock' | 'random' | 'log' | 'deployment'>;
   readonly set: ErasureSet;
   readonly volume: string;
   readonly path: string;
-  /** Told of a drive without the bucket's folder. */
+  /** Called for a drive that lacks the bucket's directory. */
   readonly onLostBucket?: OnLostBucket;
 }
 
@@ -63,10 +63,10 @@ export interface Survey {
   readonly versions: readonly SurveyedVersion[];
 }
 
-/** A change that was answered before this drive was done with it has this long to end. */
+/** How long to wait for an acknowledged change that is still in progress on a drive. */
 const BUSY_WAIT_MS = 2000;
 
-/** Asks every drive. Never rejects but for bugs. */
+/** Queries every drive. Rejects only on bugs. */
 export async function survey(subject: HealSubject, scan: HealScan): Promise<Survey> {
   const { set } = subject;
   const answers = await Promise.all(set.drives.map((drive) => askMeta(subject, drive)));
@@ -89,7 +89,7 @@ async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive
   if (isStorageError(error, 'file-not-found', 'volume-not-found'))
     return { kind: 'absent', isProof: !set.isHealing(drive) };
   if (!(error instanceof StorageError)) throw error;
-  // What may not be read is replaced like what is damaged; where the folder forbids that too, the heal says so.
+  // A file with denied access is replaced like a corrupted one; if the directory denies that too, the heal reports it.
   const kind = isStorageError(error, 'metadata-corrupt', 'file-access-denied')
     ? 'corrupt'
     : isStorageError(error, 'drive-not-found', 'drive-unformatted', 'drive-foreign')

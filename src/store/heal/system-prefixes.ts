@@ -1,4 +1,4 @@
-/** What servers keep for themselves below `.minio.sys`, as far as it is worth healing. */
+/** The system data under `.minio.sys` that is worth healing. */
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { JOBS_PREFIX } from '../../jobs/index.js';
 

@@ -16,7 +16,7 @@ import type { DriveHealStatus, HealFailure } from './types.js';
 
 const PATH = 'buckets/.healing.bin';
 
-/** undefined where there is none, or none of this drive that can be read. Throws what the drive does. */
+/** undefined if the tracker is missing, corrupted or another drive's. Throws what the drive throws. */
 export async function readTracker(drive: Drive): Promise<HealingTracker | undefined> {
   try {
     const tracker = decodeHealingTracker(await drive.readFile(SYSTEM_VOLUME, PATH));
@@ -39,7 +39,7 @@ export function freshTracker(set: ErasureSet, slot: number, drive: Drive, clock:
   return newHealingTracker({ driveId: id, poolIndex, setIndex, slot, path: endpoint, endpoint, startedNs });
 }
 
-/** Has a drive healed as a whole from now on. */
+/** Marks a drive for a rebuild. */
 export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock): Promise<void> {
   const drive = set.drives[slot];
   if (drive?.state !== 'online' || set.isHealing(drive)) return;
@@ -47,7 +47,7 @@ export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock
   set.setHealing(drive, true);
 }
 
-/** With some counters raised. */
+/** The tracker with some counters incremented. */
 export function counted(tracker: HealingTracker, add: Partial<Record<HealingCounter, number>>): HealingTracker {
   const counters = new Map(tracker.counters);
   for (const [name, value] of Object.entries(add) as [HealingCounter, number][])

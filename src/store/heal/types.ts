@@ -1,6 +1,6 @@
 /**
- * What the store offers about healing: to heal now, what the background does, what drives missed, what was put aside, and
- * how much the deployment holds. The admin API gives these their wire form.
+ * The store's healing interface: requested heals, background status, missed writes, the quarantine and data usage. The
+ * admin API defines their wire format.
  */
 
 import type { StorageErrorCode } from '../../base/index.js';
@@ -9,8 +9,8 @@ import type { JobStatus } from '../../jobs/index.js';
 import type { ScanTotals } from '../scan/totals.js';
 
 /**
- * `normal` looks at metadata, and at the existence and size of part files; `deep` checks every bitrot hash; `parity` compares every stripe
- * with its parity as well, which alone shows a shard with a good hash that is of another write.
+ * `normal` checks metadata, and the existence and size of part files. `deep` checks every bitrot hash. `parity` also
+ * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write.
  */
 export type HealScan = 'normal' | 'deep' | 'parity';
 
@@ -24,20 +24,20 @@ export interface HealTarget {
 }
 
 export interface HealOptions {
-  /** All that is in a bucket or folder; where nothing has the prefix for its name, every object whose name begins with it. */
+  /** Heals everything in a bucket or directory; if nothing is named exactly as the prefix, every key with it. */
   readonly recursive: boolean;
-  /** Says what would be done, changes nothing. */
+  /** Reports what would be done, and changes nothing. */
   readonly isDryRun: boolean;
   readonly scan: HealScan;
-  /** Moves versions that can never be read again to the quarantine at once, without the background's second look. */
+  /** Quarantines dangling versions immediately, without the second check of background heals. */
   readonly remove: boolean;
   /** Ends the iteration with an `aborted` StorageError, between two items. */
   readonly signal?: AbortSignal;
 }
 
 /**
- * `missing`: it lacks what it should have. `outdated`: it has another state of the version than the quorum. `corrupt`: what it
- * has is damaged. `offline`: it cannot be asked, nothing is known. `unknown`: it was asked and its answer says nothing.
+ * `missing`: the drive lacks the version. `outdated`: its state of the version differs from the quorum's. `corrupt`:
+ * its copy is damaged. `offline`: it is unreachable. `unknown`: its response was inconclusive.
  */
 export type HealDriveState = 'ok' | 'offline' | 'missing' | 'corrupt' | 'outdated' | 'unknown';
 
@@ -51,16 +51,16 @@ export interface HealDrive {
   readonly before: HealDriveState;
   /** As `before` where nothing was done. */
   readonly after: HealDriveState;
-  /** Why the drive was not healed, where it was tried. */
+  /** Why an attempt to heal the drive failed. */
   readonly reason?: string;
   /** The kind of that failure. */
   readonly code?: StorageErrorCode;
 }
 
 /**
- * `ok`: nothing to do. `healable`: a dry run would have healed it. `healed`: every drive that is there has it now. `failed`: not, see
- * `reason`. `skipped`: not judged (written later than the heal began, no longer there). `dangling`: too few drives have it, and it
- * waits for the second look or for drives. `quarantined`: it was moved to the quarantine.
+ * `ok`: nothing to do. `healable`: it would have been healed, but this is a dry run. `healed`: every online drive has
+ * it now. `failed`: see `reason`. `skipped`: not checked (written after the heal began, or deleted). `dangling`: too
+ * few drives have it; it awaits the second check or offline drives. `quarantined`: it was moved to the quarantine.
  */
 export type HealOutcome = 'ok' | 'healable' | 'healed' | 'failed' | 'skipped' | 'dangling' | 'quarantined';
 
@@ -73,17 +73,17 @@ export interface HealItem {
   /** Empty for a bucket; `null` for a version written without versioning. */
   readonly versionId: string;
   readonly isDeleteMarker: boolean;
-  /** It only tells MinIO to delete data from a tier: no version of the object. */
+  /** A free version only tells MinIO to delete data from a tier; it is not a version of the object. */
   readonly isFreeVersion?: boolean;
-  /** Bytes of the object; 0 where it is not one. */
+  /** The object's size; 0 for other items. */
   readonly size: number;
-  /** 0 for a bucket, and where no drive could tell. */
+  /** 0 for a bucket, or if unknown. */
   readonly dataShards: number;
   readonly parityShards: number;
-  /** By slot; of a bucket those of all sets. */
+  /** By slot; for a bucket, the drives of all sets. */
   readonly drives: readonly HealDrive[];
   readonly outcome: HealOutcome;
-  /** A sentence; empty for `ok` and `healed`. */
+  /** A sentence; empty for `ok`, and for `healed` unless something was removed. */
   readonly reason: string;
 }
 
@@ -102,7 +102,7 @@ export interface UnreadableObject {
   readonly reason: string;
 }
 
-/** The heal of a whole drive, as its tracker has it; also of finished ones until the drive leaves. */
+/** A drive's rebuild according to its tracker. Finished ones are reported until the drive is removed. */
 export interface DriveHealStatus {
   readonly endpoint: string;
   readonly driveId: string;
@@ -129,15 +129,15 @@ export interface DriveHealStatus {
   readonly object: string;
   readonly queuedBuckets: readonly string[];
   readonly healedBuckets: readonly string[];
-  /** The last of them; `itemsFailed` counts all. */
+  /** The most recent failures; `itemsFailed` counts all. */
   readonly failures: readonly HealFailure[];
   /** The same as a job; only on the drive's own node. */
   readonly job?: JobStatus | undefined;
 }
 
 /**
- * Why a drive does not get what it lacks. `denied`: the server may not change its files; `full`: it has no room left; `small`: it will
- * have none before it has everything; `failing`: anything else that fails again and again.
+ * Why a drive cannot be healed. `denied`: the server may not change its files; `full`: it has no free space; `small`:
+ * it will run out of space before the rebuild ends; `failing`: any other repeated failure.
  */
 export interface DriveProblem {
   readonly endpoint: string;
@@ -152,7 +152,7 @@ export interface BackgroundHealStatus {
   readonly itemsHealed: number;
   readonly bytesHealed: number;
   readonly itemsFailed: number;
-  /** Objects that wait. */
+  /** Queued objects. */
   readonly queued: number;
   readonly failures: readonly HealFailure[];
 }
@@ -195,7 +195,7 @@ export interface DataUsage {
   readonly buckets: ReadonlyMap<string, BucketUsage>;
 }
 
-/** What the drives of a set still have to be brought. */
+/** The missed writes still to be healed on the drives of a set. */
 export interface JournalStatus {
   readonly poolIndex: number;
   readonly setIndex: number;
@@ -211,7 +211,7 @@ export interface JournalStatus {
   }[];
 }
 
-/** An object version, or what is left of it, that was put aside because too few drives had it. */
+/** An object version, or its remains, that was quarantined because too few drives had it. */
 export interface QuarantinedObject {
   readonly id: string;
   readonly bucket: string;
@@ -229,18 +229,18 @@ export interface QuarantinedObject {
 export interface Quarantine {
   /** Newest first. */
   list(): Promise<QuarantinedObject[]>;
-  /** Puts it back on the drives it was taken from. Throws object-not-found, precondition-failed where the version has been written anew. */
+  /** Restores an entry to its drives. Throws object-not-found, or precondition-failed if the version was rewritten. */
   restore(id: string): Promise<void>;
-  /** Deletes for good what was put aside longer ago than this; gives how many. */
+  /** Permanently deletes the entries quarantined longer ago than this, and returns their number. */
   empty(options: { readonly olderThanMs: number }): Promise<number>;
 }
 
 export interface Healing {
-  /** Buckets first, then what is below, an item for each version; failures are items, not rejections. */
+  /** Buckets first, then their objects, with an item for each version. Failures are items, not rejections. */
   heal(target: HealTarget, options: HealOptions): AsyncIterable<HealItem>;
   /** Drives with a healing tracker. */
   driveHeals(): DriveHealStatus[];
-  /** Drives that cannot be healed until somebody does something about it. */
+  /** Drives that cannot be healed until an operator intervenes. */
   troubles(): DriveProblem[];
   background(): BackgroundHealStatus;
   scanner(): ScannerStatus;
@@ -249,13 +249,13 @@ export interface Healing {
   /** Another node has started or finished a scan cycle, or its part of one. */
   wakeScanner(): void;
   usage(): DataUsage;
-  /** What drives miss, as far as the drives of this server know. */
+  /** Missed writes, as recorded on this server's drives. */
   journal(): Promise<JournalStatus[]>;
   readonly quarantine: Quarantine;
   /** Objects damaged beyond parity that requests or the scanner have come across. `refresh` checks them again. */
   readonly unreadable: { list(): UnreadableObject[]; refresh(): Promise<void> };
-  /** Begins the background's work, after `recover`. */
+  /** Starts background healing. Call it after `recover`. */
   start(): void;
-  /** Stops it and waits for what is under way. */
+  /** Stops background healing and waits for the work in progress. */
   close(): Promise<void>;
 }

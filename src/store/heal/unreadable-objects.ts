@@ -82,7 +82,7 @@ export class UnreadableObjects {
   }
 }
 
-/** The same read, which has the key healed, and so reported, if it fails for lack of quorum with all drives online. */
+/** Wraps a read so that a quorum failure with all drives online queues a heal of the key, which reports it. */
 export function reportingUnreadable<Args extends readonly unknown[], Result>(
   { deployment, notices }: StoreContext,
   read: (...args: Args) => Promise<Result>,

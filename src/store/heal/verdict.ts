@@ -1,4 +1,4 @@
-/** What is to be done about a version, by what the drives have of it. Pure functions. */
+/** Pure functions that decide the heal action for a version from its state on the drives. */
 import type { VersionResult } from './heal-items.js';
 import { driveState } from './object-state.js';
 import type { AgreedState, Survey, SurveyedVersion } from './survey.js';
@@ -16,14 +16,14 @@ export function isFine(state: string): boolean {
   return state === 'ok' || state === 'offline' || state === 'unknown';
 }
 
-/** What could be done about a version, with nothing done. */
+/** The verdict on a version, without changing anything. */
 export function judge(version: SurveyedVersion, look: Survey, size: number): VersionResult {
   const { state } = version;
   if (state.kind === 'undecided') return { outcome: 'failed', reason: state.why };
   if (state.kind === 'stray')
     return danglingOr(version, strayWhy(state.metas.filter((meta) => meta === 'ok').length, size));
   if (isHealthy(version, look)) return { outcome: 'ok', reason: '' };
-  // To rebuild from them would make a wrong shard out of right ones.
+  // Rebuilding from them would derive a wrong shard from correct ones.
   if (version.isContradictory === true)
     return {
       outcome: 'failed',
@@ -49,7 +49,10 @@ function lackOf({ intactCount }: SurveyedVersion, { agreed: { version } }: Agree
   return `only ${intactCount} intact shards remain, ${version.erasure.dataShards} are required`;
 }
 
-/** True where every drive gave a certain answer: it has what it should, or lacks it; or what it has is damaged, and cannot make enough of too few. */
+/**
+ * True if every drive's state is conclusive: ok, missing or outdated, or corrupted if that cannot give the version a
+ * quorum.
+ */
 export function isCertain({ state, data }: SurveyedVersion): boolean {
   return state.metas.every((meta, slot) => {
     const found = driveState(meta, data[slot]);

@@ -92,8 +92,8 @@ type ListStep =
   { readonly kind: 'key'; readonly entry: SetEntry } | { readonly kind: 'prefix'; readonly prefix: string };
 
 /**
- * Passes keys and common prefixes greater than `from` to `take`, in order. Returns true if `take` rejects one, which
- * ends the walk. `isVisible` filters keys: a prefix is passed only once a visible key is found under it.
+ * Passes keys and common prefixes from `from` on (inclusive) to `take`, in order. Returns true if `take` rejects one,
+ * which ends the walk. `isVisible` filters keys: a prefix is passed only once a visible key is found under it.
  */
 async function walkPage(
   deployment: Deployment,

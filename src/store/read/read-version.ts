@@ -1,6 +1,6 @@
 /**
- * Resolves which version of an object a set holds. Half of the drives decide if they agree; otherwise all are queried
- * (docs/internals/reads.md).
+ * Resolves which version of an object a set holds. A read quorum of drives (at least half) decides if it agrees;
+ * otherwise all are queried (docs/internals/reads.md).
  */
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
 import { hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';

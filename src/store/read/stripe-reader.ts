@@ -25,7 +25,7 @@ interface ReadyBytes {
 }
 
 interface StripeReaderOptions {
-  /** Called once for each source whose files are missing or corrupt. */
+  /** Called once per source and kind of damage: missing or corrupt files. */
   readonly onDamage?: (scan: 'normal' | 'deep') => void;
   /** Drives that are being healed are read last. */
   readonly isHealing?: (drive: Drive) => boolean;
