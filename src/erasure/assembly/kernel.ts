@@ -4,7 +4,7 @@
  * A product with a constant is two look-ups of 16 entries, one by each half of the byte: swizzle does sixteen of them at once. One input
  * at a time is multiplied into up to four outputs: their eight tables stay in registers, and so does the input's split. A tile of the outputs
  * stays in the first-level cache meanwhile. (Holding the outputs in registers and walking the inputs inside was a fifth slower: each step
- * then loads its tables anew.)
+ * then loads its tables again.)
  *
  * `inputs` and `outputs` are arrays of 32-bit addresses. `plan` holds the tables: for each group of four, two or one outputs, for each input,
  * for each output of the group 16 bytes for the low half and 16 for the high one.
