@@ -29,7 +29,7 @@ const DOCUMENTS = [
   'LoggingConfigXML',
   'ServicePolicyJSON',
 ] as const;
-/** What MinIO 2025-10 does not know, and skips: they are written only where they are set. */
+/** MinIO 2025-10 does not know these and skips them. They are written only if set. */
 const OPTIONAL: ReadonlySet<BucketDocumentName> = new Set([
   'CorsConfigXML',
   'PublicAccessBlockXML',
@@ -71,7 +71,7 @@ export interface BucketDocument {
 
 export interface BucketMetadata {
   readonly name: string;
-  /** ZERO_TIME_NS where nobody knows. */
+  /** ZERO_TIME_NS if unknown. */
   readonly createdNs: bigint;
   /** Obsolete: true in files of early 2020 means object lock and versioning. */
   readonly isLockEnabled: boolean;

@@ -24,7 +24,7 @@ export interface ChecksumRecord {
   readonly partCount?: number;
   /** Checksums of the parts, where they were kept. */
   readonly parts?: readonly Uint8Array[];
-  /** True where the checksum of a multipart object is over its bytes, false where over its parts' checksums. */
+  /** For a multipart object: true for a full-object checksum, false for a composite of its parts' checksums. */
   readonly isFullObject: boolean;
 }
 

@@ -16,25 +16,25 @@ import { SET_DRIVES_MAX } from '../base/index.js';
 import { corrupt } from './corrupt.js';
 import { isUuid } from './uuid.js';
 
-/** How keys find their set: CRC-32 or SipHash of the key. The last two hash alike. */
+/** How keys map to erasure sets: CRC-32 or SipHash of the key. The last two use the same hash. */
 export type FormatAlgorithm = 'CRCMOD' | 'SIPMOD' | 'SIPMOD+PARITY';
 
 export type FormatGeneration = 'fs 1' | 'fs 2' | 'xl 1' | 'xl 2' | 'xl 3';
 
 export interface FormatJson {
   readonly generation: FormatGeneration;
-  /** True where a deployment is this one drive. */
+  /** True for a single-drive deployment. */
   readonly isSingle: boolean;
-  /** UUID, the same on all drives of all pools; empty before 2018-08 and on drives that 2025 spoilt. */
+  /** UUID, the same on all drives of all pools; empty before 2018-08 and if a 2025 release erased it. */
   readonly deploymentId: string;
-  /** This drive's UUID; empty for FS drives and drives that 2025 spoilt. */
+  /** This drive's UUID; empty for FS drives and if a 2025 release erased it. */
   readonly driveId: string;
   /** UUIDs of the pool's drives, `sets[set][slot]`; empty for FS drives. */
   readonly sets: readonly (readonly string[])[];
   readonly algorithm: FormatAlgorithm;
 }
 
-/** Stands in the table of some drives of 2018 to 2021 for a slot whose drive was offline; no drive carries it. */
+/** Placeholder for an offline drive in some drive tables of 2018 to 2021; no drive has this ID. */
 export const OFFLINE_DRIVE_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
 
 const ALGORITHMS: readonly FormatAlgorithm[] = ['CRCMOD', 'SIPMOD', 'SIPMOD+PARITY'];
@@ -52,7 +52,7 @@ export function generationName(generation: FormatGeneration): string {
   return WRITTEN_BY[generation];
 }
 
-/** Decodes a format.json of any generation; unknown members are passed over. Throws metadata-corrupt, saying what is wrong. */
+/** Decodes a format.json of any generation, ignoring unknown members. Throws metadata-corrupt. */
 export function decodeFormatJson(bytes: Uint8Array): FormatJson {
   const document = parseObject(bytes);
   const version = textOf(document, 'version');
@@ -68,7 +68,7 @@ export function decodeFormatJson(bytes: Uint8Array): FormatJson {
   if (xlVersion !== '2' && xlVersion !== '3')
     throw corrupt(`format.json has the unsupported erasure format version "${shorten(xlVersion)}"; expected 1 to 3`);
   const driveId = idOf(xl, 'this', 'this drive');
-  // Both were blanked, or neither: anything else is damage.
+  // The two IDs are only ever erased together; anything else is corruption.
   if (driveId === '' && (deploymentId !== '' || xl['this'] === undefined)) throw corrupt('format.json has no drive ID');
   const sets = setsOf(xl['sets']);
   const isSingle = format === 'xl-single';
@@ -95,8 +95,8 @@ export function encodeFormatJson(format: Omit<FormatJson, 'generation'>): Uint8A
 }
 
 /**
- * A peer's format.json with another drive's id in the place of its own: all else, members unknown to us too, stays as its
- * release wrote it. Throws metadata-corrupt where `bytes` are no erasure format.
+ * Returns a peer's format.json with the drive ID replaced; all other members, including unknown ones, are preserved.
+ * Throws metadata-corrupt if `bytes` is not an erasure format.
  */
 export function withDriveId(bytes: Uint8Array, driveId: string): Uint8Array {
   const document = parseObject(bytes);
@@ -161,7 +161,7 @@ function setsOf(value: unknown): string[][] {
 function parseObject(bytes: Uint8Array): JsonObject {
   let value: unknown;
   try {
-    // A copy: decoders refuse shared memory.
+    // Copied because decoders reject shared memory.
     value = JSON.parse(DECODER.decode(new Uint8Array(bytes)));
   } catch {
     throw corrupt(bytes.length === 0 ? 'format.json is empty' : 'format.json is not JSON');

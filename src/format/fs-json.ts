@@ -7,7 +7,7 @@
  * | `version`           | `1.0.0`, `1.0.1` (2016 to 2018, with `format` "fs") or `1.0.2`                  |
  * | `meta`              | client's and internal metadata, `etag` among them                             |
  * | `parts`             | of a multipart object or upload: [{`number`, `size`, `actualSize`, `etag`, `name`}] |
- * | `minio`, `checksum` | of no use                                                                     |
+ * | `minio`, `checksum` | unused                                                                        |
  */
 import { corrupt } from './corrupt.js';
 import { JsonDocument } from './json-document.js';
@@ -18,7 +18,7 @@ export interface FsJson {
   readonly version: string;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** Empty for what came in one piece. */
+  /** Empty unless the object was a multipart upload. */
   readonly parts: readonly ObjectPart[];
 }
 

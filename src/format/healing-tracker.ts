@@ -1,5 +1,5 @@
 /**
- * `.minio.sys/buckets/.healing.bin`: on a drive that was replaced and is being filled again, and after. One msgpack map; its
+ * `.minio.sys/buckets/.healing.bin`: on a replaced drive, during and after its rebuild. One msgpack map; its
  * members are the keys of HealingTracker in MinIO's spelling, in this order: `ID` str, `PoolIndex`, `SetIndex`, `DiskIndex` int,
  * `Path`, `Endpoint` str, `Started`, `LastUpdate` time, counters uint (COUNTERS below, with `Bucket` and `Object` str after
  * the first six and `QueuedBuckets`, `HealedBuckets` arrays of str and `HealID` str after the next six), `Finished` bool.
@@ -31,7 +31,7 @@ const COUNTERS: ReadonlySet<string> = new Set([...TOTALS, ...RESUMES, ...SKIPS])
 export type HealingCounter = (typeof TOTALS)[number] | (typeof RESUMES)[number] | (typeof SKIPS)[number];
 
 export interface HealingTracker {
-  /** The drive's UUID; a tracker of another drive is of no meaning. */
+  /** The drive's UUID; another drive's tracker does not apply. */
   readonly driveId: string;
   readonly poolIndex: number;
   readonly setIndex: number;
@@ -42,7 +42,7 @@ export interface HealingTracker {
   readonly lastUpdateNs: bigint;
   /** By MinIO's names; a missing counter is 0. */
   readonly counters: ReadonlyMap<HealingCounter, number>;
-  /** What was healed last. */
+  /** The last object healed. */
   readonly bucket: string;
   readonly object: string;
   readonly queuedBuckets: readonly string[];
@@ -51,7 +51,7 @@ export interface HealingTracker {
   readonly isFinished: boolean;
 }
 
-/** A tracker that asks for a full heal of the drive, from us or from real MinIO. */
+/** A tracker that makes mts or MinIO heal the whole drive. */
 export function newHealingTracker(
   place: Pick<HealingTracker, 'driveId' | 'poolIndex' | 'setIndex' | 'slot' | 'path' | 'endpoint' | 'startedNs'>,
 ): HealingTracker {

@@ -1,10 +1,10 @@
-/** Members of a JSON document that nobody vouches for: each is what it must be, or the document is refused with metadata-corrupt. */
+/** Typed access to an untrusted JSON document. A member of the wrong type throws metadata-corrupt. */
 import { corrupt } from './corrupt.js';
 
 const DECODER = new TextDecoder('utf-8', { fatal: true });
 
 export class JsonDocument {
-  /** `where` names the file, then the member, in what is said of it. */
+  /** `where` names the file and member in error messages. */
   private constructor(
     private readonly members: Readonly<Record<string, unknown>>,
     private readonly where: string,
@@ -13,7 +13,7 @@ export class JsonDocument {
   static parse(bytes: Uint8Array, file: string): JsonDocument {
     let value: unknown;
     try {
-      // A copy: decoders refuse shared memory.
+      // Copied because decoders reject shared memory.
       value = JSON.parse(DECODER.decode(new Uint8Array(bytes)));
     } catch {
       throw corrupt(bytes.length === 0 ? `${file} is empty` : `${file} is not JSON`);
@@ -47,7 +47,7 @@ export class JsonDocument {
     return value;
   }
 
-  /** A text; empty where the member is missing. */
+  /** A string; empty if the member is missing. */
   optionalText(name: string): string {
     return this.has(name) ? this.text(name) : '';
   }
@@ -78,7 +78,7 @@ export class JsonDocument {
     });
   }
 
-  /** The members of an object of texts; none where it is missing or null. */
+  /** The members of an object with string values; empty if it is missing or null. */
   texts(name: string): Map<string, string> {
     if (!this.has(name)) return new Map();
     const { members } = this.object(name);

@@ -5,7 +5,7 @@
 
 import type { FileHashAlgorithm } from '../hash/index.js';
 
-/** How the null version (written without versioning) is called everywhere above the codec. */
+/** The ID of the null version (written without versioning) in all layers above the codec. */
 export const NULL_VERSION_ID = 'null';
 
 export interface ErasureLayout {
@@ -23,15 +23,15 @@ export interface ObjectPart {
   readonly number: number;
   /** Stored bytes (after compression and encryption). */
   readonly size: number;
-  /** The client's bytes; -1 where the writer did not know (objects of 2017 that 2025 healed say 0 beside a size). */
+  /** Original size; -1 if the writer did not know it (2017 objects healed by a 2025 release have 0 despite a size). */
   readonly actualSize: number;
   /** Only in objects and unfinished uploads of old generations. */
   readonly etag?: string;
   /** S2 index of a compressed part, kept as it is. */
   readonly index?: Uint8Array;
   /**
-   * The hash of the part file of the drive whose record this is, where its bytes are not in frames (2016 to 2019). Only that
-   * drive's own record says how to check its file: another drive's copy may be in frames.
+   * The hash of this drive's part file, if the file has no bitrot frames (2016 to 2019). Only a drive's own record says
+   * how to verify its file: another drive's copy may be framed.
    */
   readonly fileHash?: FileHash;
 }
@@ -57,7 +57,7 @@ export interface ObjectVersion {
   readonly metaUser: ReadonlyMap<string, string>;
   /** MinIO's internal metadata as stored, unknown keys included. Match names case-insensitively. */
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** Unix seconds of the release that wrote the record, where it says so. */
+  /** Unix seconds of the release that wrote the record, if recorded. */
   readonly writtenBy?: number;
 }
 
@@ -73,5 +73,5 @@ export interface DeleteMarker {
 
 export type Version = ObjectVersion | DeleteMarker;
 
-/** System volume: everything MinIO keeps for itself on a drive lives below it. */
+/** The system volume, which holds all of MinIO's internal data on a drive. */
 export const SYSTEM_VOLUME = '.minio.sys';

@@ -1,49 +1,49 @@
-/** Where objects and uploads lie on a drive. */
+/** Paths of objects and multipart uploads on a drive. */
 import { createHash } from 'node:crypto';
 import { isUuid } from './uuid.js';
 
 /** Stands for the trailing slash of a key: `dir/` is kept in `dir__XLDIR__`, so that it can live beside `dir` and `dir/x`. */
 const DIRECTORY_SUFFIX = '__XLDIR__';
-/** Folder of the system volume that holds the uploads in progress. */
+/** Directory in the system volume that holds the multipart uploads in progress. */
 export const MULTIPART_FOLDER = 'multipart';
 
-/** The object's folder in its bucket, from its key. */
+/** The object's directory in its bucket, from its key. */
 export function encodeObjectPath(key: string): string {
   return key.endsWith('/') ? `${key.slice(0, -1)}${DIRECTORY_SUFFIX}` : key;
 }
 
-/** The key, from the object's folder in its bucket. */
+/** The key, from the object's directory in its bucket. */
 export function decodeObjectPath(path: string): string {
   return path.endsWith(DIRECTORY_SUFFIX) ? `${path.slice(0, -DIRECTORY_SUFFIX.length)}/` : path;
 }
 
-/** Folder below the system volume that holds all uploads of an object: it hides bucket and key behind a SHA-256. */
+/** Directory in the system volume that holds all uploads of an object, named by the SHA-256 of bucket and key. */
 export function uploadsFolder(bucket: string, objectPath: string): string {
   return `${MULTIPART_FOLDER}/${createHash('sha256').update(`${bucket}/${objectPath}`).digest('hex')}`;
 }
 
-/** Folder below the system volume that held the uploads of an object in releases of 2016 and 2017. */
+/** Directory in the system volume that held the uploads of an object in releases of 2016 and 2017. */
 export function oldUploadsFolder(bucket: string, objectPath: string): string {
   return `${MULTIPART_FOLDER}/${bucket}/${objectPath}`;
 }
 
-/** True for the name of a folder that uploadsFolder gives, below MULTIPART_FOLDER. */
+/** True for a directory name that uploadsFolder generates below MULTIPART_FOLDER. */
 export function isUploadsFolderName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
 
-/** The name of a new upload's folder: a UUID and the start in nanoseconds since 1970. */
+/** The name of a new upload's directory: a UUID and the start time in nanoseconds since 1970. */
 export function uploadName(uuid: string, startedNs: bigint): string {
   return `${uuid}x${startedNs}`;
 }
 
-/** The start of an upload, from its folder's name; undefined for uploads of before 2022. */
+/** An upload's start time, from its directory name; undefined for uploads from before 2022. */
 export function uploadStartNs(name: string): bigint | undefined {
   const match = /^[0-9a-f-]{36}x(\d{1,19})$/.exec(name);
   return match?.[1] === undefined ? undefined : BigInt(match[1]);
 }
 
-/** The UUID in the name of an upload's folder. */
+/** The UUID in an upload's directory name. */
 export function uploadUuid(name: string): string {
   return name.slice(0, 36);
 }
@@ -54,8 +54,8 @@ export function encodeUploadId(deploymentId: string, name: string): string {
 }
 
 /**
- * The name of an upload's folder, from a client's upload id; undefined where no upload can have that id. Ids of releases
- * before 2022 are the folder's name.
+ * An upload's directory name, from a client's upload ID; undefined if the ID is invalid. In releases before 2022, the
+ * ID is the directory name.
  */
 export function decodeUploadId(
   uploadId: string,

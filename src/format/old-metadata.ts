@@ -1,4 +1,4 @@
-/** The `meta` of xl.json and fs.json in today's terms. */
+/** Converts the `meta` of xl.json and fs.json to the current model. */
 import { isInternalName } from './xl-meta/meta-sys.js';
 
 /** Where the first releases kept the etag; it wins over `etag`. */

@@ -26,8 +26,8 @@ export interface PoolState {
 }
 
 /**
- * True where no new data may go to a pool: it is being emptied, or was. One that failed is taken up again when MinIO starts, and the buckets
- * that were done are not looked at again.
+ * True if a pool must not receive new data: it is being decommissioned, or was. MinIO resumes a failed decommission at
+ * startup and does not rescan the finished buckets.
  */
 export function isDecommissioning(pool: PoolState): boolean {
   return pool.decommission !== undefined && !pool.decommission.isCanceled;

@@ -17,7 +17,7 @@ export function msToNs(ms: number): bigint {
 
 const RFC_3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 
-/** Nanoseconds since 1970 of a time as Go writes it in JSON, with up to nine fraction digits; undefined where it is none. */
+/** Parses a Go JSON timestamp with up to nine fraction digits into nanoseconds since 1970; undefined if invalid. */
 export function rfc3339ToNs(text: string): bigint | undefined {
   const [, seconds = '', fraction = '', zone = ''] = RFC_3339.exec(text) ?? [];
   const ms = Date.parse(seconds + zone);

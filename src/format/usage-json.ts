@@ -1,6 +1,6 @@
 /**
- * `.minio.sys/buckets/.usage.json`: how much the buckets hold, as it was counted last. JSON in the shape of the admin API's data usage
- * reply; RELEASE.2025-10-15 reads and writes it. Members that are not known here are left out.
+ * `.minio.sys/buckets/.usage.json`: bucket usage as last counted, in the JSON shape of the admin API's data usage
+ * response. RELEASE.2025-10-15 reads and writes it. Unknown members are dropped.
  * `mtsTiers` in a bucket's entry is mts's own, and MinIO ignores it.
  */
 import { corrupt } from './corrupt.js';
@@ -35,7 +35,7 @@ export interface UsageJson {
 
 const KB = 1024;
 const MB = 1024 * KB;
-/** Name -> first size beyond. */
+/** Range name -> exclusive upper bound. */
 const SIZES: readonly (readonly [string, number])[] = [
   ['LESS_THAN_1024_B', KB],
   ['BETWEEN_1024_B_AND_64_KB', 64 * KB],
@@ -60,12 +60,12 @@ const COUNTS: readonly (readonly [string, number])[] = [
   ['GREATER_THAN_10000', Infinity],
 ];
 
-/** The range that a version of this many bytes counts in. */
+/** The histogram range for a version of this size. */
 export function sizeRange(size: number): string {
   return rangeOf(SIZES, size);
 }
 
-/** The range that a key with this many versions counts in. */
+/** The histogram range for a key with this many versions. */
 export function versionRange(count: number): string {
   return rangeOf(COUNTS, count);
 }

@@ -1,4 +1,4 @@
-/** UUIDs as the formats keep them (16 bytes) and as people and paths write them (36 characters, lower case). */
+/** Converts UUIDs between their stored form (16 bytes) and their text form (36 characters, lower case). */
 import { corrupt } from './corrupt.js';
 import { NULL_VERSION_ID } from './model.js';
 
@@ -15,7 +15,7 @@ export function uuidBytes(text: string): Uint8Array {
   return Buffer.from(text.replaceAll('-', ''), 'hex');
 }
 
-/** Digits are put in their places here, so that a text is made in one piece: thousands of them are kept at a time. */
+/** Scratch buffer for building each UUID as one flat string, because thousands are held at a time. */
 const places = Buffer.from('00000000-0000-0000-0000-000000000000');
 const DASH = 0x2d;
 const DIGITS = Buffer.from('0123456789abcdef');

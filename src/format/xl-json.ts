@@ -25,7 +25,7 @@ import type { ErasureLayout, FileHash } from './model.js';
 import { rfc3339ToNs } from './time.js';
 import { checkLayout } from './xl-meta/layout.js';
 
-/** What an xl.json says, in its own terms. */
+/** The decoded contents of an xl.json. */
 export interface XlJson {
   readonly version: string;
   readonly size: number;
@@ -42,7 +42,7 @@ export interface XlJson {
 export interface XlJsonPart {
   readonly number: number;
   readonly size: number;
-  /** The client's bytes, -1 where the release did not note it. */
+  /** Original size; -1 if the release did not record it. */
   readonly actualSize: number;
   readonly etag: string;
   /** Of this drive's part file; undefined where it is in frames. */
@@ -51,7 +51,7 @@ export interface XlJsonPart {
 
 const FRAMED = 'highwayhash256S';
 
-/** Decodes an xl.json of any release; unknown members are passed over. Throws metadata-corrupt, saying what is wrong. */
+/** Decodes an xl.json of any release, ignoring unknown members. Throws metadata-corrupt. */
 export function decodeXlJson(bytes: Uint8Array): XlJson {
   const document = JsonDocument.parse(bytes, 'xl.json');
   const version = document.text('version');

@@ -1,6 +1,6 @@
 /**
- * MessagePack as MinIO's Go code writes it, read from bytes that nobody vouches for: every length is checked against
- * what is left, so hostile input is refused (metadata-corrupt) at once and never allocates more than it brought along.
+ * Reads untrusted MessagePack as MinIO's Go code writes it. Every length is checked against the remaining bytes, so
+ * hostile input is rejected immediately (metadata-corrupt) and never allocates more than its own size.
  */
 import { corrupt } from '../corrupt.js';
 import { NS_PER_SECOND } from '../time.js';
@@ -9,19 +9,19 @@ import { uuidText, versionIdText } from '../uuid.js';
 const scratch = new DataView(new ArrayBuffer(8));
 const TWO_32 = 0x1_0000_0000;
 const TIME_EXTENSION = 5;
-/** Member names are a few dozen words that repeat for ever: looked up by length and edge bytes, they need no new string each time. */
+/** Caches the few dozen recurring member names by length and sampled bytes, to avoid allocating a string each time. */
 const NAME_SLOTS = 512;
 const knownNames = new Array<{ readonly bytes: Uint8Array; readonly text: string } | undefined>(NAME_SLOTS).fill(
   undefined,
 );
 
 export class MsgpackReader {
-  /** What is read from; offsets count from its start. */
+  /** The input; offsets are relative to its start. */
   readonly bytes: Buffer;
   #offset: number;
   readonly #end: number;
 
-  /** Reads `bytes` from `offset` up to `end`. Byte strings that it gives out are views of `bytes`. */
+  /** Reads `bytes` from `offset` up to `end`. Returned byte strings are views of `bytes`. */
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length) {
     this.bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#offset = offset;
@@ -37,7 +37,7 @@ export class MsgpackReader {
     return this.#offset >= this.#end;
   }
 
-  /** An integer of any width and signedness. Refuses what is beyond 2^53. */
+  /** An integer of any width and signedness. Rejects values beyond 2^53. */
   int(): number {
     const tag = this.#byte();
     if (tag <= 0x7f) return tag;
@@ -64,7 +64,7 @@ export class MsgpackReader {
     }
   }
 
-  /** An integer that counts or measures something. */
+  /** A non-negative integer. */
   size(): number {
     const value = this.int();
     if (value < 0) throw corrupt(`invalid size ${value} at byte ${this.#offset}`);
@@ -96,7 +96,7 @@ export class MsgpackReader {
     return true;
   }
 
-  /** A byte string: a view, not a copy. A text stands for its bytes, as Go accepts too. */
+  /** A byte string: a view, not a copy. A str is accepted too, as in Go. */
   bin(): Uint8Array {
     const length = this.#binLength();
     const start = this.bytes.byteOffset + this.#offset;
@@ -104,7 +104,7 @@ export class MsgpackReader {
     return new Uint8Array(this.bytes.buffer, start, length);
   }
 
-  /** The place of a byte string of exactly `length` bytes, which is passed over. */
+  /** Skips a byte string of exactly `length` bytes and returns its offset. */
   fixedBin(length: number): number {
     const actual = this.#binLength();
     if (actual !== length) throw corrupt(`found ${actual} bytes before byte ${this.#offset}, expected ${length}`);
@@ -130,7 +130,7 @@ export class MsgpackReader {
     return length === 0 ? '' : this.bytes.toString('utf8', start, this.#offset);
   }
 
-  /** A text that is likely to have come before, such as a member's name. */
+  /** A string that is likely to recur, such as a member name. */
   name(): string {
     const length = this.#textLength();
     const start = this.#offset;
@@ -183,7 +183,7 @@ export class MsgpackReader {
     return seconds * NS_PER_SECOND + BigInt(this.#u32());
   }
 
-  /** Passes over one value of any kind, however deep. */
+  /** Skips one value of any type and depth. */
   skip(): void {
     let left = 1;
     while (left > 0) {
@@ -205,13 +205,13 @@ export class MsgpackReader {
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + start, this.#offset - start);
   }
 
-  /** The tag byte of the next value, which stays next. */
+  /** The tag byte of the next value, without consuming it. */
   #peek(): number {
     if (this.#offset >= this.#end) throw this.#truncated();
     return this.bytes[this.#offset] ?? 0;
   }
 
-  /** Passes what belongs to a tag of C0..DF; returns how many values follow as its elements. */
+  /** Skips the payload of a tag in C0..DF; returns how many values follow as its elements. */
   #skipTagged(tag: number): number {
     switch (tag) {
       case 0xc0:
@@ -297,7 +297,7 @@ export class MsgpackReader {
     this.#offset += this.#within(length);
   }
 
-  /** `length`, once it is known that `bytes` more bytes are there. */
+  /** Returns `length` after checking that `bytes` more bytes are available. */
   #within(length: number, bytes = length): number {
     if (bytes > this.#end - this.#offset) throw this.#truncated();
     return length;
@@ -340,7 +340,7 @@ function safe(value: number): number {
   return value;
 }
 
-/** Reads the map that comes next: `read` takes the value of the members it knows and says so, the others are passed over. */
+/** Reads the next map. `read` consumes the value of a known member and returns true; other members are skipped. */
 export function eachMember(reader: MsgpackReader, read: (name: string) => boolean): void {
   for (let left = reader.mapLength(); left > 0; left--) if (!read(reader.name())) reader.skip();
 }

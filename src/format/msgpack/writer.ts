@@ -19,7 +19,7 @@ export class MsgpackWriter {
     return this.#length;
   }
 
-  /** Forgets what was written; views given out before become invalid. */
+  /** Discards the output; earlier views become invalid. */
   reset(): void {
     this.#length = 0;
   }
@@ -72,7 +72,7 @@ export class MsgpackWriter {
 
   text(value: string): void {
     const length = value.length;
-    // Nearly every text is short and ASCII: one loop that gives up at the first other character.
+    // Fast path for short ASCII strings; it stops at the first non-ASCII character.
     if (length <= 31) {
       const bytes = this.#reserve(1 + length);
       const start = this.#length + 1;

@@ -1,6 +1,6 @@
 /**
- * An xl.meta in brief: all that a listing shows of an ordinary object, in a quarter of the bytes. Drives tell it to those who list; it is
- * never kept on one.
+ * The brief form of an xl.meta: all that a listing shows of an ordinary object, in a quarter of the bytes. Drives
+ * return it for listings; it is never stored.
  *
  * | bytes    | meaning                                                             |
  * |----------|---------------------------------------------------------------------|
@@ -23,16 +23,16 @@ const MARK = 1;
 const HEADER_AT = 17;
 const TEXT_MAX = 255;
 
-/** An object whose listing shows nothing else: the stored bytes are the client's, its storage class is STANDARD. */
+/** An object whose listing needs no other fields: it is unencrypted, uncompressed and of storage class STANDARD. */
 export interface BriefObject {
   readonly modTimeMs: number;
   readonly size: number;
   readonly etag: string;
-  /** As it is kept. */
+  /** As stored. */
   readonly checksum: Uint8Array | undefined;
 }
 
-/** An xl.meta in brief; undefined where that would not tell all that a listing shows. Throws metadata-corrupt. */
+/** The brief form of an xl.meta; undefined if a listing needs more than it holds. Throws metadata-corrupt. */
 export function briefOf(xlMeta: Uint8Array): Uint8Array | undefined {
   const { versions } = parseXlMetaIndex(xlMeta);
   const [entry] = versions;
@@ -60,17 +60,17 @@ export function briefOf(xlMeta: Uint8Array): Uint8Array | undefined {
   ]);
 }
 
-/** True for the record of an object that is told in brief. */
+/** True for a record in brief form. */
 export function isBrief(record: Uint8Array): boolean {
   return record[0] === MARK;
 }
 
-/** The only version of what is told in brief, which is its record; undefined for an xl.meta. */
+/** The single version of a brief form, with those bytes as its record; undefined for an xl.meta. */
 export function entryInBrief(bytes: Uint8Array): XlVersionEntry | undefined {
   return isBrief(bytes) ? new BriefEntry(bytes) : undefined;
 }
 
-/** Listings hardly ever look at the header: it is the same on all drives. */
+/** Parses the header on demand: listings rarely need it, because it is the same on all drives. */
 class BriefEntry implements XlVersionEntry {
   readonly record: Buffer;
   readonly headerBytes: Uint8Array;
@@ -89,7 +89,7 @@ function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** What a record says that is in brief; undefined for any other. */
+/** Decodes a record in brief form; undefined for any other record. */
 export function readBrief(record: Uint8Array): BriefObject | undefined {
   if (!isBrief(record)) return undefined;
   const bytes = bufferOf(record);

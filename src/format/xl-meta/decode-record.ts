@@ -20,7 +20,7 @@ import type { XlVersionEntry } from './types.js';
 
 const NO_DATA_DIR = '00000000-0000-0000-0000-000000000000';
 
-/** All that a version's record says. Throws metadata-corrupt. */
+/** Decodes a version's whole record. Throws metadata-corrupt. */
 export function decodeVersion(entry: Pick<XlVersionEntry, 'record'>): Version {
   return decodeRecord(entry.record);
 }
@@ -58,7 +58,7 @@ export function decodeRecord(record: Uint8Array): Version {
   return writtenBy === undefined ? version : { ...version, writtenBy };
 }
 
-/** What V2Obj's arrays say of the parts, before they are put together. */
+/** The per-part arrays of V2Obj, before they are combined into parts. */
 interface PartColumns {
   numbers: readonly number[];
   sizes: readonly number[];

@@ -35,8 +35,8 @@ import { signatureOf } from './signature.js';
 import type { XlVersionEntry, XlVersionHeader } from './types.js';
 
 /**
- * RELEASE.2021-11-24T23-19-33Z in Unix seconds: the first that reads what we write. By it a file is known for one that no newer release
- * has touched (layoutFor in file.ts).
+ * RELEASE.2021-11-24T23-19-33Z in Unix seconds: the first release that reads what we write. It marks a file that no
+ * newer release has modified (serializeXlMeta in file.ts).
  */
 const RELEASE_SECONDS = 1_637_795_973;
 
@@ -46,8 +46,8 @@ const INDEX_MEMBER = 'PartIdx';
 const writer = new MsgpackWriter(4096);
 
 /**
- * Encodes a version for the drive that keeps shard `shardIndex` (from 1; of no meaning for a delete marker). For the
- * other drives of the set, withShardIndex makes their entries from this one. Legacy versions are never encoded anew.
+ * Encodes a version for the drive that stores shard `shardIndex` (from 1; ignored for a delete marker). For the other
+ * drives of the set, withShardIndex derives their entries from this one. Legacy versions are never re-encoded.
  */
 export function encodeVersion(version: Version, options: { readonly shardIndex: number }): XlVersionEntry {
   assert(version.kind !== 'object' || version.dataDir !== LEGACY_DATA_DIR, 'a legacy version is never re-encoded');
@@ -102,8 +102,8 @@ export function withLegacyMetadata(
 }
 
 /**
- * A record of metadata version 1 or 2 as version 3 has it: releases of 2023-12 to 2024-10 wrote a wrong compression index
- * for parts of up to 8 MiB, and version 3 promises that there is none. Reading works without an index.
+ * Upgrades a record of metadata version 1 or 2 to version 3: releases of 2023-12 to 2024-10 wrote a wrong compression
+ * index for parts of up to 8 MiB, and version 3 guarantees that there is none. Reading works without an index.
  */
 export function withoutFaultyIndexes(record: Uint8Array): Uint8Array {
   if (!Buffer.from(record.buffer, record.byteOffset, record.byteLength).includes(INDEX_MEMBER)) return record;

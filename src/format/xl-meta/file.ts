@@ -20,8 +20,8 @@
  * | 3, 2                     | RELEASE.2024-04-28                  | the same                             |
  * | 3, 3                     | RELEASE.2025-01-18, and mts as below | the same                            |
  *
- * A release refuses what is newer than itself, the whole object with it. So whoever tries mts on the drives of an old release can go
- * back to it. Only a file with a version that a release of today wrote stays as such a release leaves it.
+ * A release rejects a newer format, and the whole object with it. mts writes the oldest of these, so that users who try
+ * it can roll back to an old release. Only a file with a version written by a current release keeps the current format.
  *
  * An object of 2016 to 2020 has an xl.json instead (xl-json.ts), and releases of 2020 and later may have renamed it to xl.meta: it is
  * read here as the file that a newer release would make of it, with one legacy version.
@@ -51,7 +51,7 @@ const HEAD_SIZE = 13;
 const CRC_SIZE = 5;
 const NO_INLINE: ReadonlyMap<string, Uint8Array> = new Map();
 
-/** Where the parts of a file lie. */
+/** Offsets of the sections of a file. */
 interface Sections {
   readonly bytes: Buffer;
   readonly minor: number;
@@ -81,8 +81,9 @@ export function parseXlMetaIndex(bytes: Uint8Array): XlMeta {
 }
 
 /**
- * Bytes of the file up to the inline data: all that parseXlMetaIndex needs. `bytes` may be a first piece of the file; of
- * 16 bytes or more the answer is final, unless it is Infinity: an xl.json, and the first xl.meta files, are one index to their end.
+ * Length of the file up to the inline data: all that parseXlMetaIndex needs. `bytes` may be a prefix of the file. With
+ * 16 bytes or more the result is final, unless it is Infinity: in xl.json and xl.meta 1.0, the index extends to the
+ * end.
  */
 export function xlMetaIndexLength(bytes: Uint8Array): number {
   if (isXlJson(bytes)) return Infinity;
@@ -123,11 +124,11 @@ export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
   });
 }
 
-/** What stands in a file, each written by whoever knows it. */
+/** The contents of a file; the callbacks write its sections. */
 interface Contents {
-  /** Else with headers of version 2. */
+  /** If false, headers are written in version 2. */
   readonly isOfToday: boolean;
-  /** Of versions and inline data together, about. */
+  /** Approximate size of the versions and inline data together. */
   readonly sizeMax: number;
   readonly count: number;
   readonly writeVersions: (writer: MsgpackWriter) => void;
@@ -161,8 +162,8 @@ export function writeXlMeta({
 }
 
 /**
- * The index of a file in one of the two forms that we write, from the number of its versions on, and where the inline data begins; undefined
- * for any other file. Throws metadata-corrupt.
+ * For a file in one of the two formats that we write, returns a reader positioned at the version count, and the offset
+ * of the inline data; undefined for any other file. Throws metadata-corrupt.
  */
 export function indexAsWritten(source: Uint8Array): WrittenIndex | undefined {
   if (isXlJson(source)) return undefined;
@@ -181,7 +182,7 @@ interface WrittenIndex {
   readonly isOfToday: boolean;
 }
 
-/** True for a JSON document: no xl.meta begins so. */
+/** True for a JSON document: no xl.meta begins with `{`. */
 function isXlJson(bytes: Uint8Array): boolean {
   return bytes[0] === 0x7b;
 }

@@ -11,7 +11,7 @@
  * | 5       | uint   | parity shards, 0 for what is not an object (header version 3 only) |
  * | 6       | uint   | data shards, likewise                                              |
  *
- * Headers of version 2 end before the shards, which the record tells. In memory all are of version 3, and have them.
+ * Version 2 headers omit the shard counts, which are taken from the record. In memory, all headers are version 3.
  */
 import { corrupt } from '../corrupt.js';
 import { MsgpackReader } from '../msgpack/reader.js';
@@ -26,10 +26,10 @@ const TYPE_NAMES: readonly (XlVersionType | undefined)[] = [undefined, 'object',
 /** Length of a header whose numbers are all small, as every release writes it. */
 const USUAL_SIZE = 38;
 const SHORT_SIZE = 36;
-/** Where a usual header has the type. */
+/** Offset of the type in a header of the usual size. */
 const TYPE_AT = 34;
 const OBJECT_TYPE = 1;
-/** Where the numbers of shards stand in the record of an object, whose first members are always as long. */
+/** Offsets of the shard counts in an object record, whose first members have fixed lengths. */
 const DATA_SHARDS_AT = 72;
 const PARITY_SHARDS_AT = 77;
 
@@ -86,7 +86,7 @@ export function encodeHeader(header: XlVersionHeader): Uint8Array {
   return writer.toBytes();
 }
 
-/** A header of version 2 as one of version 3; undefined for one of another length, and where the record does not tell the shards at once. */
+/** Converts a version 2 header to version 3; undefined if its length is unusual or `fillShards` fails. */
 export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (short.length !== SHORT_SIZE || short[0] !== 0x95) return undefined;
   const header = Buffer.alloc(USUAL_SIZE);
@@ -97,8 +97,8 @@ export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | unde
 }
 
 /**
- * A header of version 3 with the shards that its record tells; undefined where they are there, or have no place. MinIO leaves them at 0 in
- * headers that it takes over from a file with those of version 2.
+ * Fills in the shard counts of a version 3 header from its record; undefined if they are already set or do not apply.
+ * MinIO leaves them at 0 in headers that it converts from version 2.
  */
 export function withShards(bare: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (bare[USUAL_SIZE - 1] !== 0 || bare.length !== USUAL_SIZE || bare[TYPE_AT] !== OBJECT_TYPE) return undefined;
@@ -106,7 +106,7 @@ export function withShards(bare: Uint8Array, record: Uint8Array): Buffer | undef
   return fillShards(header, record) ? header : undefined;
 }
 
-/** Takes the numbers of shards, the last two of a usual header, over from an object's record. False where that does not tell them at once. */
+/** Copies the shard counts from an object record to the end of a header. False if they are not at the usual offsets. */
 function fillShards(header: Buffer, record: Uint8Array): boolean {
   if (!(isNamed(record, DATA_SHARDS_AT, 0x4d) && isNamed(record, PARITY_SHARDS_AT, 0x4e))) return false;
   header[USUAL_SIZE - 2] = record[PARITY_SHARDS_AT] ?? 0;
@@ -121,12 +121,12 @@ export function shortened(header: Uint8Array): Uint8Array {
   return short;
 }
 
-/** Whether `EcM` or `EcN` stands before a place. */
+/** True if the member name `EcM` or `EcN` precedes the offset. */
 function isNamed(record: Uint8Array, at: number, lastLetter: number): boolean {
   return record[at - 4] === 0xa3 && record[at - 3] === 0x45 && record[at - 2] === 0x63 && record[at - 1] === lastLetter;
 }
 
-/** Order of versions in xl.meta: newest first, and the same on every drive where two are equally new. */
+/** Order of versions in xl.meta: newest first, with ties broken identically on every drive. */
 export function compareHeaders(a: XlVersionHeader, b: XlVersionHeader): number {
   if (a.modTimeNs !== b.modTimeNs) return a.modTimeNs > b.modTimeNs ? -1 : 1;
   const byType = typeNumber(a.type) - typeNumber(b.type);
@@ -136,7 +136,7 @@ export function compareHeaders(a: XlVersionHeader, b: XlVersionHeader): number {
   );
 }
 
-/** Whether the header that lies from `start` to `end` is of a free version; undefined where its numbers are not where they usually are. */
+/** Whether the header from `start` to `end` belongs to a free version; undefined if its layout is unusual. */
 export function isFreeAt(bytes: Buffer, start: number, end: number): boolean | undefined {
   const isShort = end - start === SHORT_SIZE && bytes[start] === 0x95 && byteAt(bytes, start + 35) <= 0x7f;
   return isShort || isUsual(bytes, start, end) ? (byteAt(bytes, start + 35) & FLAG_FREE) !== 0 : undefined;

@@ -8,7 +8,7 @@ import type { MsgpackWriter } from '../msgpack/writer.js';
 
 const SECTION_VERSION = 1;
 
-/** Decodes the section that begins at `offset`. What is damaged is left out with all that follows it: the versions stay readable. */
+/** Decodes the section at `offset`. A corrupted entry and all after it are dropped; the versions stay readable. */
 export function parseInlineData(bytes: Uint8Array, offset: number): Map<string, Uint8Array> {
   const inline = new Map<string, Uint8Array>();
   if (offset >= bytes.length || bytes[offset] !== SECTION_VERSION) return inline;
@@ -24,7 +24,7 @@ export function parseInlineData(bytes: Uint8Array, offset: number): Map<string, 
   return inline;
 }
 
-/** Some bytes of the file: a version in the index, or its name and data in this section. */
+/** A byte range of the file: a version in the index, or its ID and data in this section. */
 export interface Piece {
   readonly start: number;
   readonly end: number;
@@ -51,7 +51,7 @@ export function inlineDataSizeMax(inline: ReadonlyMap<string, Uint8Array>): numb
   return size;
 }
 
-/** What comes before the data of `count` versions, of which there must be some. */
+/** Writes the section header for `count` versions; `count` must be positive. */
 export function writeInlineHead(writer: MsgpackWriter, count: number): void {
   writer.uint(SECTION_VERSION);
   writer.mapLength(count);

@@ -6,7 +6,7 @@ import type { ErasureLayout } from '../model.js';
 /** Every release wrote 1 or 10 MiB; more would only make readers reserve memory for nothing. */
 const BLOCK_SIZE_BYTES_MAX = 10 * 1024 * 1024;
 
-/** Refuses a layout that no erasure set could have: it decides on sizes of memory and indexes of drives. */
+/** Rejects an impossible layout, because the layout determines buffer sizes and drive indexes. */
 export function checkLayout(layout: ErasureLayout): ErasureLayout {
   const { dataShards, parityShards, blockSizeBytes, distribution } = layout;
   const count = dataShards + parityShards;

@@ -1,6 +1,7 @@
 /**
- * A legacy version: the xl.json of an object of 2016 to 2020, carried into xl.meta as it was when a newer release added a
- * version beside it. It is carried over and kept, never made of anything else. Its parts lie in `<object>/legacy/` or in the object's folder.
+ * A legacy version: the xl.json of an object of 2016 to 2020, embedded unchanged in xl.meta when a newer release added
+ * another version. It is never created from anything else. Its parts are in `<object>/legacy/` or in the object's
+ * directory.
  *
  * V1Obj: `Version`, `Format`, `Stat` {Size, ModTime, Name, Dir, Mode}, `Erasure` {Algorithm, DataBlocks, ParityBlocks,
  * BlockSize, Index, Distribution, Checksums}, `Minio` {Release}, `Meta`, `Parts`, `VersionID`, `DataDir`. Checksums: [{PartNumber,
@@ -17,7 +18,7 @@ import { ZERO_TIME_NS } from '../time.js';
 import type { XlJson } from '../xl-json.js';
 import { signatureOf } from './signature.js';
 
-/** The name of a legacy version's data dir, which is no UUID. */
+/** The name of a legacy version's data dir, which is not a UUID. */
 export const LEGACY_DATA_DIR = 'legacy';
 
 /** By their numbers; undefined where the hashes are in frames. */
@@ -95,7 +96,7 @@ export function encodeLegacyRecord(object: XlJson, releaseSeconds: number): Uint
   return writer.toBytes();
 }
 
-/** The same version as a drive keeps it that has another shard, and has it in frames. */
+/** The same version's record for a drive that stores another shard, with bitrot frames. */
 export function framedLegacyRecord(record: Uint8Array, shardIndex: number): Uint8Array {
   let numbers: readonly number[] = [];
   const decoder = new MsgpackReader(record);
@@ -291,7 +292,7 @@ function decodeParts(reader: MsgpackReader): ObjectPart[] {
       return true;
     });
     if (number < 1) throw corrupt('a legacy version has a part without a number');
-    // Releases before 2018 did not note it, which reads as 0.
+    // Releases before 2018 did not record the actual size, which then reads as 0.
     parts.push({
       number,
       size,

@@ -21,12 +21,12 @@ export function isInlineData(metaSys: ReadonlyMap<string, Uint8Array>): boolean 
   return metaSys.has(INLINE_DATA_KEY) || findName(metaSys, INLINE_DATA_KEY) !== undefined;
 }
 
-/** True for a delete marker that is no marker but a note to delete tiered data. */
+/** True for a free version: a delete marker that only schedules the deletion of tiered data. */
 export function isFreeVersion(metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   return findName(metaSys, FREE_VERSION_KEY) !== undefined;
 }
 
-/** True where the data went to a tier. */
+/** True if the data was transitioned to a tier. */
 export function isTransitioned(metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   const status = findName(metaSys, TRANSITION_STATUS_KEY);
   return status !== undefined && Buffer.from(status).toString() === 'complete';
@@ -37,7 +37,7 @@ export function isPurged(metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   return (findName(metaSys, PURGE_STATUS_KEY)?.length ?? 0) > 0;
 }
 
-/** False where the data went to a tier and no copy was restored. One that is past its time counts until MinIO removes it. */
+/** False if the data is on a tier and no copy was restored. An expired copy counts until MinIO removes it. */
 export function usesDataDir(metaUser: ReadonlyMap<string, string>, metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   if (!isTransitioned(metaSys)) return true;
   const restore = findName(metaUser, RESTORE_KEY);
@@ -51,7 +51,7 @@ export function findName<T>(map: ReadonlyMap<string, T>, lowerCaseName: string):
   return undefined;
 }
 
-/** `ongoing-request="false", expiry-date="Fri, 21 Dec 2012 00:00:00 GMT"`: the copy is there, and kept for a while. */
+/** `ongoing-request="false", expiry-date="Fri, 21 Dec 2012 00:00:00 GMT"`: a temporary restored copy exists. */
 function isRestored(header: string): boolean {
   return /ongoing-request\s*=\s*"?false"?/i.test(header) && /expiry-date\s*=/i.test(header);
 }

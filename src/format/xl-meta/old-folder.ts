@@ -1,15 +1,15 @@
 /**
- * Keys that end in a slash were empty folders on drives of 2018 to 2020, with nothing in them that says anything. This is the xl.meta that
- * stands for such a one, as today's releases write it for an empty object: but for the shard index the same on all drives of a set.
+ * Releases of 2018 to 2020 stored keys that end in a slash as empty directories without metadata. This synthesizes
+ * their xl.meta, as current releases write it for an empty object; only the shard index differs between the drives of a
+ * set.
  */
 import { NULL_VERSION_ID } from '../model.js';
 import { encodeVersion } from './encode-record.js';
 import { serializeXlMeta } from './file.js';
 import { INLINE_DATA_KEY } from './meta-sys.js';
 
-/** The drives made the folder at slightly different times, and none of them was shown: no time is known. */
+/** The time is unknown: each drive created the directory at a slightly different time, and clients saw none of them. */
 const UNKNOWN_TIME_NS = 1_000_000_000n;
-/** Of nothing. */
 const EMPTY_MD5 = 'd41d8cd98f00b204e9800998ecf8427e';
 
 /** @param slot of the drive in its set, from 0 */

@@ -15,15 +15,18 @@ export function entryShardIndex(entry: TypedRecord): number {
   return reader === undefined ? 0 : reader.size();
 }
 
-/** The name of the folder with the version's part files, `legacy` for a legacy version; undefined for a delete marker. Throws metadata-corrupt. */
+/**
+ * The name of the directory with the version's part files, `legacy` for a legacy version; undefined for a delete
+ * marker. Throws metadata-corrupt.
+ */
 export function entryDataDir(entry: TypedRecord): string | undefined {
   if (entry.header.type === 'legacy') return LEGACY_DATA_DIR;
   return seek(entry, 'DDir')?.uuid();
 }
 
 /**
- * The same version as the drive with another shard keeps it; a legacy version's shard is in frames then, as no hash of the whole
- * file is known. What is not an object is the same on all drives.
+ * The same version's entry for the drive with another shard. A legacy version's shard is then marked as framed, because
+ * no whole-file hash is known. Entries other than objects are the same on all drives.
  */
 export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVersionEntry {
   assert(shardIndex >= 1 && shardIndex <= 127, 'a shard index takes one byte');
@@ -39,8 +42,8 @@ export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVer
 }
 
 /**
- * Four bytes that are equal on all drives for the same version: the signature, without what a legacy version's covers of its drive.
- * Of a legacy record that cannot be read it is the signature as it stands.
+ * Four bytes that are equal on all drives for the same version: the signature, excluding a legacy version's
+ * drive-specific data. For an unreadable legacy record, it is the stored signature.
  */
 export function entryIdentity(entry: XlVersionEntry): Uint8Array {
   if (entry.header.type !== 'legacy') return entry.header.signature;
@@ -52,14 +55,14 @@ export function entryIdentity(entry: XlVersionEntry): Uint8Array {
   }
 }
 
-/** When the release came out that wrote a record, in Unix seconds; 0 where it does not say. It stands last, and is never small. */
+/** Release time of the record's writer in Unix seconds; 0 if absent. It is the last member and always 32 bits wide. */
 export function releaseOfRecord({ buffer, byteOffset, length }: Uint8Array): number {
   if (length < 7) return 0;
   const end = new DataView(buffer, byteOffset + length - 7, 7);
   return end.getUint16(0) === 0xa176 && end.getUint8(2) === 0xce ? end.getUint32(3) : 0;
 }
 
-/** A reader that stands before a member of the object; undefined for what is not an object. */
+/** A reader positioned at a member of the object; undefined if the entry is not an object. */
 function seek(entry: TypedRecord, wanted: string): MsgpackReader | undefined {
   if (entry.header.type !== 'object') return undefined;
   const reader = new MsgpackReader(entry.record);

@@ -1,5 +1,5 @@
 /**
- * An xl.meta whose versions change one at a time: what stays is copied as it lies there, undecoded, so that a change of an object with
+ * Edits an xl.meta one version at a time. Other versions are copied without decoding, so changing an object with
  * thousands of versions costs little more than reading and writing its file.
  */
 import { isStorageError } from '../../base/index.js';
@@ -40,7 +40,10 @@ export class SpliceableMeta {
     private readonly isOfToday: boolean,
   ) {}
 
-  /** undefined for a file that only parseXlMeta can judge: of an earlier layout, damaged, or with free versions, which depend on others. */
+  /**
+   * Undefined for a file that needs parseXlMeta: an older layout, corrupted, or with free versions, which depend on
+   * others.
+   */
   static open(bytes: Uint8Array): SpliceableMeta | undefined {
     try {
       const index = indexAsWritten(bytes);
@@ -102,7 +105,7 @@ export class SpliceableMeta {
     return this.bytes.subarray(0, own.start).includes(name) || this.bytes.subarray(own.end, end).includes(name);
   }
 
-  /** The file without a version, and with another one in its place among the others. */
+  /** Returns the file with a version removed and `next`, if given, inserted in sort order. */
   replace(versionId: string, next?: NewVersion): Uint8Array {
     const gone = this.#pieceOf(versionId);
     const kept = this.versions.filter((piece) => piece !== gone);
@@ -136,13 +139,13 @@ export class SpliceableMeta {
     return this.versions.find(({ headerStart }) => isAt(this.bytes, versionIdAt(headerStart), id));
   }
 
-  /** What the order goes by stands in headers of either version. */
+  /** The sort fields are present in headers of both versions. */
   #placeOf({ header }: XlVersionEntry, kept: readonly VersionPiece[]): number {
     const at = kept.findIndex(({ headerStart }) => compareHeaders(header, headerAt(this.bytes, headerStart)) <= 0);
     return at === -1 ? kept.length : at;
   }
 
-  /** Copies pieces; those that lie side by side in one go. */
+  /** Copies pieces, adjacent ones in a single write. */
   #copy(writer: MsgpackWriter, pieces: readonly Piece[]): void {
     let start = 0;
     let end = 0;

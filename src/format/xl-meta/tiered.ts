@@ -1,6 +1,7 @@
 /**
- * Versions whose data MinIO moved to a tier: another server, which it calls by a name that is known to it alone. The record stays on the
- * drives. When it goes, a *free version* takes its place, which has MinIO's scanner delete the data from the tier.
+ * Versions whose data MinIO transitioned to a tier: a remote server, identified by a name that only MinIO knows. The
+ * record stays on the drives. When it is deleted, a *free version* replaces it and makes MinIO's scanner delete the
+ * data from the tier.
  */
 import { isStorageError } from '../../base/index.js';
 import type { ObjectVersion } from '../model.js';
@@ -15,21 +16,21 @@ const OBJECT_VERSION_KEY = 'x-minio-internal-transitioned-versionid';
 
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
 
-/** The tier that has the data of a version; undefined where it never left the drives. They may have a copy that was restored for a while. */
+/** The tier that holds a version's data, even if the drives have a restored copy; undefined if not transitioned. */
 export function tierOf({ metaSys }: Pick<Metadata, 'metaSys'>): string | undefined {
   return isTransitioned(metaSys) ? textOf(metaSys, TIER_KEY) : undefined;
 }
 
-/** As tierOf, where the drives have no copy either: only the record is theirs. */
+/** Like tierOf, but only if the drives hold just the record and no restored copy. */
 export function tierAloneOf({ metaUser, metaSys }: Metadata): string | undefined {
   return usesDataDir(metaUser, metaSys) ? undefined : textOf(metaSys, TIER_KEY);
 }
 
-/** What the data of a version is called where it is. */
+/** The location of a version's data on a tier. */
 export interface PlaceOnTier {
   readonly tier: string;
   readonly object: string;
-  /** Empty where the other server keeps no versions. */
+  /** Empty if the remote bucket is unversioned. */
   readonly versionId: string;
 }
 
@@ -47,7 +48,7 @@ export function sharesTierData(a: Pick<Metadata, 'metaSys'>, b: Pick<Metadata, '
   );
 }
 
-/** A version that is read from a restored copy, as if it had never been on a tier: what is made of it elsewhere has nothing there. */
+/** Strips the tier metadata from a restored version, because a copy made elsewhere has no data on the tier. */
 export function withoutTier<T extends ObjectVersion>(version: T): T {
   const tier = tierOf(version);
   if (tier === undefined || tierAloneOf(version) !== undefined) return version;
@@ -65,8 +66,8 @@ export function withoutTier<T extends ObjectVersion>(version: T): T {
 }
 
 /**
- * What is to take the place of a version that goes away, under the id that is given; undefined where it leaves nothing on a tier, or where
- * `next` still names what it leaves.
+ * The free version, with the given ID, that replaces a deleted version; undefined if that version has no data on a tier
+ * or `next` still refers to the data.
  */
 export function freeVersionOf(gone: XlVersionEntry, versionId: string, next: XlMeta): XlVersionEntry | undefined {
   const left = gone.header.isFreeVersion ? undefined : tieredObject(gone);
@@ -85,7 +86,7 @@ export function freeVersionOf(gone: XlVersionEntry, versionId: string, next: XlM
   );
 }
 
-/** Without free versions that would have the data of another version deleted. */
+/** Removes free versions that would cause another version's data to be deleted. */
 export function withoutContradiction(meta: XlMeta): XlMeta {
   if (!meta.versions.some(({ header }) => header.isFreeVersion)) return meta;
   const named = new Set(
@@ -97,16 +98,16 @@ export function withoutContradiction(meta: XlMeta): XlMeta {
   return { ...meta, versions };
 }
 
-/** What a version, or a free one, has on a tier, by a name that nothing else has; undefined where it has nothing there. */
+/** A unique name for the tiered data of a version or free version; undefined if it has none. */
 export function tieredObject(entry: XlVersionEntry): string | undefined {
-  // Most records never were on a tier, which is told without decoding them.
+  // Fast path that avoids decoding: most records were never on a tier.
   if (entry.header.type === 'legacy' || !bufferOf(entry.record).includes(OBJECT_KEY)) return undefined;
   const metaSys = metaSysOf(entry);
   if (metaSys === undefined || (!entry.header.isFreeVersion && !isTransitioned(metaSys))) return undefined;
   return [TIER_KEY, OBJECT_KEY, OBJECT_VERSION_KEY].map((name) => textOf(metaSys, name)).join('\n');
 }
 
-/** Undefined where the record cannot be read: it must not keep others from being changed. */
+/** Undefined if the record is unreadable, which must not block changes to other versions. */
 function metaSysOf(entry: XlVersionEntry): ReadonlyMap<string, Uint8Array> | undefined {
   try {
     return decodeVersion(entry).metaSys;

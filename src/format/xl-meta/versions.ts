@@ -1,4 +1,4 @@
-/** Versions put into and taken out of an xl.meta, without decoding what is in them. */
+/** Inserts and removes versions of an xl.meta without decoding their records. */
 import { compareHeaders } from './header.js';
 import { decodeVersion } from './decode-record.js';
 import { isPurged, PURGE_STATUS_KEY } from './meta-sys.js';
@@ -19,7 +19,7 @@ export function insertVersion(meta: XlMeta, entry: XlVersionEntry, inline?: Uint
   return { versions, inline: data };
 }
 
-/** Without the version and its inline data; as it was where there is no such version. */
+/** Returns a copy without the version and its inline data; unchanged if there is no such version. */
 export function removeVersion(meta: XlMeta, versionId: string): XlMeta {
   const versions = meta.versions.filter((entry) => entry.header.versionId !== versionId);
   const inline = new Map(meta.inline);
@@ -32,10 +32,10 @@ export function latestVersion(meta: XlMeta): XlVersionEntry | undefined {
   return meta.versions.find((entry) => !entry.header.isFreeVersion);
 }
 
-/** True for a version that clients are not told of: a free one, or one whose removal waits to be replicated. */
+/** True for a version hidden from clients: a free version, or one whose deletion is pending replication. */
 export function isHidden({ header, record }: XlVersionEntry): boolean {
   if (header.isFreeVersion) return true;
-  // Hardly any record has that status, which is told without decoding them.
+  // Few records have that status, so a byte search avoids decoding the rest.
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
   return bytes.includes(PURGE_STATUS_KEY) && isPurged(decodeVersion({ record }).metaSys);
 }
