@@ -1,4 +1,4 @@
-/** An alias, and how people write one down: in mc's config.json of any version since 2016, or as a URL with keys in it. */
+/** Parses aliases from mc's config.json (any version since 2016) or from a URL with credentials. */
 import { UsageError } from '../base/index.js';
 
 /** `s3v4` and `s3v2` are the signature versions. `path`: `on` puts the bucket into the path, `off` and `dns` into the host name. */
@@ -44,7 +44,7 @@ export function parseEndpoint(text: string): string {
   return url.origin;
 }
 
-/** An alias of a config.json or of `alias export`. `where` begins the sentence that says what is wrong. Throws UsageError. */
+/** Parses an alias from config.json or `alias export`. `where` prefixes error messages. Throws UsageError. */
 export function parseAlias(name: string, stored: unknown, source: string, where: string): Alias {
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored))
     throw new UsageError(
@@ -91,9 +91,9 @@ export function parseAlias(name: string, stored: unknown, source: string, where:
   };
 }
 
-/** `https://ACCESS:SECRET[:TOKEN]@host`, keys as they are, whatever characters they have. Throws UsageError, which shows no key. */
+/** Parses `https://ACCESS:SECRET[:TOKEN]@host`, taking credentials verbatim. Throws a UsageError that omits them. */
 export function parseAliasUrl(name: string, value: string, source: string, where: string): Alias {
-  // This is no URL for the URL class: the last "@" ends the keys, and "%41" in them is no "A".
+  // The URL class cannot be used: the last "@" ends the credentials, and "%41" in them must not be decoded.
   const match = /^(https?:\/\/)(?:(.*)@)?([^@/]+)\/?$/i.exec(value.trim());
   if (match === null || !URL.canParse(`${match[1]}${match[3]}`))
     throw new UsageError(`${where} must have the format https://ACCESSKEY:SECRETKEY@host:port.`);

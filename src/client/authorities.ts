@@ -1,6 +1,6 @@
 /**
- * Certificate authorities that are trusted beside those that Node brings: certs/CAs of the configuration, and what the system trusts,
- * as mc does: SSL_CERT_FILE and SSL_CERT_DIR, or the bundle that the distribution keeps.
+ * Certificate authorities (CAs) trusted in addition to Node's, as in mc: certs/CAs in the configuration directory, and
+ * the system's (SSL_CERT_FILE and SSL_CERT_DIR, or the distribution's bundle).
  */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
@@ -17,7 +17,7 @@ const SYSTEM_BUNDLES = [
 ];
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** All of them for TLS, as PEM; undefined where Node's own are enough, which it loads much faster. */
+/** Returns all trusted CAs as PEM, or undefined if Node's built-in ones suffice, which load much faster. */
 export function trustedCaCertificates(
   settingsFolders: readonly string[],
   authorities: readonly string[] = [],
@@ -49,7 +49,7 @@ function ownAuthorities(settingsFolder: string): string[] {
   });
 }
 
-/** What the system has is not ours to judge: files that are missing or broken are passed over, as everybody does. */
+/** Missing or invalid system files are ignored, as in other clients. */
 function systemAuthorities(): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra } = process.env;
   const bundles = file ? [file] : SYSTEM_BUNDLES.filter((bundle) => isFile(bundle)).slice(0, 1);
@@ -63,7 +63,7 @@ function systemAuthorities(): string[] {
   });
 }
 
-/** A folder that Kubernetes mounts has others in it. */
+/** Skips subdirectories, which Kubernetes mounts contain. */
 function filesIn(folder: string): string[] {
   try {
     return readdirSync(folder)

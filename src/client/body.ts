@@ -1,7 +1,7 @@
-/** Whole answers in memory, for the small documents that S3 sends. */
+/** Reads small S3 responses into memory. */
 import type { Readable } from 'node:stream';
 
-/** More than this is no S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
+/** Larger than any S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
 const DOCUMENT_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Reads a stream to its end as UTF-8. Throws when it is longer than any S3 document. */

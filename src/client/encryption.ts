@@ -1,11 +1,11 @@
 /**
- * Which objects servers are to encrypt, and with which keys: what `--enc-s3`, `--enc-kms` and `--enc-c` say, as headers of requests. Of several
- * that fit an object the one with the longest prefix counts.
+ * Turns `--enc-s3`, `--enc-kms` and `--enc-c` into server-side encryption headers. If several rules match an object,
+ * the longest prefix wins.
  */
 import { createHash } from 'node:crypto';
 import { UsageError } from '../base/index.js';
 
-/** As typed, each for what begins with `ALIAS/BUCKET/PREFIX`. */
+/** The raw flag values. Each applies to the objects under `ALIAS/BUCKET/PREFIX`. */
 export interface EncryptionTexts {
   readonly s3: readonly string[];
   /** `PREFIX=KEYID` */
@@ -16,9 +16,9 @@ export interface EncryptionTexts {
 
 interface Rule {
   readonly prefix: string;
-  /** Of a new object. */
+  /** Headers for a new object. */
   readonly write: Readonly<Record<string, string>>;
-  /** Of every request for the object's content; none where the server has the key. */
+  /** Sent with every request for the object's content; absent if the server manages the key. */
   readonly key?: CustomerKeyValues;
 }
 
@@ -30,7 +30,7 @@ const KEY_BYTES = 32;
 /** Requests for an object that are not for its content. */
 const SIDE_QUERIES = ['acl', 'legal-hold', 'retention', 'tagging'];
 
-/** What is looked at of a request. */
+/** The request fields that determine the headers. */
 interface ObjectRequest {
   readonly method: string;
   readonly bucket?: string | undefined;
@@ -55,7 +55,7 @@ export class Encryption {
     ].sort((a, b) => b.prefix.length - a.prefix.length);
   }
 
-  /** What a request must say. Throws a UsageError where a key would go over an open line. */
+  /** Returns the request's encryption headers. Throws UsageError if a key would be sent without TLS. */
   headers(alias: string, isSecure: boolean, request: ObjectRequest): Readonly<Record<string, string>> {
     const { method, bucket = '', key = '', query = {}, headers = {} } = request;
     if (key === '' || method === 'DELETE' || SIDE_QUERIES.some((name) => query[name] !== undefined)) return {};
@@ -77,7 +77,7 @@ export class Encryption {
     return all;
   }
 
-  /** Differs between uploads of an object that are encrypted otherwise, and tells no key. */
+  /** A hash of the object's encryption settings that does not reveal the key. */
   stampOf(alias: string, bucket: string, key: string): string {
     const rule = this.#ruleOf(`${alias}/${bucket}/${key}`);
     return rule === undefined ? '' : createHash('sha256').update(JSON.stringify(rule.write)).digest('hex');

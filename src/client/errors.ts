@@ -1,6 +1,6 @@
 /**
- * What can go wrong between the command line and a server, as values that commands turn into sentences. S3 errors keep
- * every field of the server's answer; network failures are put into words once, here.
+ * Client errors, which commands turn into messages. S3 errors keep every field of the server's response; the messages
+ * for network failures are defined here.
  */
 import { child, parseResponse, textOf } from './xml.js';
 
@@ -17,13 +17,13 @@ export interface S3ErrorFields {
   readonly Server: string;
 }
 
-/** A server's refusal. `message` is the server's sentence, or ours where it sent none (HEAD). */
+/** An error response. `message` is the server's, or a default if it sent none (HEAD). */
 export class S3Error extends Error {
   override readonly name = 'S3Error';
   constructor(
     readonly status: number,
     readonly fields: S3ErrorFields,
-    /** Where the server wants the request to go instead: `<Endpoint>` of a redirect. */
+    /** The `<Endpoint>` of a redirect. */
     readonly endpoint?: string,
   ) {
     super(fields.Message);
@@ -34,7 +34,7 @@ export class S3Error extends Error {
   }
 }
 
-/** No answer, or half of one: refused, reset, unknown host, TLS, timeout. `message` says which request and why. */
+/** A missing or partial response: refused, reset, unknown host, TLS, timeout. `message` names the request and cause. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   constructor(
@@ -52,7 +52,7 @@ export function isS3Error(error: unknown, ...codes: readonly string[]): error is
   return error instanceof S3Error && (codes.length === 0 || codes.includes(error.code));
 }
 
-/** The answers that have no body (HEAD), and servers that send something other than XML. */
+/** For responses without a body (HEAD) or with a non-XML body. */
 const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: string]>> = {
   301: ['PermanentRedirect', 'The bucket is in another region.'],
   304: ['NotModified', 'Not modified.'],
@@ -80,12 +80,12 @@ const header = (answer: ErrorAnswer, name: string): string => {
   return typeof value === 'string' ? value : '';
 };
 
-/** Turns a failed answer into an S3Error; the body wins, the status speaks where there is none. Admin calls fail in JSON. */
+/** Builds an S3Error from the response body, or from the status if there is none. Admin API errors are JSON. */
 export function errorFromResponse(answer: ErrorAnswer): S3Error {
   const admin = answer.body.startsWith('{') ? adminFields(answer) : undefined;
   if (admin !== undefined) return new S3Error(answer.status, admin);
   const document = answer.body === '' ? undefined : parseResponse(answer.body);
-  // Calls about temporary credentials wrap it.
+  // STS wraps the error in <ErrorResponse>.
   const root = document?.name === 'ErrorResponse' ? child(document, 'Error') : document;
   const isError = root?.name === 'Error';
   const [code, message] = isError ? [textOf(root, 'Code'), textOf(root, 'Message')] : wordsForStatus(answer);
@@ -104,7 +104,7 @@ export function errorFromResponse(answer: ErrorAnswer): S3Error {
   return new S3Error(answer.status, fields, textOf(root, 'Endpoint') || undefined);
 }
 
-/** What S3 would have answered at once with that code; any other says no to this request for good. */
+/** The status that S3 normally sends with each code. Other codes are treated as permanent failures. */
 const LATE_STATUS: Readonly<Record<string, number>> = {
   InternalError: 500,
   ServiceUnavailable: 503,
@@ -118,7 +118,7 @@ const LATE_STATUS: Readonly<Record<string, number>> = {
   PreconditionFailed: 412,
 };
 
-/** Long work is answered with 200 before it is done: when it fails, only the document says so. */
+/** Slow operations send 200 before they finish, so a failure appears only in the body. */
 export function lateError(
   headers: ErrorAnswer['headers'],
   body: string,
@@ -149,7 +149,7 @@ function adminFields(answer: ErrorAnswer): S3ErrorFields | undefined {
   }
 }
 
-/** A redirect of the web, not of S3: by a proxy, or from http to https. It is not followed, for it would get the signature. */
+/** A non-S3 redirect, by a proxy or from http to https. It is not followed, because that would leak the signature. */
 function wordsForRedirect(answer: ErrorAnswer): readonly [string, string] | undefined {
   const location = header(answer, 'location');
   if (answer.status < 300 || answer.status > 399 || !/^https?:/.test(location) || !URL.canParse(location))
@@ -201,7 +201,7 @@ const NETWORK_WORDS: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: 'the certificate does not match the host name',
 };
 
-/** For http:// where the server speaks TLS. */
+/** The error for an http:// URL of a server that requires TLS. */
 export const requiresTls = ({ host }: URL): ConnectionError =>
   new ConnectionError(
     `The server at ${host} requires TLS: use https:// in the alias URL (mts alias set ALIAS https://${host})`,
@@ -209,7 +209,7 @@ export const requiresTls = ({ host }: URL): ConnectionError =>
     undefined,
   );
 
-/** Puts a socket's failure into words. `what` is the request, e.g. `Get "http://host/"`. */
+/** Converts a socket error to a ConnectionError. `what` is the request, e.g. `Get "http://host/"`. */
 export function connectionError(error: unknown, what: string): ConnectionError {
   const code = (error as { code?: unknown }).code;
   const known = typeof code === 'string' ? code : 'EUNKNOWN';

@@ -1,18 +1,18 @@
 /**
- * What an ETag says of the bytes. S3 documents it as their MD5 where they were sent in one piece and are kept in plain text or under the
- * server's own key (SSE-S3). MinIO with --no-compat, and other servers for parts, mark by a dash that it is something else.
+ * Relates ETags to content. In S3, the ETag is the MD5 of a single-part object that is unencrypted or uses SSE-S3.
+ * MinIO with --no-compat, and other servers for parts, mark a non-MD5 ETag with a dash.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
 const PLAIN = /^[0-9a-f]{32}$/i;
 
-/** The MD5 that an answer's ETag is, in small letters; undefined where it is none. */
+/** Returns the ETag in lower case if it is an MD5, otherwise undefined. */
 export function md5OfEtag(etag: string, headers: IncomingHttpHeaders): string | undefined {
   return PLAIN.test(etag) && isEtagMd5(headers) ? etag.toLowerCase() : undefined;
 }
 
-/** False where the answer says that the object is encrypted under a customer's or a KMS key: then no ETag is made of MD5s. */
+/** False if the object uses SSE-C or SSE-KMS, whose ETags are not derived from MD5s. */
 export function isEtagMd5(headers: IncomingHttpHeaders): boolean {
   const encryption = headers['x-amz-server-side-encryption'];
   const isCustomerKey = headers['x-amz-server-side-encryption-customer-algorithm'] !== undefined;

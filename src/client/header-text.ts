@@ -1,10 +1,10 @@
 /**
- * Text beyond ASCII in headers. Node takes and gives one character a byte; servers take UTF-8, and answer either that or the
- * encoded words of RFC 2047, as Amazon and MinIO do for metadata.
+ * Non-ASCII text in headers. Node maps each byte to one character. Servers accept UTF-8 and return either UTF-8 or RFC
+ * 2047 encoded words, as Amazon and MinIO do for metadata.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** What Node must be given so that the header's bytes are the text in UTF-8: what was signed. */
+/** Encodes the text so that Node sends its UTF-8 bytes, which are what was signed. */
 export function toHeader(text: string): string {
   return isAscii(text) ? text : Buffer.from(text, 'utf8').toString('latin1');
 }

@@ -43,7 +43,7 @@ function isExempt(url: URL, list: string): boolean {
   });
 }
 
-/** A `createConnection` that asks the proxy for a tunnel (CONNECT) and speaks TLS through it. */
+/** A `createConnection` that runs TLS through a CONNECT tunnel to the proxy. */
 export function tunnelThrough(
   proxy: Proxy,
   url: URL,

@@ -1,5 +1,5 @@
 /**
- * One server as an alias names it: where a bucket's requests go, how they are signed, and when they are tried again.
+ * The connection to an alias's server: routes, signs and retries requests.
  * The operations themselves are in s3.ts.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,15 +39,15 @@ import { parseResponse, type XmlElement } from './xml.js';
 
 /** Attempts of one request, the first included. */
 const ATTEMPTS_MAX = 5;
-/** Wait before the second attempt; doubled for each further one, with up to as much again by chance. */
+/** Delay before the second attempt. It doubles with each further one, plus up to 100% jitter. */
 const BACKOFF_FIRST_MS = 100;
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
-/** Health checks need no signature, metrics bring a token of their own. */
+/** Health checks need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics)\//;
 const RETRIED_STATUS = new Set([408, 429, 500, 502, 503, 504]);
 const RETRIED_NETWORK = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'HPE_INVALID_CONSTANT']);
-/** Hosts whose buckets are addressed as `bucket.host` when an alias leaves the style open. */
+/** Hosts that use virtual-hosted-style requests if the alias's `path` is `auto`. */
 const VIRTUAL_HOSTS = /(^|\.)(amazonaws\.com(\.cn)?|storage\.googleapis\.com|aliyuncs\.com)$/;
 
 /**
@@ -70,7 +70,7 @@ export interface S3Request {
   readonly plainPath?: string | undefined;
   /** 1 sends the request once only. */
   readonly attempts?: number | undefined;
-  /** The server moves data before it answers: silence for a long time is no failure. */
+  /** The server copies data before it responds, so a long silence is not a failure. */
   readonly isSlow?: boolean | undefined;
 }
 
@@ -81,7 +81,7 @@ export interface S3ClientResponse {
   readonly body: IncomingMessage;
 }
 
-/** An answer that was read to its end; `root` where it is XML. */
+/** A fully read response. `root` is set if it is XML. */
 interface FinishedAnswer {
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
@@ -89,7 +89,7 @@ interface FinishedAnswer {
 }
 
 export interface S3Options extends ConnectionOptions {
-  /** What `--enc-s3`, `--enc-kms` and `--enc-c` say. */
+  /** From `--enc-s3`, `--enc-kms` and `--enc-c`. */
   readonly encryption?: Encryption | undefined;
 }
 
@@ -108,17 +108,17 @@ export class S3Connection {
     this.transport = transport ?? new Transport(options);
   }
 
-  /** The region that signatures for this bucket name, as far as it is known without asking. */
+  /** The signing region for this bucket, as far as it is known without a request. */
   regionFor(bucket: string): string {
     return this.#regions.get(bucket) ?? (process.env['MC_REGION'] || process.env['AWS_REGION'] || 'us-east-1');
   }
 
-  /** Differs between uploads of an object that are to be encrypted otherwise. */
+  /** Changes with the object's encryption settings. */
   encryptionStamp(bucket: string, key: string): string {
     return this.#encryption?.stampOf(this.alias.name, bucket, key) ?? '';
   }
 
-  /** Notes a bucket's region, which GetBucketLocation told. */
+  /** Caches a bucket's region, such as the result of GetBucketLocation. */
   setRegion(bucket: string, region: string): void {
     this.#regions.set(bucket, region);
     if (/(^|\.)amazonaws\.com$/.test(this.#endpoint.hostname) && region !== 'us-east-1') {
@@ -126,14 +126,15 @@ export class S3Connection {
     }
   }
 
-  /** Sends a request, again where that may help. Throws S3Error for a status from 300 on, and ConnectionError. */
+  /** Sends a request, retrying transient failures. Throws S3Error for a status of 300 or more, and ConnectionError. */
   request(request: S3Request): Promise<S3ClientResponse> {
     return this.#repeat(request, () => this.#sendOnce(request));
   }
 
   /**
-   * Sends a request and reads its answer to the end: one that breaks off, and an error that comes after a 200, are repeated like those
-   * that come at once. `settled` are the codes that a repetition meets where the attempt before it did the work and only its answer was lost.
+   * Sends a request and reads the whole response. Truncated responses and errors after a 200 are retried like other
+   * errors. On a retry, the codes in `settled` count as success: the earlier attempt succeeded but its response was
+   * lost.
    */
   protected finish(request: S3Request, settled: readonly string[] = []): Promise<FinishedAnswer> {
     return this.#repeat(request, async (mayBeDone) => {
@@ -144,7 +145,7 @@ export class S3Connection {
             ? connectionError(error, `The response from ${this.alias.url} was interrupted`)
             : error;
         });
-        // Blanks keep a connection alive while a server works.
+        // Servers send whitespace to keep the connection alive while they work.
         const root = parseResponse(text.trimStart());
         if (root?.name === 'Error') throw lateError(headers, text.trimStart(), request);
         return { headers, text, root };
@@ -156,7 +157,10 @@ export class S3Connection {
     });
   }
 
-  /** The document that answers a request. Broken or foreign ones must not pass for empty ones: a mirror would empty its target. */
+  /**
+   * Returns the response document. A malformed or unexpected one must not be treated as empty, or a mirror would empty
+   * its target.
+   */
   protected async document(request: S3Request, ...names: readonly string[]): Promise<XmlElement> {
     return (await this.answered(request, ...names)).root;
   }
@@ -206,7 +210,7 @@ export class S3Connection {
     }
   }
 
-  /** A URL that does the request without further authorisation for `expirySeconds`. */
+  /** Returns a presigned URL that is valid for `expirySeconds`. */
   presign(
     method: 'GET' | 'PUT' | 'HEAD',
     bucket: string,
@@ -223,7 +227,7 @@ export class S3Connection {
     return `${target.origin.origin}${signable.path}?${canonicalQuery(signed)}`;
   }
 
-  /** URL of a bucket or object as people read it: endpoint, bucket and key in path or host style, nothing encoded. */
+  /** The unencoded URL of a bucket or object for display, in path style or virtual-hosted style. */
   plainUrl(bucket: string, key: string): string {
     const base = this.#isVirtual(bucket)
       ? `${this.#endpoint.protocol}//${bucket}.${this.#endpoint.host}/`
@@ -259,7 +263,7 @@ export class S3Connection {
     throw await refusal(answer, request);
   }
 
-  /** A server that wants TLS hangs up on plain HTTP without a word. */
+  /** A server that requires TLS closes plain HTTP connections without a response. */
   async #wantsTls(error: unknown): Promise<boolean> {
     const isCutOff =
       error instanceof ConnectionError && ['ECONNRESET', 'EPIPE', 'HPE_INVALID_CONSTANT'].includes(error.code);
@@ -340,7 +344,7 @@ export class S3Connection {
     }
   }
 
-  /** A HEAD that was refused had no body to name the region in: a GET is answered with words. True when that told one. */
+  /** A failed HEAD has no body that could name the region, so try a GET. Returns true if that revealed the region. */
   async #askForRegion({ method, bucket = '' }: S3Request, error: unknown): Promise<boolean> {
     if (
       method !== 'HEAD' ||

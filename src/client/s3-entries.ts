@@ -1,16 +1,17 @@
-/** Rows of S3's listing documents as our values. */
+/** Converts the rows of S3 listing documents to entries. */
 import { UsageError } from '../base/index.js';
 import type { ObjectEntry, PartEntry, UploadEntry, VersionEntry } from './s3-types.js';
 import { childrenOf, textOf, type XmlElement } from './xml.js';
 
 type Decoder = (text: string) => string;
 
-/** Some servers send ETags without quotes, and digits in capitals or small letters. */
+/** Some servers omit the quotes around ETags, and hex digits may be in either case. */
 export const unquote = (etag: string): string => etag.trim().replace(/^(?:W\/)?"|"$/g, '');
 
 /**
- * How a document writes keys. XML cannot carry every character, so we ask for URL encoding; a server that gives it says so, any
- * other sends keys as they are. A blank is `+` (Amazon, MinIO) or `%20`: where that occurs, `+` is a plus.
+ * Returns the decoder for a document's keys. XML cannot carry every character, so the client requests URL encoding.
+ * Servers that apply it set EncodingType; others send keys as is. A space is `+` (Amazon, MinIO) or `%20`; if `%20`
+ * occurs, `+` is literal.
  */
 export function keyDecoder(root: XmlElement): Decoder {
   if (textOf(root, 'EncodingType').toLowerCase() !== 'url') return (text) => text;
@@ -32,7 +33,7 @@ export function keyDecoder(root: XmlElement): Decoder {
 export function objectEntry(row: XmlElement, decode: Decoder): ObjectEntry {
   return {
     key: decode(textOf(row, 'Key')),
-    // Not a number, not a date: the answer does not say.
+    // NaN or an invalid date if the response omits the field.
     sizeBytes: Number.parseInt(textOf(row, 'Size')),
     etag: unquote(textOf(row, 'ETag')),
     modifiedAt: new Date(textOf(row, 'LastModified')),

@@ -1,6 +1,6 @@
 /**
- * The listings of S3, page by page. What one holds is copied, and what it lacks removed, so no page passes for the whole because
- * its answer was cut, foreign, or did not say where it goes on.
+ * Paginated S3 listings. Callers copy what is listed and remove what is not, so a response that is truncated,
+ * unexpected or missing its marker must never be treated as complete.
  */
 import { LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { isS3Error } from './errors.js';
@@ -20,7 +20,7 @@ import { child, childrenOf, textOf, type XmlElement } from './xml.js';
 
 type Query = Readonly<Record<string, string>>;
 
-/** Where a page goes on: as the answer says, else after its last row, where the rows are in order. */
+/** Where the next page starts: at the response's marker, or after the last row if the rows are sorted. */
 interface Continuation {
   readonly rows: number;
   readonly told: Query | undefined;
@@ -45,7 +45,7 @@ export class S3Listings extends S3Connection {
     return buckets;
   }
 
-  /** ListObjectsV2, one page; servers that know ListObjects alone are asked on in its way. */
+  /** ListObjectsV2, one page. Falls back to V1 markers for servers that support only ListObjects. */
   async listObjects(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<ObjectEntry>> {
     const { marker } = options;
     const own = { 'list-type': '2', 'start-after': options.startAfter, 'fetch-owner': 'true' };
@@ -73,7 +73,7 @@ export class S3Listings extends S3Connection {
 
   /** ListObjectVersions, one page; versions of a key come newest first. */
   async listVersions(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<VersionEntry>> {
-    // Google's answer has the name of ListObjects'.
+    // Google's response has the root element of ListObjects.
     const root = await this.#list(
       { method: 'GET', bucket, query: { versions: '', 'key-marker': options.startAfter } },
       options,
@@ -157,7 +157,9 @@ export class S3Listings extends S3Connection {
     return parts;
   }
 
-  /** Sizes and times that a listing leaves out are asked for object by object: as 0 they would mean something. */
+  /**
+   * Fetches sizes and times missing from a listing with one HEAD per object, because 0 would be taken as a real value.
+   */
   async #complete(bucket: string, rows: readonly ObjectEntry[], signal?: AbortSignal): Promise<ObjectEntry[]> {
     const completed = rows.map(async (row) => {
       if (isComplete(row)) return [row];
@@ -187,7 +189,7 @@ export class S3Listings extends S3Connection {
     return this.document({ ...request, query, signal }, ...names);
   }
 
-  /** Rows that were not asked for mean that the answer is to another question, or its keys were misread: nothing may be done by them. */
+  /** Throws on keys outside the prefix: the response belongs to another request, or its keys were decoded wrongly. */
   #page<T extends { readonly key: string }>(
     root: XmlElement,
     { prefix = '', marker }: ListOptions,
@@ -203,11 +205,11 @@ export class S3Listings extends S3Connection {
         `${this.alias.url} returned the key ${JSON.stringify(stranger)} for the prefix ` +
           `${JSON.stringify(prefix)}; the listing was rejected.`,
       );
-    // Going on after a folder, some servers begin with that folder again.
+    // When continuing after a common prefix, some servers repeat it.
     return { entries, prefixes: prefixes.filter((name) => name !== marker?.query['marker']) };
   }
 
-  /** Undefined at the end of a listing. Throws where it is not at its end and nobody can tell how it goes on. */
+  /** Returns undefined at the end of a listing. Throws if the listing is truncated and cannot be continued. */
   #next(root: XmlElement, asked: Marker | undefined, { rows, told, afterLast }: Continuation): Marker | undefined {
     const truncated = textOf(root, 'IsTruncated').trim().toLowerCase();
     const hasMore = truncated === '' ? told !== undefined || rows >= LIST_KEYS_MAX : truncated !== 'false';
@@ -222,7 +224,7 @@ export class S3Listings extends S3Connection {
     return this.#advance(asked, query);
   }
 
-  /** Keeps one earlier place in mind, a later one each time the way has doubled: so any circle is noticed. */
+  /** Detects marker cycles by saving a marker each time the page count doubles. */
   #advance(asked: Marker | undefined, query: Query): Marker {
     const place = JSON.stringify(query);
     if (place === asked?.landmark)
@@ -240,7 +242,7 @@ const isComplete = ({ sizeBytes, modifiedAt }: ObjectEntry): boolean =>
 
 const byteOrder = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-/** True for names in the order of S3: that of their bytes, each once. */
+/** True if the names are unique and in byte order, as in S3. */
 export function isAscending(names: readonly string[]): boolean {
   return names.every((name, index) => index === 0 || byteOrder(names[index - 1] ?? '', name) < 0);
 }

@@ -1,4 +1,4 @@
-/** The values that S3 operations take and give. Field names are ours; the wire's names stay in s3.ts. */
+/** Parameters and results of S3 operations. Wire field names are confined to s3.ts. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
 export interface BucketEntry {
@@ -38,7 +38,7 @@ export interface PartEntry {
 
 export interface ListOptions {
   readonly prefix?: string | undefined;
-  /** `/` groups keys by folder; left out, all keys come. */
+  /** `/` groups keys by common prefix; if omitted, all keys are listed. */
   readonly delimiter?: string | undefined;
   readonly maxKeys?: number | undefined;
   /** `next` of the page before. */
@@ -46,17 +46,17 @@ export interface ListOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** How a bucket has objects encrypted whose clients do not say. */
+/** A bucket's default encryption. */
 export interface BucketEncryption {
   /** `AES256` or `aws:kms`. */
   readonly algorithm: string;
   readonly keyId?: string | undefined;
 }
 
-/** Where a listing goes on. Only the S3 client looks into it. */
+/** The continuation point of a listing. Opaque outside the S3 client. */
 export interface Marker {
   readonly query: Readonly<Record<string, string>>;
-  /** Pages so far, and an earlier place: a listing that comes back to it runs in a circle. */
+  /** The page count and an earlier marker, for cycle detection. */
   readonly steps: number;
   readonly landmark: string;
 }
@@ -69,7 +69,7 @@ export interface Page<T> {
   readonly next: Marker | undefined;
 }
 
-/** Facts of one version, as its headers tell them. */
+/** One version's metadata, from its response headers. */
 export interface ObjectHead {
   readonly key: string;
   readonly sizeBytes: number;
@@ -79,12 +79,12 @@ export interface ObjectHead {
   readonly isDeleteMarker: boolean;
   readonly storageClass: string;
   readonly contentType: string;
-  /** Everything, for what is asked seldom: checksums, encryption, lock, replication, `x-amz-meta-*`. */
+  /** All headers, for rarely needed fields: checksums, encryption, lock, replication, `x-amz-meta-*`. */
   readonly headers: IncomingHttpHeaders;
 }
 
 export interface ObjectBody extends ObjectHead {
-  /** The bytes asked for; read it to its end or destroy it. `content-length` in `headers` is its length. */
+  /** The requested bytes; read to the end or destroy. `content-length` in `headers` is the length. */
   readonly body: IncomingMessage;
 }
 
@@ -96,7 +96,7 @@ export interface VersionChoice {
 }
 
 export interface GetOptions extends VersionChoice {
-  /** First and last byte, both included; the last may be left out. A negative first byte asks for that many last bytes. */
+  /** First and last byte, inclusive; `last` is optional. A negative `first` requests that many trailing bytes. */
   readonly range?: { readonly first: number; readonly last?: number } | undefined;
   readonly partNumber?: number | undefined;
 }
@@ -105,11 +105,11 @@ export interface WriteOptions {
   /** Lower-case names: content type, `x-amz-meta-*`, tagging, storage class, checksums, conditions. */
   readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The id that the new version is to have: MinIO takes it from administrators. */
+  /** The ID for the new version. MinIO accepts it from administrators. */
   readonly versionId?: string | undefined;
 }
 
-/** What a write answers. */
+/** The result of a write. */
 export interface Written {
   readonly etag: string;
   readonly versionId: string | undefined;
@@ -137,14 +137,14 @@ export interface DeleteItem {
 export interface DeleteOutcome {
   readonly key: string;
   readonly versionId: string | undefined;
-  /** True where a delete marker was made or removed; `deleteMarkerVersionId` is its id. */
+  /** True if a delete marker was created or removed; `deleteMarkerVersionId` is its ID. */
   readonly isDeleteMarker: boolean;
   readonly deleteMarkerVersionId: string | undefined;
-  /** Set where the server refused this item. */
+  /** Set if the server failed to delete this item. */
   readonly error?: { readonly code: string; readonly message: string };
 }
 
-/** MinIO's: keys that have no versions where others have. */
+/** MinIO extension: keys that are excluded from versioning. */
 export interface VersioningExceptions {
   readonly excludedPrefixes: readonly string[];
   readonly excludesFolders: boolean;

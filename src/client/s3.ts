@@ -29,7 +29,7 @@ import type {
 import { child, childrenOf, escapeXml, textOf, type XmlElement } from './xml.js';
 
 const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"';
-/** How long removing an upload may hold up what failed or was interrupted. */
+/** How long aborting an upload may delay a failed or interrupted operation. */
 const CLEANUP_MS = 4000;
 const single = (value: string | string[] | undefined): string | undefined =>
   typeof value === 'string' ? value : undefined;
@@ -49,7 +49,7 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'PUT', bucket, body, headers }, ['BucketAlreadyOwnedByYou']);
   }
 
-  /** DeleteBucket. `force` is MinIO's: the bucket goes with all it holds. */
+  /** DeleteBucket. `force` is a MinIO extension that also deletes the bucket's contents. */
   async deleteBucket(bucket: string, options: { force?: boolean } = {}): Promise<void> {
     const headers = options.force === true ? { 'x-minio-force-delete': 'true' } : {};
     await this.finish({ method: 'DELETE', bucket, headers, isSlow: options.force }, ['NoSuchBucket']);
@@ -60,7 +60,7 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'HEAD', bucket, signal });
   }
 
-  /** GetBucketLocation; also noted for the signatures to come. */
+  /** GetBucketLocation. Caches the region for later signatures. */
   async locationOf(bucket: string): Promise<string> {
     const root = await this.document(
       { method: 'GET', bucket, query: { location: '' } },
@@ -106,7 +106,7 @@ export class S3 extends S3Listings {
     };
   }
 
-  /** PutBucketEncryption; DeleteBucketEncryption where nothing is given. */
+  /** PutBucketEncryption, or DeleteBucketEncryption if `encryption` is undefined. */
   async setEncryption(bucket: string, encryption: BucketEncryption | undefined): Promise<void> {
     const query = { encryption: '' };
     if (encryption === undefined) return void (await this.finish({ method: 'DELETE', bucket, query }));
@@ -118,7 +118,7 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'PUT', bucket, query, body, headers: md5Header(body) });
   }
 
-  /** GetBucketEncryption. Throws ServerSideEncryptionConfigurationNotFoundError where the bucket has none. */
+  /** GetBucketEncryption. Throws ServerSideEncryptionConfigurationNotFoundError if the bucket has none. */
   async encryptionOf(bucket: string): Promise<BucketEncryption> {
     const root = await this.document(
       { method: 'GET', bucket, query: { encryption: '' } },
@@ -199,7 +199,7 @@ export class S3 extends S3Listings {
       .filter(({ name }) => name === 'Deleted' || name === 'Error')
       .map((row) => deleteOutcome(row, decode));
     if (told.some(({ error }) => error === undefined)) return told;
-    // Some servers name only what they refuse.
+    // Some servers report only the failures.
     const refused = new Set(told.map(({ key, versionId = '' }) => `${versionId}/${key}`));
     const done = items.filter(({ key, versionId = '' }) => !refused.has(`${versionId}/${key}`));
     return [...done.map(({ key, versionId }) => removed(key, versionId)), ...told];
@@ -220,8 +220,8 @@ export class S3 extends S3Listings {
   }
 
   /**
-   * CreateMultipartUpload: the upload id. When the signal fires while the server is at it, the answer is still awaited
-   * for a moment and the upload dropped: nobody else would ever learn its id.
+   * CreateMultipartUpload; returns the upload ID. If the signal fires during the request, waits briefly for the
+   * response and aborts the upload, whose ID would otherwise be lost.
    */
   async createUpload(bucket: string, key: string, options: WriteOptions = {}): Promise<string> {
     const { headers, signal, versionId } = options;
@@ -313,7 +313,7 @@ export class S3 extends S3Listings {
         throw new S3Error(error.status, { ...error.fields, Message });
       });
       if (there.etag === compositeEtag(parts.map(({ etag }) => etag))) return there;
-      // Other kinds of ETags: of that length, and by the server's own clock as old as this call at most.
+      // For other ETag formats, require the same length and, by the server's clock, an object no older than this call.
       const ageMs = Date.parse(there.headers.date ?? '') - there.modifiedAt.getTime();
       if (there.sizeBytes === sizeBytes && ageMs <= Date.now() - startedMs + CLOCK_GRAIN_MS) return there;
       throw error;
@@ -325,7 +325,7 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'DELETE', bucket, key, query: { uploadId }, signal }, ['NoSuchUpload']);
   }
 
-  /** Removes an upload after a failure, whose own reason says more than that its remains could not be removed. */
+  /** Aborts an upload after a failure. Ignores errors so that they do not mask the original one. */
   async dropUpload(bucket: string, key: string, uploadId: string): Promise<void> {
     await this.abortUpload(bucket, key, uploadId, AbortSignal.timeout(CLEANUP_MS)).catch(() => undefined);
   }
@@ -338,14 +338,14 @@ export class S3 extends S3Listings {
     );
   }
 
-  /** What the server does with data that it has: its answer may take long. */
+  /** Sends a server-side copy or completion, whose response may take a long time. */
   async #writeSlowly(request: S3Request, ...names: readonly string[]): Promise<Written> {
     const { root, headers } = await this.answered({ ...request, isSlow: true }, ...names);
     return { ...written({ headers }), etag: unquote(textOf(root, 'ETag')) };
   }
 }
 
-/** HTTP tells times in seconds. */
+/** HTTP dates have one-second resolution. */
 const CLOCK_GRAIN_MS = 2_000;
 const COPY_RESULTS = ['CopyObjectResult', 'CopyPartResult', 'CopyObjectPartResult'];
 

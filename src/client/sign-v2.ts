@@ -38,7 +38,7 @@ const SIGNED_QUERY = new Set([
   'website',
 ]);
 
-/** `/bucket/key?sub=resource`: the bucket is part of it also where it is part of the host name. */
+/** `/bucket/key?sub=resource`. Includes the bucket even for virtual-hosted-style requests. */
 function canonicalResource(request: SignableRequest, bucketInHost: string): string {
   const sub = Object.entries(request.query)
     .filter(([name]) => SIGNED_QUERY.has(name))

@@ -1,6 +1,6 @@
 /**
  * Signatures of requests: AWS Signature Version 4 (headers, presigned URLs, POST policies, chunked bodies) and Version 2
- * for servers and aliases that still want it. Pure functions of the request, the keys and a time.
+ * for servers and aliases that still require it. Pure functions of the request, the credentials and a time.
  */
 import { createHash, createHmac } from 'node:crypto';
 
@@ -26,12 +26,12 @@ export function encodeStrict(text: string, keepSlash = false): string {
   return keepSlash ? encoded.replaceAll('%2F', '/') : encoded;
 }
 
-/** An undefined value is left out; a list gives its name several times. */
+/** An undefined value is omitted; a list repeats the parameter. */
 export type Query = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /** `a=1&b=2`, sorted by encoded name, each part encoded: what is signed and also what is sent. */
 export function canonicalQuery(query: Query): string {
-  // By name, then by value: as one text `select-type=` would stand before `select=`.
+  // Sort by name, then by value: as a single string, `select-type=` would sort before `select=`.
   return Object.entries(query)
     .flatMap(([name, value = []]) => [value].flat().map((one) => [encodeStrict(name), encodeStrict(one)].join('\0')))
     .sort()

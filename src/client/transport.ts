@@ -15,11 +15,11 @@ import { proxyFor, tunnelThrough } from './proxy.js';
 
 /** Connections kept to one server at most; transfers run fewer requests than this at once. */
 const CONNECTIONS_MAX = 256;
-/** No byte in either direction for this long ends a request. */
+/** A request fails after this long without traffic in either direction. */
 const IDLE_TIMEOUT_MS = 120_000;
-/** The same while the server copies or puts together data: some send nothing before they are done. */
+/** The timeout while the server copies or assembles data, because some send nothing until they finish. */
 const SLOW_TIMEOUT_MS = 3_600_000;
-/** After this long without a byte the other machine is asked whether it is still there. */
+/** Idle time before TCP keep-alive probes start. */
 const PROBE_AFTER_MS = 15_000;
 
 const TLS_PROBE_MS = 2_000;
@@ -27,7 +27,7 @@ const TLS_PROBE_MS = 2_000;
 const READ_BYTES = 512 * 1024;
 let readBuffer: Buffer | undefined;
 
-/** What the global flags say about connections. */
+/** Connection settings from the global flags. */
 export interface ConnectionOptions {
   /** Accept any certificate. */
   readonly insecure?: boolean;
@@ -35,9 +35,9 @@ export interface ConnectionOptions {
   readonly resolve?: ReadonlyMap<string, string>;
   /** Sent with every request, from `--custom-header`. */
   readonly customHeaders?: Readonly<Record<string, string>>;
-  /** Folders with certs/CAs: authorities trusted beside Node's own and the system's. */
+  /** Directories with certs/CAs, whose CAs are trusted in addition to Node's and the system's. */
   readonly settingsFolders?: readonly string[];
-  /** More of them, PEM. */
+  /** Additional CA certificates, as PEM. */
   readonly authorities?: readonly string[];
   /** Opens the connection for each request, in place of the network. */
   readonly createConnection?: () => Duplex;
@@ -45,7 +45,10 @@ export interface ConnectionOptions {
   readonly trace?: (text: string) => void;
 }
 
-/** The URL class folds "." and ".." segments, even encoded ones, which keys may hold: the path stays apart, as it was signed. */
+/**
+ * The path is kept separate, as signed, because URL normalizes "." and ".." segments (even encoded) that keys may
+ * contain.
+ */
 export interface HttpTarget {
   readonly origin: URL;
   /** Path and query, encoded, beginning with `/`. */
@@ -58,7 +61,7 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | Readable | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The server may be silent for long before it answers. */
+  /** The server may take a long time to respond. */
   readonly isSlow?: boolean | undefined;
 }
 
@@ -85,7 +88,7 @@ export class Transport {
   }
 
   /**
-   * Sends one request and gives its answer as soon as the headers are here; the caller reads or destroys the body.
+   * Sends one request and resolves as soon as the response headers arrive; the caller reads or destroys the body.
    * A body stream is destroyed when the request fails. Throws ConnectionError, or the signal's reason when aborted.
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
@@ -98,7 +101,7 @@ export class Transport {
     return answer;
   }
 
-  /** True where something that speaks TLS listens at that address of http://. */
+  /** True if a TLS server listens at the host and port of this http:// URL. */
   async speaksTls({ hostname, port }: URL): Promise<boolean> {
     const host = unbracket(hostname);
     const socket = connectTls({ host, port: Number(port || 80), rejectUnauthorized: false, ...this.#lookup() });
@@ -113,7 +116,7 @@ export class Transport {
     }
   }
 
-  /** Closes idle connections; running requests go on. */
+  /** Closes all pooled connections, including those in use. */
   close(): void {
     this.#plainAgent?.destroy();
     this.#tlsAgent?.destroy();
@@ -163,7 +166,7 @@ export class Transport {
       );
       outgoing.once('error', fail);
       outgoing.once('response', (incoming) => {
-        // A server may refuse before it has read the body: nobody will read the rest.
+        // A server may respond before it has read the whole body; stop sending the rest.
         incoming.once('end', () => {
           if (outgoing.writableFinished) return;
           if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
@@ -204,9 +207,9 @@ export class Transport {
     return this.#tlsAgent;
   }
 
-  /** Whom to trust, for clients that bring their own connections. */
+  /** TLS trust settings, for clients that open their own connections. */
   tlsOptions(): TlsOptions {
-    // Made once: to read all authorities takes longer than a handshake.
+    // Cached, because reading all CA certificates takes longer than a handshake.
     this.#tlsSettings ??= tlsSettings(this.#options);
     return this.#tlsSettings;
   }
@@ -260,7 +263,7 @@ const asError = (reason: unknown): Error => (reason instanceof Error ? reason : 
 const titleCase = (method: string): string => method.charAt(0) + method.slice(1).toLowerCase();
 const unbracket = (host: string): string => host.replace(/^\[|\]$/g, '');
 
-/** Signatures, tokens and customer keys give their holder power: the trace never shows one. */
+/** Redacts signatures, tokens and SSE-C keys from the trace. */
 const redact = (name: string, value: string): string =>
   /security-token|customer-key$|^proxy-authorization$/.test(name)
     ? '**REDACTED**'

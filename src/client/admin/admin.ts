@@ -81,16 +81,16 @@ type Method = 'GET' | 'POST' | 'PUT';
 
 interface CallOptions {
   readonly query?: Readonly<Record<string, string | undefined>>;
-  /** Bytes as they are, all else as JSON. */
+  /** A Buffer is sent as is, anything else as JSON. */
   readonly body?: unknown;
   readonly signal?: AbortSignal | undefined;
   readonly attempts?: number;
 }
 
-/** Bit of the admin API's metrics that asks for the scanner's. */
+/** Bit in the admin API's metrics `types` that selects the scanner. */
 const SCANNER_METRICS = 1;
 const OS_METRICS = 4;
-/** Polls are repeated anyway: one that fails is not tried again behind its caller's back. */
+/** Polls repeat anyway, so a failed one is not retried. */
 const ONE_ATTEMPT = 1;
 
 export class Admin {
@@ -166,7 +166,7 @@ export class Admin {
     >;
   }
 
-  /** What the scanner of a MinIO server does now; mts says it with its info. undefined where the server does not know. */
+  /** The scanner status of a MinIO server, or undefined if it reports none. mts includes it in `info`. */
   async scanner(signal?: AbortSignal): Promise<WireScannerMetrics | undefined> {
     const once = { types: String(SCANNER_METRICS), n: '1', interval: '1s' };
     for await (const answer of this.#stream('metrics', once, signal) as AsyncGenerator<
@@ -191,7 +191,7 @@ export class Admin {
   async commandLines(signal?: AbortSignal): Promise<string[]> {
     for await (const health of this.#stream('healthinfo', { sysprocess: 'true', deadline: '10s' }, signal)) {
       const processes = (health as { sys?: { procinfo?: { cmd_line?: string }[] } }).sys?.procinfo ?? [];
-      // The first report has only the node that was asked.
+      // The first report covers only the queried node.
       if (processes.length > 0) return processes.map((one) => one.cmd_line ?? '');
     }
     throw new Error('the server does not report its command line');
@@ -209,7 +209,7 @@ export class Admin {
     );
   }
 
-  /** The token that scrapers show: good for as long as the secret key is (a hundred years, as MinIO's client makes them). */
+  /** The bearer token for scrapers. It lasts a hundred years, as in mc, or until the secret key changes. */
   metricsToken(nowMs = Date.now()): string {
     const { accessKey, secretKey } = this.s3.alias;
     const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -229,18 +229,20 @@ export class Admin {
     return this.#json('GET', 'get-bucket-quota', { query: { bucket } });
   }
 
-  /** 0 takes it away. */
+  /** 0 removes the quota. */
   async setQuota(bucket: string, sizeBytes: number): Promise<void> {
     const body = { quota: sizeBytes, size: 0, rate: 0, requests: 0, ...(sizeBytes > 0 && { quotatype: 'hard' }) };
     await this.#text(await this.#call('PUT', 'set-bucket-quota', { query: { bucket }, body }));
   }
 
-  /** The settings of a bucket, or of all where it is empty, in a zip archive. */
+  /** Exports the metadata of a bucket, or of all buckets if `bucket` is empty, as a zip archive. */
   async exportBuckets(bucket: string): Promise<Buffer> {
     return responseBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
   }
 
-  /** Gives a bucket, or all where it is empty, the settings that such an archive has. Throws for what is no archive, unsent. */
+  /**
+   * Imports the metadata of a bucket, or of all buckets if `bucket` is empty. Throws before sending an invalid archive.
+   */
   async importBuckets(archive: Buffer, bucket: string): Promise<Readonly<Record<string, BucketImport>>> {
     const { settingsOfBucket } = await import('./bucket-archive.js');
     const body = await settingsOfBucket(archive, bucket);

@@ -1,4 +1,4 @@
-/** Whole answers of the admin API: long ones come zipped. */
+/** Reads complete admin API responses. Long ones are gzip-compressed. */
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';

@@ -2,7 +2,10 @@
 import { UsageError } from '../../base/index.js';
 import { readZip, writeZip } from '../../zip/index.js';
 
-/** What the archive has of one bucket, or all where it is empty: MinIO takes in all that it is sent. Throws for what is no archive. */
+/**
+ * Filters the archive to one bucket (all if `bucket` is empty), because MinIO imports everything. Throws if it is
+ * invalid.
+ */
 export async function settingsOfBucket(archive: Buffer, bucket: string): Promise<Buffer> {
   const entries = await readZip(archive);
   if (bucket === '') return archive;

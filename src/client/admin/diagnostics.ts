@@ -1,4 +1,6 @@
-/** The admin calls that list locks, measure speed and take profiles. They are never repeated, because they cause load. */
+/**
+ * The admin calls that list locks, measure speed and take profiles. They are never retried, because they cause load.
+ */
 import type { S3 } from '../s3.js';
 import { responseBytes } from './answer.js';
 import { jsonObjects } from './json-stream.js';

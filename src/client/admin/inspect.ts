@@ -1,11 +1,14 @@
-/** The answer of `inspect-data`: a byte 1, a key, a zip sealed with it. mts adds a manifest that says which file is whose. */
+/**
+ * The `inspect-data` response: the byte 1, a key, and a zip encrypted with it. mts adds a manifest mapping files to
+ * drives.
+ */
 import { openChunks } from '../../wire/index.js';
 import { readZip } from '../../zip/index.js';
 import type { InspectedFile } from './types.js';
 
 const KEY_SIZE = 32;
 
-/** Throws an Error where the answer is none, is sealed for somebody else, or is damaged. */
+/** Throws if the response has another format, is encrypted for another recipient, or is corrupted. */
 export async function readInspectResponse(answer: Uint8Array): Promise<readonly InspectedFile[]> {
   if (answer[0] === 2) throw new Error("the server encrypted its response with a support service's public key");
   if (answer[0] !== 1 || answer.length < 1 + KEY_SIZE)

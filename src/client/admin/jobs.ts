@@ -70,7 +70,7 @@ export class JobsClient {
     return job;
   }
 
-  /** Undefined if the server does not know the call. */
+  /** Undefined if the server does not support the call. */
   async #own<T>(
     method: 'GET' | 'POST',
     path: string,

@@ -1,10 +1,10 @@
-/** JSON objects that come one after the other, with blanks between them, as admin calls stream them. */
+/** Parses the whitespace-separated JSON objects that admin calls stream. */
 import type { Readable } from 'node:stream';
 
-/** No object of such a stream is longer: a trace of a request with its bodies stays far below. */
+/** Far larger than any valid object, including a request trace with bodies. */
 const OBJECT_CHARACTERS_MAX = 16 * 1024 * 1024;
 
-/** Gives each object as it is complete. Throws a SyntaxError where the stream holds something else. */
+/** Yields each object once it is complete. Throws SyntaxError on invalid input. */
 export async function* jsonObjects(body: Readable): AsyncGenerator<unknown, void> {
   const cutter = new ObjectCutter();
   const decoder = new TextDecoder();
@@ -26,7 +26,7 @@ class ObjectCutter {
     this.#text += more;
     while (this.#at < this.#text.length) {
       if (this.#isInString) {
-        // Most of a trace is strings: they are passed over at once.
+        // Most of a trace is strings, so skip each in one step.
         const end = closingQuote(this.#text, this.#at);
         this.#isInString = end < 0;
         this.#at = end < 0 ? this.#text.length : end + 1;
@@ -53,7 +53,7 @@ class ObjectCutter {
   }
 }
 
-/** Place of the quote that ends the string in which `from` lies; -1 where it has not come yet. */
+/** Index of the quote that ends the string containing `from`; -1 if it has not arrived yet. */
 function closingQuote(text: string, from: number): number {
   for (let at = text.indexOf('"', from); at >= 0; at = text.indexOf('"', at + 1)) {
     let escapes = 0;

@@ -135,7 +135,7 @@ export class PoolsClient {
     return pools;
   }
 
-  /** Undefined if the server does not know the call. */
+  /** Undefined if the server does not support the call. */
   #own(path: string, query: Readonly<Record<string, string>>): Promise<MovePlan | undefined> {
     return this.#json<MovePlan>('GET', path, query).catch((error: unknown) => {
       if (isS3Error(error) && error.status === 426) return undefined;

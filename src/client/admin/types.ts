@@ -1,6 +1,6 @@
 /**
- * Answers of admin calls as mts and MinIO send them. What is optional may be missing from one of them; `mts` members come
- * from mts only. Durations are nanoseconds, sizes bytes, times RFC 3339.
+ * Admin API responses from mts and MinIO. Either server may omit optional members; only mts sends `mts` members.
+ * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
 
 export interface WireCallCounts {
@@ -52,7 +52,7 @@ export interface WireDrive {
     readonly misplaced?: boolean;
     readonly readOnly?: boolean;
     readonly full?: boolean;
-    /** Why it does not get what it lacks: `denied`, `full` or, soon, `small`; the remark says what to do. */
+    /** Why healing cannot finish: `denied`, `full`, `small` or `failing`. `remark` describes the fix. */
     readonly trouble?: string;
     readonly latency?: number;
   };
@@ -71,9 +71,9 @@ export interface WireScanner {
 
 /** As MinIO streams it: the cycles of the server that scans. */
 export interface WireScannerMetrics {
-  /** Year 1 where none is under way. */
+  /** Year 1 if no cycle is running. */
   readonly current_started?: string;
-  /** Of the last ones, newest last. */
+  /** Of recent cycles, newest last. */
   readonly cycle_complete_times?: readonly string[] | null;
   /** By operation, since the servers started. */
   readonly life_time_ops?: Readonly<Record<string, number>>;
@@ -199,7 +199,7 @@ export interface ServerInfo {
   /** Only from an mts server. */
   readonly mts?: { readonly warnings?: readonly string[]; readonly replication?: readonly ReplicationLag[] };
   readonly buckets?: { readonly count?: number };
-  /** With an error where they were not counted. */
+  /** Has `error` if the objects were not counted. */
   readonly objects?: { readonly count?: number; readonly error?: string };
   readonly versions?: { readonly count?: number };
   readonly deletemarkers?: { readonly count?: number };
@@ -219,7 +219,7 @@ export interface ServerInfo {
       readonly endpoint?: string;
       readonly mts?: { readonly reason?: string };
     }[];
-    /** Who is given the log, and a record of each request: `{"audit-main":{"status":"online"}}`. */
+    /** Log and audit log targets: `{"audit-main":{"status":"online"}}`. */
     readonly logger?: readonly Readonly<Record<string, EventTargetStatus>>[];
     readonly audit?: readonly Readonly<Record<string, EventTargetStatus>>[];
     /** Targets of events by kind: `{"webhook":[{"primary":{"status":"online"}}]}`. */
@@ -412,17 +412,17 @@ export interface QuarantinedItem {
   readonly drives: readonly string[];
 }
 
-/** One drive's copy of a file that `inspect-data` was asked for. */
+/** One drive's copy of a file requested with `inspect-data`. */
 export interface InspectedFile {
-  /** Drive, as the server calls it; the archive's entry where the server does not say. */
+  /** The server's name for the drive, or the archive entry's name if it sends none. */
   readonly drive: string;
-  /** undefined where the drive does not have it. */
+  /** Undefined if the drive does not have the file. */
   readonly bytes: Uint8Array | undefined;
-  /** Why not, in the server's code. */
+  /** The server's error code for a missing file. */
   readonly error?: string;
 }
 
-/** What became of a bucket's settings when an archive was imported: `isSet` is what the archive had. */
+/** The result of importing a bucket's metadata. `isSet` marks the settings that the archive contained. */
 export type BucketImport = Readonly<
   Partial<
     Record<
@@ -432,7 +432,7 @@ export type BucketImport = Readonly<
   >
 > & { readonly error?: string };
 
-/** Bytes; 0 for none. Older servers know only `quota`. */
+/** Bytes; 0 for none. Older servers support only `quota`. */
 export interface BucketQuota {
   readonly quota: number;
   readonly size?: number;

@@ -18,9 +18,9 @@ export interface SettingsHelp {
 }
 
 export interface Applied {
-  /** Otherwise the server wants a restart. */
+  /** False if the server needs a restart. */
   readonly isApplied: boolean;
-  /** What was set and the server does not act on: `api requests_max`. */
+  /** Settings that were stored but have no effect: `api requests_max`. */
   readonly idle: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export class Configuration {
     this.#calls = new IdentityCalls(s3);
   }
 
-  /** Of all subsystems, one, or one of its settings; `areVariables`: by their names in the environment. */
+  /** Help for all subsystems, one subsystem or one setting. `areVariables` selects environment variable names. */
   async help(subSys: string, key: string, areVariables: boolean): Promise<SettingsHelp> {
     const query = { subSys, key, ...(areVariables && { env: '' }) };
     const help = await this.#calls.json<SettingsHelp>('GET', 'help-config-kv', { query });
@@ -55,7 +55,7 @@ export class Configuration {
     };
   }
 
-  /** Lines, as they are typed. */
+  /** Returns configuration lines in the syntax of `set`. */
   get(key: string): Promise<string> {
     return this.#calls.sealedText('GET', 'get-config-kv', { query: { key } });
   }
@@ -68,12 +68,12 @@ export class Configuration {
     return this.#change('DELETE', 'del-config-kv', text);
   }
 
-  /** All of them, secrets too. */
+  /** Exports all settings, including secrets. */
   export(): Promise<string> {
     return this.#calls.sealedText('GET', 'config');
   }
 
-  /** In place of all that are set. */
+  /** Replaces all settings. */
   import(text: string): Promise<Applied> {
     return this.#change('PUT', 'config', text);
   }

@@ -1,4 +1,4 @@
-/** Lines of settings as a server shows them, as values. */
+/** Parses the configuration lines that a server returns. */
 
 export interface ShownTarget {
   readonly subSystem: string;
@@ -9,11 +9,11 @@ export interface ShownTarget {
 interface ShownValue {
   readonly key: string;
   readonly value: string;
-  /** What the server's environment says instead. */
+  /** The environment variable that overrides the value. */
   readonly envOverride?: { readonly name: string; readonly value: string };
 }
 
-/** Variables stand in comments before the line of their target; other comments say nothing. */
+/** Environment variables appear in comments before their target's line. Other comments are ignored. */
 export function readShown(text: string): ShownTarget[] {
   const targets: ShownTarget[] = [];
   let variables: { readonly name: string; readonly value: string }[] = [];

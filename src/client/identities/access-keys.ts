@@ -1,4 +1,4 @@
-/** Keys of applications (service accounts), which belong to a user, and temporary ones. */
+/** Access keys (service accounts), which belong to a user, and temporary credentials. */
 import { randomInt } from 'node:crypto';
 import { isS3Error } from '../errors.js';
 import type { Query } from '../sign.js';
@@ -8,16 +8,16 @@ import type { Directory } from './policies.js';
 export interface NewAccessKey {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Whom it belongs to; the caller when left out. */
+  /** The owner; defaults to the caller. */
   readonly targetUser?: string | undefined;
-  /** Restricts it below what its user may do. */
+  /** Restricts the key to a subset of its user's permissions. */
   readonly policy?: object | undefined;
   readonly name?: string | undefined;
   readonly description?: string | undefined;
   readonly expiration?: Date | undefined;
 }
 
-/** What is left out stays as it is. */
+/** Omitted fields are unchanged. */
 export interface AccessKeyChange {
   readonly newSecretKey?: string | undefined;
   readonly newStatus?: 'on' | 'off' | undefined;
@@ -62,7 +62,7 @@ export interface KeysOfUser {
   readonly stsKeys: readonly ListedAccessKey[] | null;
 }
 
-/** Users by name, `all`, the caller `self`, or all that the caller may see: himself at least. */
+/** Named users, `all` users, the caller (`self`), or `visible`: all users if permitted, otherwise the caller. */
 export type KeyOwners = readonly string[] | 'all' | 'self' | 'visible';
 
 export type KeyListType = 'all' | 'users-only' | 'sts-only' | 'svcacc-only';
@@ -100,7 +100,7 @@ export class AccessKeys {
   async info(accessKey: string): Promise<AccessKeyDetails> {
     const details = await this.#details('info-access-key', accessKey);
     if (details.userType !== 'STS') return details;
-    // MinIO says so of every key that ends.
+    // MinIO reports every key with an expiration as STS.
     const isPermanent = await this.serviceAccount(accessKey).then(
       () => true,
       () => false,
@@ -108,13 +108,13 @@ export class AccessKeys {
     return isPermanent ? { ...details, userType: 'Service Account' } : details;
   }
 
-  /** Permanent keys only; older servers know this call too. */
+  /** Permanent keys only; older servers also support this call. */
   serviceAccount(accessKey: string): Promise<AccessKeyDetails> {
     return this.#details('info-service-account', accessKey);
   }
 
   temporary(accessKey: string): Promise<AccessKeyDetails> {
-    // One that does not exist is an internal error to MinIO.
+    // MinIO returns an internal error for an unknown key, so do not retry.
     return this.#details('temporary-account-info', accessKey, 1);
   }
 
@@ -140,7 +140,7 @@ export class AccessKeys {
     return (await this.#listed<Record<string, KeysOfUser>>(path, whose, { listType }, names)) ?? {};
   }
 
-  /** Of those who came by OpenID: by one configuration, or by all. */
+  /** Lists the keys of OpenID users, for one configuration or for all. */
   async listOpenId(
     whose: KeyOwners,
     listType: KeyListType,
@@ -174,7 +174,7 @@ export class AccessKeys {
 const CAPITALS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const LETTERS = `${CAPITALS}abcdefghijklmnopqrstuvwxyz`;
 
-/** As long as servers allow, without a character that a shell or a URL takes for its own. */
+/** Random credentials of the maximum length, without characters that are special in shells or URLs. */
 export const newCredentials = (): Pick<Credentials, 'accessKey' | 'secretKey'> => ({
   accessKey: randomText(20, CAPITALS),
   secretKey: randomText(40, LETTERS),

@@ -1,4 +1,4 @@
-/** Calls of the admin API about identities: bodies that hold secrets are sealed with the secret key of the caller. */
+/** Admin API calls for identities. Bodies that contain secrets are encrypted with the caller's secret key. */
 import { sealPayload, unsealPayload } from '../../wire/index.js';
 import { responseBytes } from '../admin/answer.js';
 import type { S3 } from '../s3.js';
@@ -31,18 +31,18 @@ export class IdentityCalls {
     return JSON.parse((await this.bytes(method, path, options)).toString('utf8')) as T;
   }
 
-  /** What is sent sealed. */
+  /** Encrypts a request body. */
   async seal(value: unknown): Promise<Buffer> {
     return sealPayload(this.#secret, Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)));
   }
 
-  /** A sealed answer; undefined where the server has nothing to say. */
+  /** Decrypts and parses the response; undefined if it is empty. */
   async sealed<T>(method: Method, path: string, options?: CallOptions): Promise<T | undefined> {
     const text = await this.sealedText(method, path, options);
     return text === '' ? undefined : (JSON.parse(text) as T);
   }
 
-  /** Empty where the server has nothing to say. */
+  /** Decrypts the response, which may be empty. */
   async sealedText(method: Method, path: string, options?: CallOptions): Promise<string> {
     const bytes = await this.bytes(method, path, options);
     return bytes.length === 0 ? '' : (await unsealPayload(this.#secret, bytes)).toString('utf8');

@@ -6,14 +6,14 @@ export interface GroupInfo {
   readonly name: string;
   readonly status: AccountStatus;
   readonly members: readonly string[] | null;
-  /** Names with commas between; empty for none. */
+  /** Comma-separated names; empty for none. */
   readonly policy: string;
 }
 
 export class Groups {
   constructor(private readonly calls: IdentityCalls) {}
 
-  /** The group is made where there is none. */
+  /** Creates the group if it does not exist. */
   add(group: string, members: readonly string[]): Promise<void> {
     return this.#update(group, members, false);
   }

@@ -17,10 +17,10 @@ export type * from './policies.js';
 export type * from './providers.js';
 export type * from './users.js';
 
-/** What became of the entries of an archive. */
+/** The result of importing an archive. */
 export type ImportReport = Readonly<Partial<Record<'skipped' | 'removed' | 'added' | 'failed', ImportedEntries>>>;
 
-/** Names; of mappings each an object with the name as its member, and of those that failed one with `name`. */
+/** Entries are names. A mapping is an object keyed by the name; a failed entry is an object with `name`. */
 export type ImportedEntries = Readonly<
   Partial<
     Record<
@@ -47,16 +47,19 @@ export class Identities {
     this.providers = new IdentityProviders(this.#calls);
   }
 
-  /** All of them in a zip archive, secrets in clear. */
+  /** Exports all identities as a zip archive, with unencrypted secrets. */
   export(): Promise<Buffer> {
     return this.#calls.bytes('GET', 'export-iam');
   }
 
-  /** Adds what such an archive holds. Older servers do not say what they did: undefined. Throws for what is no archive, unsent. */
+  /**
+   * Imports an archive. Resolves to undefined on older servers, which send no report. Throws before sending an invalid
+   * archive.
+   */
   async import(archive: Buffer): Promise<ImportReport | undefined> {
     const disabled = await disabledIn(archive);
     const report = await this.#send(archive);
-    // MinIO enables all groups and access keys that it takes in.
+    // MinIO enables all groups and access keys that it imports.
     const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
       report === undefined || report.added?.[kind]?.includes(name) === true;
     for (const group of disabled.groups.filter((name) => isIn('groups', name)))
@@ -90,7 +93,7 @@ const notDisabled =
     );
   };
 
-/** Names of what an archive holds disabled. */
+/** The names of the disabled groups and access keys in an archive. */
 async function disabledIn(
   archive: Buffer,
 ): Promise<{ readonly groups: readonly string[]; readonly accessKeys: readonly string[] }> {

@@ -1,10 +1,10 @@
-/** Temporary credentials for who has a name and a password in the LDAP server of an S3 server. */
+/** Obtains temporary credentials with an LDAP user name and password. */
 import { readText } from '../body.js';
 import type { S3 } from '../s3.js';
 import type { Credentials } from '../sign.js';
 import { child, parseResponse, textOf } from '../xml.js';
 
-/** @param s3 a client without keys */
+/** @param s3 a client without credentials */
 export async function ldapLogin(s3: S3, username: string, password: string): Promise<Credentials> {
   const form = new URLSearchParams({
     Action: 'AssumeRoleWithLDAPIdentity',

@@ -1,4 +1,4 @@
-/** Policies with names, and who has them: the server's own users and groups, or those of LDAP. */
+/** Named policies and their attachment to built-in or LDAP users and groups. */
 import { isS3Error } from '../errors.js';
 import type { IdentityCalls } from './calls.js';
 
@@ -47,13 +47,13 @@ export interface GroupPolicies {
   readonly policies: readonly string[] | null;
 }
 
-/** Whose users and groups are meant. */
+/** The identity provider of the users and groups. */
 export type Directory = 'builtin' | 'ldap';
 
 export class Policies {
   constructor(private readonly calls: IdentityCalls) {}
 
-  /** Replaces one of that name. */
+  /** Replaces an existing policy with that name. */
   async create(name: string, document: string): Promise<void> {
     await this.calls.bytes('PUT', 'add-canned-policy', { query: { name }, body: Buffer.from(document) });
   }
@@ -62,7 +62,7 @@ export class Policies {
     return Object.keys(await this.calls.json<object>('GET', 'list-canned-policies'));
   }
 
-  /** Servers before 2022 answer with the document alone. */
+  /** Servers before 2022 return only the document. */
   async info(name: string): Promise<PolicyInfo> {
     const answer = await this.calls.json<PolicyInfo | PolicyDocument>('GET', 'info-canned-policy', {
       query: { name, v: '2' },
@@ -70,7 +70,7 @@ export class Policies {
     return 'PolicyName' in answer ? answer : { PolicyName: name, Policy: answer };
   }
 
-  /** What these policies say together. */
+  /** Combines the statements of these policies. */
   async merged(names: readonly string[]): Promise<PolicyDocument> {
     const infos = await Promise.all(names.map((name) => this.info(name)));
     return { Version: '2012-10-17', Statement: infos.flatMap(({ Policy: { Statement = [] } }) => Statement) };
@@ -80,7 +80,7 @@ export class Policies {
     await this.calls.bytes('DELETE', 'remove-canned-policy', { query: { name } });
   }
 
-  /** What is so already is no error. */
+  /** Attaching an already attached policy is not an error. */
   attach(policies: readonly string[], holder: PolicyHolder, directory: Directory = 'builtin'): Promise<PolicyChange> {
     return this.#change('attach', policies, holder, directory);
   }
@@ -89,7 +89,7 @@ export class Policies {
     return this.#change('detach', policies, holder, directory);
   }
 
-  /** Without names: who has each policy. */
+  /** Without filters, lists the users and groups attached to each policy. */
   async entities(
     { user, group, policy }: Readonly<Partial<Record<'user' | 'group' | 'policy', readonly string[] | undefined>>>,
     directory: Directory = 'builtin',
@@ -113,7 +113,7 @@ export class Policies {
         if (isS3Error(error, 'XMinioAdminPolicyChangeAlreadyApplied')) return undefined;
         throw error;
       });
-    // Servers before 2023 do not say what they did.
+    // Servers before 2023 do not report the changes.
     return answer ?? (verb === 'attach' ? { policiesAttached: policies } : { policiesDetached: policies });
   }
 }

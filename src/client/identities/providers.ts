@@ -1,4 +1,4 @@
-/** Where users may come from beside the server's own: settings of OpenID and LDAP. */
+/** The configuration of external identity providers: OpenID and LDAP. */
 import { encodeStrict } from '../sign.js';
 import type { IdentityCalls } from './calls.js';
 
@@ -18,7 +18,7 @@ export interface ProviderInfo {
   readonly info: readonly {
     readonly key: string;
     readonly value: string;
-    /** A setting; otherwise something that the server found out. */
+    /** True for a setting, false for a value that the server derived. */
     readonly isCfg: boolean;
     /** It comes from the server's environment. */
     readonly isEnv: boolean;
@@ -39,19 +39,19 @@ export class IdentityProviders {
   }
 
   /**
-   * @param settings `key=value` with blanks between
-   * @returns whether they hold at once; otherwise the server wants a restart
+   * @param settings space-separated `key=value` pairs
+   * @returns true if they take effect immediately, false if the server needs a restart
    */
   async add(type: ProviderType, name: string, settings: string): Promise<boolean> {
     return this.#changed('PUT', type, name, await this.calls.seal(settings));
   }
 
-  /** As `add`, where there is one of that name. */
+  /** Like `add`, for an existing provider. */
   async update(type: ProviderType, name: string, settings: string): Promise<boolean> {
     return this.#changed('POST', type, name, await this.calls.seal(settings));
   }
 
-  /** Tells what `add` tells. */
+  /** Returns the same as `add`. */
   remove(type: ProviderType, name: string): Promise<boolean> {
     return this.#changed('DELETE', type, name);
   }

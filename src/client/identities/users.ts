@@ -4,16 +4,16 @@ import type { IdentityCalls } from './calls.js';
 export type AccountStatus = 'enabled' | 'disabled';
 
 export interface UserInfo {
-  /** Names with commas between. */
+  /** Comma-separated names. */
   readonly policyName?: string;
   readonly status: AccountStatus;
   readonly memberOf?: readonly string[];
-  /** Where the user comes from, as newer servers say it. */
+  /** The user's identity provider, reported by newer servers. */
   readonly userAuthInfo?: { readonly type: string; readonly authServer?: string; readonly authServerUserID?: string };
 }
 
 export interface AdoptedRoot {
-  /** Settings and identities that were sealed anew. */
+  /** Settings and identities that were re-encrypted. */
   readonly documents: number;
   readonly accessKeys: number;
 }
@@ -21,7 +21,7 @@ export interface AdoptedRoot {
 export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
-  /** A user who is there already gets the new secret and keeps the rest. */
+  /** For an existing user, changes only the secret key. */
   async add(accessKey: string, secretKey: string): Promise<void> {
     const body = await this.calls.seal({ secretKey, status: 'enabled' });
     await this.calls.bytes('PUT', 'add-user', { query: { accessKey }, body });
@@ -39,12 +39,15 @@ export class Users {
     await this.calls.bytes('PUT', 'set-user-status', { query: { accessKey, status } });
   }
 
-  /** Only mts can do this: opens what the root user's keys of before sealed, and gives him the access keys that he had under another name. */
+  /**
+   * Only mts has this call. Re-encrypts data from the former root credentials and moves their access keys to the
+   * current root user.
+   */
   async adoptRoot(accessKey: string, secretKey: string): Promise<AdoptedRoot> {
     return this.calls.json('POST', 'mts/former-root', { body: await this.calls.seal({ accessKey, secretKey }) });
   }
 
-  /** The user's access keys go too. */
+  /** Also deletes the user's access keys. */
   async remove(accessKey: string): Promise<void> {
     await this.calls.bytes('DELETE', 'remove-user', { query: { accessKey } });
   }

@@ -35,7 +35,7 @@ export class ReplicationAdmin {
     return (await this.#calls.json<RemoteTarget[] | null>('GET', 'list-remote-targets', { query })) ?? [];
   }
 
-  /** Gives the ARN. With `parts`, it changes those of the existing target with this ARN. */
+  /** Returns the ARN. With `parts`, updates only those parts of the existing target with this ARN. */
   async setTarget(bucket: string, target: RemoteTarget, parts?: readonly TargetPart[]): Promise<string> {
     const update = parts && Object.fromEntries(['update', ...parts].map((part) => [part, 'true']));
     const body = await this.#calls.seal({ ...target, sourcebucket: bucket, type: 'replication' });

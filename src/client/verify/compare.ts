@@ -109,7 +109,7 @@ async function judge(
 
 const LISTED_NAMES = { isDeleteMarker: 'type', size: 'size', modifiedMs: 'time' } as const;
 
-/** An object whose deletion awaits replication answers like a delete marker. */
+/** An object whose deletion awaits replication responds like a delete marker. */
 function isPresent(found: Described, { isDeleteMarker }: ListedVersion): boolean {
   return found !== 'absent' && (found === 'marker') === isDeleteMarker;
 }

@@ -1,4 +1,4 @@
-/** Has an mts server compare a bucket with its replication targets, whose credentials only the server knows. */
+/** Requests that an mts server compare a bucket with its replication targets, whose credentials only it has. */
 import { jsonObjects } from '../admin/json-stream.js';
 import type { S3 } from '../s3.js';
 import type { VerifyLine, VerifyOptions } from './types.js';

@@ -3,7 +3,7 @@ export interface ListedVersion {
   readonly isDeleteMarker: boolean;
   readonly size: number;
   readonly modifiedMs: number;
-  /** The ID on the target where that assigns its own; empty if the version was never sent there. */
+  /** The version's ID on a target that assigns its own; empty if the version was never sent there. */
   readonly targetVersionId?: string;
   /** No rule requires the target to have it. */
   readonly isOptional?: boolean;
@@ -27,7 +27,7 @@ export interface Side {
 }
 
 export interface Difference {
-  /** `missing` and `extra` are said of the target. `unreadable`: one side could not be read. */
+  /** `missing` and `extra` refer to the target. `unreadable`: one side could not be read. */
   readonly difference: 'missing' | 'extra' | 'different' | 'unreadable';
   readonly key: string;
   readonly versionId: string;

@@ -16,7 +16,7 @@ export interface SessionKey {
   readonly source: string;
   readonly target: string;
   readonly sizeBytes: number;
-  /** ETag, or mod time in milliseconds: changes when the source changes. */
+  /** Includes the source's ETag or file state, so it changes when the source changes. */
   readonly stamp: string;
   readonly partSizeBytes: number;
 }
