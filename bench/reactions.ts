@@ -26,12 +26,12 @@ export interface ReactionRow {
 
 export async function run(print: (row: ReactionRow) => void): Promise<void> {
   const minio = process.env['MTS_MINIO'];
-  const own = await new Ordeal().run(3);
-  const others = minio === undefined ? undefined : await new Ordeal(minio).run(1);
+  const own = await new FailureScenarios().run(3);
+  const others = minio === undefined ? undefined : await new FailureScenarios(minio).run(1);
   for (const [what, mts] of own) print({ what, mts, minio: others?.get(what) });
 }
 
-class Ordeal {
+class FailureScenarios {
   readonly #found = new Map<string, number[]>();
 
   constructor(private readonly minio?: string) {}

@@ -6,7 +6,7 @@ import { loadEvents, type RemoteEvent, type RemotePlace } from '../src/operation
 import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
 
 /** Delay before reconnecting a broken stream. */
-const AGAIN_MS = 2000;
+const RETRY_MS = 2000;
 
 interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source'> {
   readonly path: string;
@@ -58,7 +58,7 @@ export default class Watch extends MtsCommand<typeof Watch> {
         if (!hasBegun) throw new Failure('Unable to watch on the specified bucket.', error);
       }
       this.itemFailed('The server is unreachable; events resume after reconnecting.');
-      await new Promise((again) => setTimeout(again, AGAIN_MS));
+      await new Promise((again) => setTimeout(again, RETRY_MS));
     }
   }
 

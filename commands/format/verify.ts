@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { seePlaces, verifyLayout } from '../../src/offline/index.js';
+import { inspectLocations, verifyLayout } from '../../src/offline/index.js';
 import { EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
@@ -44,7 +44,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
   async run(): Promise<void> {
     const layout = this.flags.layout ?? [];
     const args = layout.length > 0 ? layout.flatMap((text) => text.split(/\s+/)) : await this.given(1);
-    const seen = await seePlaces(this.flags.from ?? [], this.access(this.flags, args));
+    const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
     const address = this.flags.address ?? process.env['MINIO_ADDRESS'] ?? ':9000';
     const report = await verifyLayout({
       args,

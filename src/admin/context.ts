@@ -82,7 +82,7 @@ export interface AdminContext {
   readonly region: string;
 }
 
-export interface OnDemandHealOptions {
+export interface AuthorizeOptions {
   readonly unlessDenied?: boolean;
   /** Values for condition keys that the call has parsed from its body. */
   readonly details?: RequestDetails;
@@ -101,7 +101,7 @@ export interface AdminRequest {
    * Throws AccessDenied unless one of these actions is allowed. `unlessDenied`: users may act on their own account
    * unless a policy denies it.
    */
-  demand(actions: readonly string[], options?: OnDemandHealOptions): void;
+  demand(actions: readonly string[], options?: AuthorizeOptions): void;
   /**
    * Throws AccessDenied unless the requester may perform an action on the credentials of a user. For their own user this needs
    * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
@@ -125,4 +125,4 @@ export type AdminResponse =
       readonly contentType: string;
     };
 
-export type AdminCall = (room: AdminContext, request: AdminRequest) => Promise<AdminResponse> | AdminResponse;
+export type AdminCall = (context: AdminContext, request: AdminRequest) => Promise<AdminResponse> | AdminResponse;

@@ -15,7 +15,7 @@ import { checkMetricsToken } from './prometheus/token.js';
 import { ADMIN_CALLS, KMS_CALLS, routeCall } from './routes.js';
 
 export interface AdminHandlerOptions {
-  readonly room: AdminContext;
+  readonly context: AdminContext;
   /** MINIO_PROMETHEUS_AUTH_TYPE is `public`: metrics without a token. */
   readonly arePublicMetrics: boolean;
   readonly serverName: string;
@@ -64,18 +64,18 @@ class AdminApi {
 
   constructor(options: AdminHandlerOptions) {
     this.#options = options;
-    this.#authenticate = createAuthenticator(options.room.authority, options.room.clock);
-    this.#hostId = Buffer.from(options.room.random.bytes(32)).toString('hex');
+    this.#authenticate = createAuthenticator(options.context.authority, options.context.clock);
+    this.#hostId = Buffer.from(options.context.random.bytes(32)).toString('hex');
   }
 
   /** Never rejects. */
   async answer(message: IncomingMessage, response: ServerResponse, isUnsealed: boolean): Promise<void> {
-    const { room } = this.#options;
+    const { context } = this.#options;
     message.on('error', ignore);
     response.on('error', ignore);
     // Once a header is set, the response also remembers those given to writeHead, which the audit record reads.
     response.setHeader('Server', this.#options.serverName);
-    const startedMs = room.clock.monotonicMs();
+    const startedMs = context.clock.monotonicMs();
     let name = 'Unknown';
     let failure: unknown;
     try {
@@ -86,14 +86,14 @@ class AdminApi {
       failure = error;
       this.#fail(message, response, error);
     }
-    const durationMs = room.clock.monotonicMs() - startedMs;
-    if (room.tracer.wants('request')) this.#record(name, message, response, durationMs, failure);
-    if (!room.tracer.wants('internal')) return;
+    const durationMs = context.clock.monotonicMs() - startedMs;
+    if (context.tracer.wants('request')) this.#record(name, message, response, durationMs, failure);
+    if (!context.tracer.wants('internal')) return;
     const path = (message.url ?? '').split('?')[0] ?? '';
-    room.tracer.publish({
+    context.tracer.publish({
       kind: 'internal',
       name: `admin.${name}`,
-      startedMs: room.clock.now() - durationMs,
+      startedMs: context.clock.now() - durationMs,
       durationMs,
       path,
       ...(failure instanceof Error && { error: failure.message }),
@@ -107,7 +107,7 @@ class AdminApi {
     durationMs: number,
     failure: unknown,
   ): void {
-    const { clock, tracer } = this.#options.room;
+    const { clock, tracer } = this.#options.context;
     const startedMs = clock.now() - durationMs;
     const record = auditRecord({
       name,
@@ -145,9 +145,9 @@ class AdminApi {
       name,
       run: async () => {
         const signed = await this.#authenticate(message, response);
-        const { room } = this.#options;
+        const { context } = this.#options;
         // KMS policies name keys where other policies name buckets.
-        const key = isAboutKey === true ? target.query.get('key-id') || room.kms?.defaultKey : undefined;
+        const key = isAboutKey === true ? target.query.get('key-id') || context.kms?.defaultKey : undefined;
         const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, details } = {}) => {
           const decisions = actions.map((action) =>
             signed.decide(`${version.family}:${action}`, { details, ...(key !== undefined && { bucket: key }) }),
@@ -171,22 +171,22 @@ class AdminApi {
           signal: hangUpSignal(response, this.#options.closing),
           body: (sizeMax) => signed.body.readAll(sizeMax),
         };
-        return call(room, request);
+        return call(context, request);
       },
     };
   }
 
   async #metrics(message: IncomingMessage, path: string, isList: boolean): Promise<AdminResponse> {
-    const { room, arePublicMetrics } = this.#options;
+    const { context, arePublicMetrics } = this.#options;
     if (message.method !== 'GET') throw new S3Error('MethodNotAllowed');
-    if (!arePublicMetrics) await checkMetricsToken(message, room.authority, room.clock);
+    if (!arePublicMetrics) await checkMetricsToken(message, context.authority, context.clock);
     const { metricsV2, metricsV3 } = await import('./prometheus/metrics.js');
     if (path.startsWith(METRICS_V3)) {
       const format = message.headers['content-type'] === 'application/json' ? 'json' : 'table';
-      return metricsV3(room, path.slice(METRICS_V3.length), isList ? format : undefined);
+      return metricsV3(context, path.slice(METRICS_V3.length), isList ? format : undefined);
     }
     const name = path.slice(METRICS_V2.length);
-    const metrics = metricsV2(room, name);
+    const metrics = metricsV2(context, name);
     if (metrics === undefined) throw unknownCall(name);
     return metrics;
   }
@@ -233,14 +233,14 @@ class AdminApi {
   }
 
   #fail(message: IncomingMessage, response: ServerResponse, error: unknown): void {
-    const { room } = this.#options;
+    const { context } = this.#options;
     if (response.headersSent || response.destroyed) {
       response.destroy();
       return;
     }
     const { code, status, text } = describeError(error);
     if (status >= 500 && status !== 501)
-      room.log.error(`admin call ${message.method ?? ''} ${message.url ?? ''} failed: ${code}`, {
+      context.log.error(`admin call ${message.method ?? ''} ${message.url ?? ''} failed: ${code}`, {
         cause: isStorageError(error) ? error.message : error instanceof Error ? error.stack : error,
       });
     const resource = (message.url ?? '').split('?')[0] ?? '';
@@ -270,7 +270,7 @@ class AdminApi {
   #headers(): Record<string, string> {
     return {
       Server: this.#options.serverName,
-      'X-Amz-Request-Id': Buffer.from(this.#options.room.random.bytes(8)).toString('hex').toUpperCase(),
+      'X-Amz-Request-Id': Buffer.from(this.#options.context.random.bytes(8)).toString('hex').toUpperCase(),
       'X-Amz-Id-2': this.#hostId,
       Vary: 'Origin,Accept-Encoding',
       'X-Content-Type-Options': 'nosniff',

@@ -45,8 +45,8 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     Promise.all(own.map(driveReport)),
     processReport(),
     facts.workers(),
-    soon(healing.journal()),
-    soon(healing.unreadable.refresh()),
+    withDriveTimeout(healing.journal()),
+    withDriveTimeout(healing.unreadable.refresh()),
   ]);
   const hasJournal = journal !== undefined && journal !== 'late';
   const ids = new Set(drives.map(({ id }) => id));
@@ -99,7 +99,10 @@ function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): Dri
 /** One drive as this node sees it. Never rejects; waits for the drive for at most a second. */
 export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   const { drive, condition } = status;
-  return describeDrive(status, drive === undefined || condition === 'missing' ? undefined : await soon(drive.info()));
+  return describeDrive(
+    status,
+    drive === undefined || condition === 'missing' ? undefined : await withDriveTimeout(drive.info()),
+  );
 }
 
 /** From what is already known of the drive, and its response if it was queried. */
@@ -128,7 +131,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
 }
 
 /** Returns the drive's response, `late` on a timeout, or undefined on an error. */
-async function soon<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
+async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
   let answer: T | 'late' | undefined = 'late';
   const asked = work.then(
     (value) => (answer = value),

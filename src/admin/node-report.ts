@@ -166,9 +166,9 @@ export interface Nodes {
   /** Sends a service action to the other nodes before this one performs it. `error` is set if sending failed. */
   announce(action: ServiceAction): Promise<readonly { readonly host: string; readonly error?: string }[]>;
   /** Streams from the other nodes until the signal aborts, reconnecting to nodes that go offline. */
-  follow(what: StreamKind, wish: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
+  follow(what: StreamKind, options: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
   /** The first successful response from another node; undefined if none runs that heal. */
-  askHeal(question: HealQuery): Promise<unknown>;
+  queryHeal(question: HealQuery): Promise<unknown>;
 }
 
 /** The report of a node that did not respond, with its drives as this node sees them. */
@@ -208,6 +208,6 @@ export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes
     reports: async () => [await report()],
     announce: () => Promise.resolve([]),
     follow: () => {},
-    askHeal: () => Promise.resolve(undefined),
+    queryHeal: () => Promise.resolve(undefined),
   };
 }

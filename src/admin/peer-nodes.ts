@@ -64,7 +64,7 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
       return undefined;
     }
   });
-  const follow = (what: StreamKind, listen: (wish: unknown, push: (value: unknown) => void) => () => void): void => {
+  const follow = (what: StreamKind, listen: (options: unknown, push: (value: unknown) => void) => () => void): void => {
     service.handleStream(`admin.${what}`, async (stream, { payload, signal }) => {
       const waiting: unknown[] = [];
       let wake: (() => void) | undefined;
@@ -85,8 +85,8 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
       }
     });
   };
-  follow('trace', (wish, push) => listenTrace(tracer, wish as TraceOptions, push));
-  follow('log', (wish, push) => listenLog(log, wish as LogOptions, push));
+  follow('trace', (options, push) => listenTrace(tracer, options as TraceOptions, push));
+  follow('log', (options, push) => listenLog(log, options as LogOptions, push));
 }
 
 interface PeerNodesFacts {
@@ -140,10 +140,10 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
           }
         }),
       ),
-    follow: (what, wish, push, signal) => {
-      for (const peer of peers) void followPeer(peer, what, wish, push, signal);
+    follow: (what, options, push, signal) => {
+      for (const peer of peers) void followPeer(peer, what, options, push, signal);
     },
-    askHeal: async (question) => {
+    queryHeal: async (question) => {
       const answers = await Promise.all(
         peers.map((peer) => peer.call('admin.heal', question, { deadlineMs: HEAL_MS }).catch(() => undefined)),
       );
@@ -155,13 +155,13 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
 async function followPeer(
   peer: Peer,
   what: StreamKind,
-  wish: unknown,
+  options: unknown,
   push: (node: string, value: unknown) => void,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      for await (const value of peer.open(`admin.${what}`, wish, { signal })) push(peer.node, value);
+      for await (const value of peer.open(`admin.${what}`, options, { signal })) push(peer.node, value);
     } catch {
       // The node is offline; the stream resumes when it is back.
     }

@@ -16,7 +16,7 @@ const LOCK_WAIT_MS = 10_000;
 
 export interface HealStarter {
   readonly sequences: HealSequences;
-  readonly nodes: Pick<Nodes, 'askHeal'>;
+  readonly nodes: Pick<Nodes, 'queryHeal'>;
   readonly locker: Locker;
 }
 
@@ -33,11 +33,11 @@ export async function startHeal(
 ): Promise<SequenceStart> {
   const lock = await locker.acquire([START_LOCK], 'write', { timeoutMs: LOCK_WAIT_MS });
   try {
-    const other = (await nodes.askHeal({ kind: 'overlap', target, token: '' })) as RunningSequence | undefined;
+    const other = (await nodes.queryHeal({ kind: 'overlap', target, token: '' })) as RunningSequence | undefined;
     if (other !== undefined) {
       if (!other.isSamePath) throw overlapRefusal(other, target);
       if (!isForced) return other;
-      await nodes.askHeal({ kind: 'stop', target, token: '' });
+      await nodes.queryHeal({ kind: 'stop', target, token: '' });
     }
     return await sequences.start(target, options, settings, isForced);
   } finally {

@@ -73,18 +73,18 @@ export class Tracer {
       const listeners = this.#listeners.get(kind) ?? new Set();
       this.#listeners.set(kind, listeners.add(listener));
     }
-    this.#tellWanted();
+    this.#notifyWanted();
     return () => {
       for (const kind of wanted) {
         const listeners = this.#listeners.get(kind);
         listeners?.delete(listener);
         if (listeners?.size === 0) this.#listeners.delete(kind);
       }
-      this.#tellWanted();
+      this.#notifyWanted();
     };
   }
 
-  #tellWanted(): void {
+  #notifyWanted(): void {
     for (const listener of this.#wantedListeners) listener(this.wanted);
   }
 }

@@ -66,7 +66,7 @@ const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: str
   501: ['MethodNotAllowed', 'The specified method is not allowed against this resource.'],
 };
 
-interface ErrorAnswer {
+interface ErrorResponse {
   readonly status: number;
   readonly statusText: string;
   readonly body: string;
@@ -75,13 +75,13 @@ interface ErrorAnswer {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
-const header = (answer: ErrorAnswer, name: string): string => {
+const header = (answer: ErrorResponse, name: string): string => {
   const value = answer.headers[name];
   return typeof value === 'string' ? value : '';
 };
 
 /** Builds an S3Error from the response body, or from the status if there is none. Admin API errors are JSON. */
-export function errorFromResponse(answer: ErrorAnswer): S3Error {
+export function errorFromResponse(answer: ErrorResponse): S3Error {
   const admin = answer.body.startsWith('{') ? adminFields(answer) : undefined;
   if (admin !== undefined) return new S3Error(answer.status, admin);
   const document = answer.body === '' ? undefined : parseResponse(answer.body);
@@ -120,7 +120,7 @@ const LATE_STATUS: Readonly<Record<string, number>> = {
 
 /** Slow operations send 200 before they finish, so a failure appears only in the body. */
 export function lateError(
-  headers: ErrorAnswer['headers'],
+  headers: ErrorResponse['headers'],
   body: string,
   { bucket = '', key = '' }: { readonly bucket?: string | undefined; readonly key?: string | undefined },
 ): S3Error {
@@ -128,7 +128,7 @@ export function lateError(
   return errorFromResponse({ status: LATE_STATUS[code] ?? 400, statusText: '', headers, body, bucket, key });
 }
 
-function adminFields(answer: ErrorAnswer): S3ErrorFields | undefined {
+function adminFields(answer: ErrorResponse): S3ErrorFields | undefined {
   try {
     const given = JSON.parse(answer.body) as Record<string, unknown>;
     const text = (name: string): string => (typeof given[name] === 'string' ? given[name] : '');
@@ -150,7 +150,7 @@ function adminFields(answer: ErrorAnswer): S3ErrorFields | undefined {
 }
 
 /** A non-S3 redirect, by a proxy or from http to https. It is not followed, because that would leak the signature. */
-function wordsForRedirect(answer: ErrorAnswer): readonly [string, string] | undefined {
+function wordsForRedirect(answer: ErrorResponse): readonly [string, string] | undefined {
   const location = header(answer, 'location');
   if (answer.status < 300 || answer.status > 399 || !/^https?:/.test(location) || !URL.canParse(location))
     return undefined;
@@ -163,7 +163,7 @@ function wordsForRedirect(answer: ErrorAnswer): readonly [string, string] | unde
   ];
 }
 
-function wordsForStatus(answer: ErrorAnswer): readonly [string, string] {
+function wordsForStatus(answer: ErrorResponse): readonly [string, string] {
   const redirect = wordsForRedirect(answer);
   if (redirect !== undefined) return redirect;
   if (answer.status === 400 && /HTTP request (was sent )?to (an )?HTTPS/i.test(answer.body))

@@ -196,7 +196,7 @@ export class S3Connection {
         ) {
           reroutes += 1;
           attempt -= 1;
-        } else if (attempt >= attempts || !isWorthAnotherTry(error) || request.signal?.aborted === true) {
+        } else if (attempt >= attempts || !isRetryable(error) || request.signal?.aborted === true) {
           throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
         } else {
           const waitMs = BACKOFF_FIRST_MS * 2 ** (attempt - 1);
@@ -393,7 +393,7 @@ async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Erro
   return errorFromResponse({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
 }
 
-function isWorthAnotherTry(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   if (error instanceof S3Error) return RETRIED_STATUS.has(error.status);
   return error instanceof ConnectionError && RETRIED_NETWORK.has(error.code);
 }

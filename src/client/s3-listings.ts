@@ -23,7 +23,7 @@ type Query = Readonly<Record<string, string>>;
 /** Where the next page starts: at the response's marker, or after the last row if the rows are sorted. */
 interface Continuation {
   readonly rows: number;
-  readonly told: Query | undefined;
+  readonly serverMarker: Query | undefined;
   readonly afterLast: () => Query | undefined;
 }
 
@@ -39,8 +39,8 @@ export class S3Listings extends S3Connection {
         ...rows.map((row) => ({ name: textOf(row, 'Name'), createdAt: new Date(textOf(row, 'CreationDate')) })),
       );
       const [token, name] = [textOf(root, 'ContinuationToken'), textOf(root, 'NextMarker')];
-      const told = token !== '' ? { 'continuation-token': token } : name !== '' ? { marker: name } : undefined;
-      marker = this.#next(root, marker, { rows: 0, told, afterLast: () => undefined });
+      const serverMarker = token !== '' ? { 'continuation-token': token } : name !== '' ? { marker: name } : undefined;
+      marker = this.#next(root, marker, { rows: 0, serverMarker, afterLast: () => undefined });
     } while (marker !== undefined);
     return buckets;
   }
@@ -61,7 +61,7 @@ export class S3Listings extends S3Connection {
       ...page,
       next: this.#next(root, marker, {
         rows: entries.length + page.prefixes.length,
-        told: token !== '' ? { 'continuation-token': token } : nextKey !== '' ? after(nextKey) : undefined,
+        serverMarker: token !== '' ? { 'continuation-token': token } : nextKey !== '' ? after(nextKey) : undefined,
         afterLast: () => {
           const keys = entries.map(({ key }) => key);
           const last = [keys.at(-1) ?? '', page.prefixes.at(-1) ?? ''].sort(byteOrder)[1] ?? '';
@@ -100,7 +100,7 @@ export class S3Listings extends S3Connection {
       ...page,
       next: this.#next(root, options.marker, {
         rows: entries.length + page.prefixes.length,
-        told: nextKey === '' ? undefined : after(nextKey, textOf(root, 'NextVersionIdMarker')),
+        serverMarker: nextKey === '' ? undefined : after(nextKey, textOf(root, 'NextVersionIdMarker')),
         afterLast: () => {
           const last = entries.at(-1);
           return last === undefined || page.prefixes.length > 0 ? undefined : after(last.key, last.versionId);
@@ -128,7 +128,7 @@ export class S3Listings extends S3Connection {
       ...page,
       next: this.#next(root, options.marker, {
         rows: entries.length + page.prefixes.length,
-        told: nextKey === '' ? undefined : after(nextKey, textOf(root, 'NextUploadIdMarker')),
+        serverMarker: nextKey === '' ? undefined : after(nextKey, textOf(root, 'NextUploadIdMarker')),
         afterLast: () => {
           const last = entries.at(-1);
           return last === undefined || page.prefixes.length > 0 ? undefined : after(last.key, last.uploadId);
@@ -150,7 +150,7 @@ export class S3Listings extends S3Connection {
         Number(number) > 0 ? { 'part-number-marker': number } : undefined;
       marker = this.#next(root, marker, {
         rows: page.length,
-        told: after(textOf(root, 'NextPartNumberMarker')),
+        serverMarker: after(textOf(root, 'NextPartNumberMarker')),
         afterLast: () => after(String(page.at(-1)?.partNumber ?? 0)),
       });
     } while (marker !== undefined);
@@ -210,11 +210,15 @@ export class S3Listings extends S3Connection {
   }
 
   /** Returns undefined at the end of a listing. Throws if the listing is truncated and cannot be continued. */
-  #next(root: XmlElement, asked: Marker | undefined, { rows, told, afterLast }: Continuation): Marker | undefined {
+  #next(
+    root: XmlElement,
+    asked: Marker | undefined,
+    { rows, serverMarker, afterLast }: Continuation,
+  ): Marker | undefined {
     const truncated = textOf(root, 'IsTruncated').trim().toLowerCase();
-    const hasMore = truncated === '' ? told !== undefined || rows >= LIST_KEYS_MAX : truncated !== 'false';
+    const hasMore = truncated === '' ? serverMarker !== undefined || rows >= LIST_KEYS_MAX : truncated !== 'false';
     if (!hasMore) return undefined;
-    const query = told ?? afterLast();
+    const query = serverMarker ?? afterLast();
     if (query === undefined)
       throw new UsageError(
         `${this.alias.url} returned a truncated listing without a continuation marker, so the listing cannot ` +

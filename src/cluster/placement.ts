@@ -54,7 +54,7 @@ export function choosePool(
   size: number | undefined,
   fraction: number,
 ): number | undefined {
-  const roomy = pools.filter((pool) => !pool.isSuspended && hasRoom(pool, size ?? UNKNOWN_SIZE_BYTES));
+  const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES));
   const preferred = roomy.filter((pool) =>
     known(pool).every((drive) => usedFraction(drive, 0) <= USED_FRACTION_PREFERRED),
   );
@@ -68,7 +68,7 @@ export function choosePool(
 }
 
 /** Parity is at most half of the set, so a drive takes at most the size divided by half of the drives. */
-function hasRoom(pool: PoolSpace, size: number): boolean {
+function hasSpace(pool: PoolSpace, size: number): boolean {
   const drives = known(pool);
   if (drives.length === 0 || drives.length < pool.drives.length / 2) return false;
   const perDrive = size / Math.ceil(pool.drives.length / 2);

@@ -21,7 +21,7 @@ export class Settings {
 
   /** Undefined if the setting is unset or invalid. */
   given(name: SettingName, target = MAIN_TARGET): string | undefined {
-    return normalizedValue(placeOf(name).setting.type, this.said(name, target)) || undefined;
+    return normalizedValue(placeOf(name).setting.type, this.rawValue(name, target)) || undefined;
   }
 
   /** Like `given`, but also undefined for the default value, because servers store defaults too. */
@@ -31,7 +31,7 @@ export class Settings {
   }
 
   /** The raw value, valid or not; empty if unset. */
-  said(name: SettingName, target = MAIN_TARGET): string {
+  rawValue(name: SettingName, target = MAIN_TARGET): string {
     const { subsystem, setting } = placeOf(name);
     return this.#said(subsystem, setting, target);
   }
@@ -43,11 +43,11 @@ export class Settings {
       if (subsystem === undefined) return [];
       return this.targets(name).flatMap((target) =>
         subsystem.settings.flatMap((setting) => {
-          const said = this.#said(subsystem, setting, target);
-          if (setting.isIdle === true || normalizedValue(setting.type, said) !== undefined) return [];
+          const rawValue = this.#said(subsystem, setting, target);
+          if (setting.isIdle === true || normalizedValue(setting.type, rawValue) !== undefined) return [];
           const where =
             this.variable(subsystem, setting, target)?.name ?? `${nameOf({ subsystem, target })} ${setting.key}`;
-          return [`${where} is ${shown(setting, said)}; it must be ${expectedValues(setting.type)}`];
+          return [`${where} is ${shown(setting, rawValue)}; it must be ${expectedValues(setting.type)}`];
         }),
       );
     });

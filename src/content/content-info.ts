@@ -30,11 +30,11 @@ export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolea
 
 /** The size that clients see; the stored size if the metadata is invalid. */
 export function clientSize(stored: StoredObject): number {
-  if (!isTransformed(stored)) return toldSize(stored) ?? stored.size;
+  if (!isTransformed(stored)) return recordedActualSize(stored) ?? stored.size;
   try {
     return clientParts(stored).reduce((sum, { size }) => sum + size, 0);
   } catch (error) {
-    if (error instanceof StorageError) return toldSize(stored) ?? stored.size;
+    if (error instanceof StorageError) return recordedActualSize(stored) ?? stored.size;
     throw error;
   }
 }
@@ -56,13 +56,13 @@ export function clientParts(stored: StoredObject): ClientPart[] {
   return stored.parts.map(({ number, size: storedSize, actualSize, index }) => {
     if (!compressed) return { number, storedSize, index, size: isEncrypted ? openedSize(storedSize) : storedSize };
     // When MinIO restores an object from a tier, it records the compressed size as the part's actual size.
-    const size = (stored.parts.length === 1 ? toldSize(stored) : undefined) ?? actualSize;
+    const size = (stored.parts.length === 1 ? recordedActualSize(stored) : undefined) ?? actualSize;
     if (size < 0) throw new StorageError('content-corrupt', `The size of part ${number} is unknown`);
     return { number, storedSize, index, size };
   });
 }
 
-function toldSize({ metaSys }: Pick<StoredObject, 'metaSys'>): number | undefined {
+function recordedActualSize({ metaSys }: Pick<StoredObject, 'metaSys'>): number | undefined {
   if (metaSys.size === 0) return undefined;
   const value = findName(metaSys, ACTUAL_SIZE);
   const text = value === undefined ? '' : Buffer.from(value).toString('latin1');

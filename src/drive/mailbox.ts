@@ -41,9 +41,9 @@ export class Mailbox<Batch> {
     const post: [number, Batch][] = [];
     const transfers: ArrayBuffer[] = [];
     for (const [line, write] of lines) {
-      const letter = write();
-      post.push([line, letter.batch]);
-      transfers.push(...letter.transfers);
+      const outgoing = write();
+      post.push([line, outgoing.batch]);
+      transfers.push(...outgoing.transfers);
     }
     this.port.postMessage(post, transfers);
   }

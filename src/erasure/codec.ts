@@ -4,13 +4,13 @@
  */
 import { assert, SET_DRIVES_MAX, UsageError } from '../base/index.js';
 import { Arena, type Slab } from './arena.js';
-import type { BodyName, Codec, ErasureBody } from './kernel.js';
+import type { BodyName, Codec, ErasureBackend } from './kernel.js';
 import { openPackageBody } from './package-body.js';
 import { openReferenceBody } from './reference-body.js';
 import { hasWasmSimd, KERNEL_RESERVED_SIZE, openSimdBody } from './simd-body.js';
 
 let arena: Arena | undefined;
-let body: ErasureBody | undefined;
+let body: ErasureBackend | undefined;
 const codecs = new Map<number, Codec>();
 
 /** The codec of a shape; the same one for each call. k >= 1, m >= 0 (0 for a single drive), k+m <= 16. */
@@ -57,7 +57,7 @@ export function arenaMemory(): SharedArrayBuffer {
 }
 
 /** Opens an implementation by name. `memory` is the arena's, with its first KERNEL_RESERVED_SIZE bytes kept free. */
-export function openBody(name: BodyName, memory: WebAssembly.Memory): ErasureBody {
+export function openBody(name: BodyName, memory: WebAssembly.Memory): ErasureBackend {
   switch (name) {
     case 'simd':
       return openSimdBody(memory);
@@ -72,7 +72,7 @@ function processArena(): Arena {
   return (arena ??= new Arena({ reservedBytes: KERNEL_RESERVED_SIZE }));
 }
 
-function processBody(): ErasureBody {
+function processBody(): ErasureBackend {
   return (body ??= openBody(chooseBody(process.env['MTS_ERASURE']), processArena().memory));
 }
 

@@ -5,7 +5,7 @@
 export type BodyName = 'simd' | 'wasm' | 'reference';
 
 /** One way of computing shards. */
-export interface ErasureBody {
+export interface ErasureBackend {
   readonly name: BodyName;
   /** k = `dataShards` >= 1, m = `parityShards` >= 0, k+m <= 16. */
   codec(dataShards: number, parityShards: number): Codec;

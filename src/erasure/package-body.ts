@@ -8,7 +8,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/index.js';
-import { parityFits, type Codec, type ErasureBody } from './kernel.js';
+import { parityFits, type Codec, type ErasureBackend } from './kernel.js';
 
 interface PackageExports {
   readonly memory: { readonly buffer: ArrayBuffer };
@@ -29,7 +29,7 @@ interface PackageExports {
 
 const RESULT_OK = 0;
 
-export function openPackageBody(): ErasureBody {
+export function openPackageBody(): ErasureBackend {
   const file = import.meta.resolve('@subspace/reed-solomon-erasure.wasm/dist/reed_solomon_erasure_bg.wasm');
   const exports = new WebAssembly.Instance(new WebAssembly.Module(readFileSync(new URL(file))), {})
     .exports as PackageExports;

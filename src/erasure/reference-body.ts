@@ -1,9 +1,9 @@
 /** The erasure code in plain TypeScript: slow and obvious, the reference for the fast implementations. */
 import { multiply } from './galois.js';
-import type { ErasureBody, Kernel } from './kernel.js';
+import type { ErasureBackend, Kernel } from './kernel.js';
 import { MatrixCodec } from './matrix-codec.js';
 
-export function openReferenceBody(): ErasureBody {
+export function openReferenceBody(): ErasureBackend {
   /** `products[a][b]` is a * b. */
   const products = Array.from({ length: 256 }, (_, a) => Uint8Array.from({ length: 256 }, (_, b) => multiply(a, b)));
   const kernel: Kernel = {

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { assert, copyBytes } from '../base/index.js';
 import { multiply } from './galois.js';
-import type { ErasureBody, Kernel } from './kernel.js';
+import type { ErasureBackend, Kernel } from './kernel.js';
 import { MatrixCodec } from './matrix-codec.js';
 import type { Matrix } from './matrix.js';
 
@@ -49,7 +49,7 @@ export function hasWasmSimd(): boolean {
 }
 
 /** `memory` is shared and not larger than 4 GiB; its first KERNEL_RESERVED_SIZE bytes are the kernel's. */
-export function openSimdBody(memory: WebAssembly.Memory): ErasureBody {
+export function openSimdBody(memory: WebAssembly.Memory): ErasureBackend {
   const kernel = new SimdKernel(memory);
   return { name: 'simd', codec: (dataShards, parityShards) => new MatrixCodec(kernel, dataShards, parityShards) };
 }

@@ -18,7 +18,7 @@ type Subject = 'request' | 'log';
 type Subsystem = 'audit_webhook' | 'audit_kafka' | 'logger_webhook';
 type Open = (settings: OwnSettings, options: Options) => Promise<Receiver<QueueRecord>>;
 
-const toWebAddress: Open = async (settings, { authorities, deploymentId }) => {
+const toWebhook: Open = async (settings, { authorities, deploymentId }) => {
   const headers = { 'x-minio-deployment-id': deploymentId, 'x-minio-webhook-payload-count': '1' };
   const receiver = await openWebhook(settings, authorities, { headers, isTokenVerbatim: true });
   return { ...receiver, send: ({ record }) => receiver.send(record) };
@@ -29,9 +29,9 @@ const toTopic: Open = async (settings, { authorities }) => {
 };
 
 const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; readonly open: Open }[] = [
-  { subsystem: 'audit_webhook', takes: 'request', open: toWebAddress },
+  { subsystem: 'audit_webhook', takes: 'request', open: toWebhook },
   { subsystem: 'audit_kafka', takes: 'request', open: toTopic },
-  { subsystem: 'logger_webhook', takes: 'log', open: toWebAddress },
+  { subsystem: 'logger_webhook', takes: 'log', open: toWebhook },
 ];
 
 interface Options {

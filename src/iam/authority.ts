@@ -24,7 +24,7 @@ export interface RootSettings extends RootUser {
   /** The previous root credentials: tokens that they signed stay valid until they expire. */
   readonly former?: RootUser | undefined;
   /** True if access is disabled for the root user and its access keys. */
-  readonly isShutOut?: (() => boolean) | undefined;
+  readonly isDisabled?: (() => boolean) | undefined;
   /** Throws while no credentials other than the root user's may be used. */
   readonly checkNonRoot?: (() => void) | undefined;
 }
@@ -89,7 +89,7 @@ export class Authority {
   /** Call after verifying the signature. `token`: the request's session token, or empty. Throws token-invalid. */
   requester(accessKey: string, token: string): Requester {
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
-    if (this.root.isShutOut?.() === true && (account === undefined || account.parent === this.root.accessKey))
+    if (this.root.isDisabled?.() === true && (account === undefined || account.parent === this.root.accessKey))
       throw new StorageError('account-disabled', 'Root access is disabled by MINIO_API_ROOT_ACCESS');
     if (accessKey !== this.root.accessKey) {
       // The account may have been deleted since its signature was checked.
@@ -120,24 +120,24 @@ export class Authority {
   }
 
   /** The decision of the requester's policies. A user without any policy is denied. */
-  decide(requester: Requester, wish: AccessRequest): Decision {
-    return this.#decide(requester, wish, 'denied');
+  decide(requester: Requester, options: AccessRequest): Decision {
+    return this.#decide(requester, options, 'denied');
   }
 
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
-  mayManageOwnKeys(requester: Requester, wish: AccessRequest): boolean {
-    return this.#decide(requester, wish, 'open') !== 'denied';
+  mayManageOwnKeys(requester: Requester, options: AccessRequest): boolean {
+    return this.#decide(requester, options, 'open') !== 'denied';
   }
 
-  #decide(requester: Requester, wish: AccessRequest, withoutPolicy: Decision): Decision {
+  #decide(requester: Requester, options: AccessRequest, withoutPolicy: Decision): Decision {
     const { isOwner, isRoot, user, session, groups, claims } = requester;
     if (isOwner) return 'allowed';
     // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
-    if (session !== undefined && decide([session], wish) !== 'allowed') return 'denied';
+    if (session !== undefined && decide([session], options) !== 'allowed') return 'denied';
     if (isRoot) return 'allowed';
     if (this.identities.directory().isSuspended(user)) return 'denied';
     const own = this.#policiesOf(user, groups, claims);
-    return own.length === 0 ? withoutPolicy : decide(own, wish);
+    return own.length === 0 ? withoutPolicy : decide(own, options);
   }
 
   /** Resolves when users other than root can authenticate. Throws not-initialized. */
@@ -154,17 +154,17 @@ export class Authority {
    * Issues temporary credentials to a user who signed the request with their own credentials. Throws token-invalid,
    * duration-invalid, policy-invalid.
    */
-  issueTemporary(user: string, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
+  issueTemporary(user: string, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
-    return this.#issue({ user }, wish);
+    return this.#issue({ user }, options);
   }
 
   /**
    * Issues credentials for an identity that a source has verified. Throws outsider-refused, outsider-denied,
    * duration-invalid, policy-invalid.
    */
-  async issueVouched(who: ExternalIdentity, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
+  async issueExternal(who: ExternalIdentity, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const { user, groups, action } = who;
     await this.identities.learn([pathOf.attachedToOutsider(user)]);
     const directory = this.identities.directory();
@@ -175,12 +175,12 @@ export class Authority {
         `This identity has no policy that exists on this server: ${who.policies?.join(', ') || 'none is attached'}`,
       );
     const facts: ConditionValues = (name) =>
-      name === 'DurationSeconds' && wish.seconds !== '' ? [wish.seconds] : undefined;
+      name === 'DurationSeconds' && options.seconds !== '' ? [options.seconds] : undefined;
     if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }) === 'denied')
       throw new StorageError('outsider-denied', 'A policy denies this identity temporary credentials');
-    if (names === undefined) return this.#issue(who, wish);
+    if (names === undefined) return this.#issue(who, options);
     const policy = names.join(',');
-    const credentials = await this.#issue({ ...who, claims: { ...who.claims, [this.#policyClaim]: policy } }, wish);
+    const credentials = await this.#issue({ ...who, claims: { ...who.claims, [this.#policyClaim]: policy } }, options);
     await this.identities.keep(pathOf.attachedToOutsider(user), {
       version: 1,
       policy,
@@ -198,12 +198,17 @@ export class Authority {
     return this.identities.directory().accessKeys.get(SITE_ACCESS_KEY);
   }
 
-  async #issue(bearer: CredentialOwner, wish: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
+  async #issue(bearer: CredentialOwner, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const nowMs = this.clock.now();
     await this.identities.ready();
     // Every peer site must be able to verify the token.
     const siteKey = this.#siteKey;
-    const credentials = newTemporary(bearer, wish, siteKey?.isEnabled ? siteKey.secretKey : this.root.secretKey, nowMs);
+    const credentials = newTemporary(
+      bearer,
+      options,
+      siteKey?.isEnabled ? siteKey.secretKey : this.root.secretKey,
+      nowMs,
+    );
     await this.identities.keep(pathOf.temporary(credentials.accessKey), temporaryDocument(credentials, bearer, nowMs));
     return credentials;
   }

@@ -27,7 +27,7 @@ const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
 
 const READ_AT_ONCE = 32;
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 /** How long a request waits for identities that are still being read. */
 const READY_MS = 10_000;
 /** How long an administrator waits for all of them. */
@@ -79,9 +79,9 @@ export class Identities {
 
   /** Resolves when all are read, or the server closes. Never rejects. */
   load(): Promise<void> {
-    this.#rights ??= this.#insist(RIGHTS).then(() => void (this.#hasRights = !this.#closing.signal.aborted));
+    this.#rights ??= this.#loadWithRetry(RIGHTS).then(() => void (this.#hasRights = !this.#closing.signal.aborted));
     return (this.#all ??= this.#rights
-      .then(() => this.#insist(ACCOUNTS))
+      .then(() => this.#loadWithRetry(ACCOUNTS))
       .then(() => void (this.#isComplete = !this.#closing.signal.aborted)));
   }
 
@@ -159,7 +159,7 @@ export class Identities {
   }
 
   /** Reads all documents under the prefixes, retrying until it succeeds. */
-  async #insist(folders: readonly string[]): Promise<void> {
+  async #loadWithRetry(folders: readonly string[]): Promise<void> {
     const { signal } = this.#closing;
     let said = '';
     while (!signal.aborted) {
@@ -173,7 +173,7 @@ export class Identities {
         if (reason !== said && !signal.aborted)
           this.log.warn('IAM data cannot be read yet; only the root user can authenticate', { reason });
         said = reason;
-        await pause(AGAIN_MS, signal);
+        await pause(RETRY_MS, signal);
       }
     }
   }

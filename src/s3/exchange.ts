@@ -42,7 +42,7 @@ export class Exchange {
     traffic.begin(this.#begun);
   }
 
-  answered({ status, deletions = [] }: S3Response, headers: Readonly<Record<string, string>>, sent: Sent): void {
+  recordResponse({ status, deletions = [] }: S3Response, headers: Readonly<Record<string, string>>, sent: Sent): void {
     this.#status = status;
     this.deletions = deletions;
     this.#headers = headers;

@@ -343,7 +343,7 @@ class S3Handler {
     if (hasUnread) headers['Connection'] = 'close';
     const { clock } = this.#options;
     const sent = await send(response, answer, headers, { isLast: !hasUnread, monotonicMs: () => clock.monotonicMs() });
-    exchange.answered(answer, headers, sent);
+    exchange.recordResponse(answer, headers, sent);
     if (!hasUnread) return;
     await drain(message);
     response.end();

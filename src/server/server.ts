@@ -261,7 +261,7 @@ async function openServices(
   const place = { endpoint, region, deploymentId: deployment.id };
   const events = (later.events = openEventDispatcher({ ...tools, ...place, targets, store, admin }));
   const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
-  const web = await letIn(front, { ...endpoints, store: clientStore, replication, isReadOnly }, services);
+  const web = await openEndpoints(front, { ...endpoints, store: clientStore, replication, isReadOnly }, services);
   if (!isReadOnly) {
     store.healing.start();
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
@@ -341,7 +341,7 @@ async function openSharedStore({ opened, peers, workers, services, ...options }:
   return { store, tiers, pools, announceBucket };
 }
 
-interface Doors extends Omit<
+interface Endpoints extends Omit<
   ConsoleSettings,
   'address' | 'certificate' | 'trustedProxies' | 'region' | 's3' | 's3Port'
 > {
@@ -361,9 +361,9 @@ interface Doors extends Omit<
 }
 
 /** Starts routing requests to their endpoints. */
-async function letIn(
+async function openEndpoints(
   front: RequestRouter,
-  endpoints: Doors,
+  endpoints: Endpoints,
   services: Closing,
 ): Promise<Pick<OpenServer, 'consolePort' | 'setCertificate'>> {
   const { config, deployment, admin, listener } = endpoints;

@@ -33,7 +33,7 @@ export const LONG_GRACE = { graceMinMs: 2000, graceMaxMs: 5000 } as const;
 export async function gather<T>(
   votes: readonly Promise<Outcome<T>>[],
   quorum: number,
-  patience: TimeoutPolicy,
+  timeouts: TimeoutPolicy,
 ): Promise<(Outcome<T> | undefined)[]> {
   const outcomes: (Outcome<T> | undefined)[] = votes.map(() => undefined);
   const startedMs = performance.now();
@@ -44,10 +44,10 @@ export async function gather<T>(
     const look = (): void => {
       if (missing > 0) {
         if ((good < quorum && good + missing >= quorum) || timer !== undefined) return;
-        if (outcomes.some((outcome, i) => outcome === undefined && patience.isWaitedFor(i))) {
+        if (outcomes.some((outcome, i) => outcome === undefined && timeouts.isWaitedFor(i))) {
           const graceMs = Math.min(
-            Math.max(2 * (performance.now() - startedMs), patience.graceMinMs),
-            patience.graceMaxMs,
+            Math.max(2 * (performance.now() - startedMs), timeouts.graceMinMs),
+            timeouts.graceMaxMs,
           );
           timer = setTimeout(() => resolve([...outcomes]), graceMs);
           return;

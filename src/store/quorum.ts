@@ -120,12 +120,12 @@ export type Decision =
  * acknowledged makes the result `unknown`; one that cannot have had a quorum is dangling and is ignored, as are free
  * versions.
  */
-export function decideVersion(says: readonly DriveVersions[], versionId: string | undefined): Decision {
-  const size = says.length;
-  const unknown = says.filter((say) => say === 'unknown').length;
+export function decideVersion(responses: readonly DriveVersions[], versionId: string | undefined): Decision {
+  const size = responses.length;
+  const unknown = responses.filter((say) => say === 'unknown').length;
   let largest = 0;
   let deleted: Set<XlVersionEntry> | undefined;
-  for (const group of groupVersions(says, versionId)) {
+  for (const group of groupVersions(responses, versionId)) {
     const count = group.holders.length;
     const needs = quorumsOf(group.entry, size, count);
     if (needs !== undefined && count >= needs.read) {
@@ -147,7 +147,7 @@ export function decideVersion(says: readonly DriveVersions[], versionId: string 
     }
   }
   const isHeld = (entry: XlVersionEntry): boolean => isWanted(entry, versionId) && deleted?.has(entry) !== true;
-  const absent = says.filter((say) => say === 'absent' || (say !== 'unknown' && !say.some(isHeld))).length;
+  const absent = responses.filter((say) => say === 'absent' || (say !== 'unknown' && !say.some(isHeld))).length;
   if (absent >= absenceQuorumOf(size)) return { kind: 'absent', isFinal: largest + unknown < absenceQuorumOf(size) };
   const holders = size - absent - unknown;
   return {
@@ -160,8 +160,8 @@ export function decideVersion(says: readonly DriveVersions[], versionId: string 
  * A free version belongs on all drives if any has it: deleting tier data twice is harmless, but forgetting it leaks it
  * permanently. undefined if some drive still has the version that owns the data.
  */
-export function decideFreeVersion(says: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
-  const entries = says.flatMap((say, slot) =>
+export function decideFreeVersion(responses: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
+  const entries = responses.flatMap((say, slot) =>
     typeof say === 'string' ? [] : say.map((entry): Holder => ({ slot, entry })),
   );
   const holders = entries.filter(({ entry: { header } }) => header.isFreeVersion && header.versionId === versionId);
@@ -172,11 +172,11 @@ export function decideFreeVersion(says: readonly DriveVersions[], versionId: str
 
 /** True if some drive holds a version newer than the decided one. */
 export function hasNewerVersion(
-  says: readonly DriveVersions[],
+  responses: readonly DriveVersions[],
   versionId: string | undefined,
   decision: Decision,
 ): boolean {
-  const [newest] = groupVersions(says, versionId);
+  const [newest] = groupVersions(responses, versionId);
   if (newest === undefined || decision.kind === 'unknown') return false;
   return decision.kind === 'absent' || compareNewestFirst(newest.entry, decision.agreed.entry) < 0;
 }
@@ -199,9 +199,9 @@ function isWanted(entry: XlVersionEntry, versionId: string | undefined): boolean
  * Groups versions by identity, newest first. Older versions are grouped lazily: the newest nearly always decides, and
  * there may be thousands.
  */
-function* groupVersions(says: readonly DriveVersions[], versionId: string | undefined): Generator<Group> {
+function* groupVersions(responses: readonly DriveVersions[], versionId: string | undefined): Generator<Group> {
   let newestNs: bigint | undefined;
-  for (const say of says) {
+  for (const say of responses) {
     if (typeof say === 'string') continue;
     for (const entry of say) {
       const { modTimeNs } = entry.header;
@@ -209,13 +209,13 @@ function* groupVersions(says: readonly DriveVersions[], versionId: string | unde
     }
   }
   if (newestNs === undefined) return;
-  yield* groupWhere(says, (entry) => entry.header.modTimeNs === newestNs && isWanted(entry, versionId));
-  yield* groupWhere(says, (entry) => entry.header.modTimeNs !== newestNs && isWanted(entry, versionId));
+  yield* groupWhere(responses, (entry) => entry.header.modTimeNs === newestNs && isWanted(entry, versionId));
+  yield* groupWhere(responses, (entry) => entry.header.modTimeNs !== newestNs && isWanted(entry, versionId));
 }
 
-function groupWhere(says: readonly DriveVersions[], isMeant: (entry: XlVersionEntry) => boolean): Group[] {
+function groupWhere(responses: readonly DriveVersions[], isMeant: (entry: XlVersionEntry) => boolean): Group[] {
   const groups = new Map<string, Group>();
-  says.forEach((say, slot) => {
+  responses.forEach((say, slot) => {
     if (typeof say === 'string') return;
     for (const entry of say) {
       if (!isMeant(entry)) continue;
@@ -312,8 +312,8 @@ export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders:
  * Every version on any drive, newest first, with the drives that could serve it together, however few: for salvage
  * without a quorum. An overwritten ID may appear several times.
  */
-export function heldVersions(says: readonly DriveVersions[]): AgreedVersion[] {
-  return [...groupVersions(says, undefined)].flatMap(({ holders }) => {
+export function heldVersions(responses: readonly DriveVersions[]): AgreedVersion[] {
+  return [...groupVersions(responses, undefined)].flatMap(({ holders }) => {
     const [first] = holders;
     const isSame =
       first !== undefined &&

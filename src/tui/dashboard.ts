@@ -130,7 +130,7 @@ class DashboardRun {
     const { state, effects } = reduce(this.#state, action);
     this.#state = state;
     this.#draw();
-    for (const effect of effects) this.#carryOut(effect);
+    for (const effect of effects) this.#apply(effect);
   }
 
   resized(): void {
@@ -149,7 +149,7 @@ class DashboardRun {
     this.#unmount();
   }
 
-  #carryOut(effect: Effect): void {
+  #apply(effect: Effect): void {
     switch (effect.kind) {
       case 'quit':
         return this.end(effect.isInterrupted ? 'interrupted' : 'quit');

@@ -56,7 +56,7 @@ const ASKED = [
   'admin:SetBucketQuota',
 ] as const;
 
-const OF_OUTSIDERS = ['outsider-refused', 'outsider-denied'] as const;
+const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied'] as const;
 
 const BUCKET = /^[\w.:-]+$/;
 const JSON_LENGTH_MAX = 64 * 1024;
@@ -122,7 +122,7 @@ export class ConsoleHandler {
         await this.#options.authority.ready();
         return send(response, 200, this.#visits.providers());
       case 'POST visit':
-        return this.#beginVisit(message, response);
+        return this.#beginOpenIdLogin(message, response);
       case 'POST return':
         return this.#endVisit(message, response);
       case 'POST link':
@@ -153,7 +153,7 @@ export class ConsoleHandler {
     await this.#open(await this.#sessions.logIn(accessKey, secretKey, message), message, response);
   }
 
-  async #beginVisit(message: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #beginOpenIdLogin(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const { provider } = await readMembers(message);
     if (typeof provider !== 'string') throw new ConsoleError('CallMalformed');
     await this.#options.authority.ready();
@@ -254,7 +254,7 @@ export class ConsoleHandler {
       response.destroy();
       return;
     }
-    if (isStorageError(error, ...OF_OUTSIDERS))
+    if (isStorageError(error, ...PROVIDER_ERRORS))
       this.#options.log.warn(`console login failed: ${error.message}`, {
         reason: reasonOf(error.cause),
       });
@@ -272,7 +272,7 @@ export class ConsoleHandler {
 
 function toKnown(error: unknown): ConsoleError | S3Error {
   if (error instanceof ConsoleError) return error;
-  return isStorageError(error, ...OF_OUTSIDERS) ? new ConsoleError('LoginRefused') : toS3Error(error);
+  return isStorageError(error, ...PROVIDER_ERRORS) ? new ConsoleError('LoginRefused') : toS3Error(error);
 }
 
 /** The display name of a user whose user name an identity provider generated. */

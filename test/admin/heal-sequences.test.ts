@@ -149,7 +149,7 @@ describe('heals of several nodes', () => {
     const sequences = [open(endless).sequences, open(endless).sequences] as const;
     const start = (index: 0 | 1, target: HealTarget, isForced = false) => {
       const other = sequences[1 - index]!;
-      const askHeal: Nodes['askHeal'] = async ({ kind, target: asked, token }) => {
+      const queryHeal: Nodes['queryHeal'] = async ({ kind, target: asked, token }) => {
         await new Promise((resolve) => setImmediate(resolve));
         return kind === 'overlap'
           ? other.overlapping(asked)
@@ -157,7 +157,7 @@ describe('heals of several nodes', () => {
             ? other.stop(asked)
             : other.poll(asked, token);
       };
-      return startHeal({ sequences: sequences[index], nodes: { askHeal }, locker }, target, OPTIONS, {}, isForced);
+      return startHeal({ sequences: sequences[index], nodes: { queryHeal }, locker }, target, OPTIONS, {}, isForced);
     };
     return { sequences, start, close: () => Promise.all(sequences.map((one) => one.close())) };
   }

@@ -44,10 +44,10 @@ describe('what is typed', () => {
     const stored = set(
       'notify_postgres:db connection_string=host=db port=5432 dbname=minio table=events comment="format=x y"',
     );
-    expect(new Settings({}, stored).said('notify_postgres.connection_string', 'db')).toBe(
+    expect(new Settings({}, stored).rawValue('notify_postgres.connection_string', 'db')).toBe(
       'host=db port=5432 dbname=minio',
     );
-    expect(new Settings({}, stored).said('notify_postgres.format', 'db')).toBe('');
+    expect(new Settings({}, stored).rawValue('notify_postgres.format', 'db')).toBe('');
   });
 
   it('switches a target on, unless it says otherwise', () => {

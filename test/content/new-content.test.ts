@@ -110,7 +110,7 @@ it('parts of an upload, each sealed with a key of its own, are read back as one 
   const kept = [];
   for (const { number, bytes } of parts) {
     // As another request would, which knows no more than what is stored.
-    const { stored, verdict } = await store(await NewContent.ofBegun(metaSys, NAME, keys), bytes, {
+    const { stored, verdict } = await store(await NewContent.resumeUpload(metaSys, NAME, keys), bytes, {
       partNumber: number,
     });
     expect((await etagOpener(metaSys, NAME, keys))(verdict.etag)).toBe(md5(bytes));

@@ -178,7 +178,7 @@ describe('the identities of a deployment', () => {
   });
 
   it('leave the root user and his access keys outside where he is shut out', async () => {
-    const known = await authority({ ...ROOT, isShutOut: () => true });
+    const known = await authority({ ...ROOT, isDisabled: () => true });
     for (const accessKey of ['root', 'narrow'])
       expect(() => known.requester(accessKey, ''), accessKey).toThrow('disabled by MINIO_API_ROOT_ACCESS');
     expect(known.requester('app', '').user).toBe('ada');

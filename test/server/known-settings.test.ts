@@ -1,11 +1,11 @@
 /** What becomes of MinIO's settings. */
 import { describe, expect, it } from 'vitest';
 
-import { judgeSettings } from '../../src/server/settings/judge.js';
+import { validateEnvironment } from '../../src/server/settings/judge.js';
 
 const KEYS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator123' };
 const judge = (environment: Record<string, string>, changes = true) =>
-  judgeSettings({ ...KEYS, ...environment }, { changes });
+  validateEnvironment({ ...KEYS, ...environment }, { changes });
 
 describe('settings of MinIO', () => {
   it.each([
@@ -73,6 +73,8 @@ describe('settings of MinIO', () => {
 
   it('are named with what was meant where they are mistyped, and never lead to the default keys', () => {
     expect(judge({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([expect.stringContaining('MINIO_API_ROOT_ACCESS')]);
-    expect(() => judgeSettings({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow('the default credentials');
+    expect(() => validateEnvironment({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow(
+      'the default credentials',
+    );
   });
 });

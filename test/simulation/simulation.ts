@@ -47,9 +47,9 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   const cluster = new Cluster(world, shape);
   const leave = inhabit(world, cluster.files);
   const stray: string[] = [];
-  const onStray = (error: unknown): void =>
+  const onDangling = (error: unknown): void =>
     void stray.push(`a promise nobody looked after: ${error instanceof Error ? (error.stack ?? '') : String(error)}`);
-  process.on('unhandledRejection', onStray);
+  process.on('unhandledRejection', onDangling);
   const findings: string[] = [];
   const history = new History();
   const clients = new Clients(cluster, history, BUCKETS);
@@ -62,7 +62,7 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
     findings.push(...(await live(cluster, clients, faults)));
     findings.push(...clients.wrongs, ...history.contradictions());
   } finally {
-    process.off('unhandledRejection', onStray);
+    process.off('unhandledRejection', onDangling);
     leave();
   }
   findings.push(...stray, ...cluster.complaints.map((text) => `it was logged: ${text}`));

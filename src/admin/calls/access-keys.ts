@@ -51,9 +51,9 @@ const NEW_KEY = bodySchema([
 ]);
 const KEY_CHANGE = bodySchema(['newPolicy', 'newSecretKey', 'newStatus', 'newName', 'newDescription', 'newExpiration']);
 
-export const createAccessKey = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  issueAccessKey(room, request, async (name) => {
-    const isThere = name === room.changes.root || (await room.changes.directory()).users.has(name);
+export const createAccessKey = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  issueAccessKey(context, request, async (name) => {
+    const isThere = name === context.changes.root || (await context.changes.directory()).users.has(name);
     return isThere ? { user: name, groups: [], claims: {} } : undefined;
   });
 
@@ -63,11 +63,11 @@ export async function issueAccessKey(
   request: AdminRequest,
   find: (name: string) => Promise<Pick<NewAccessKey, 'user' | 'groups' | 'claims'> | undefined>,
 ): Promise<AdminResponse> {
-  const wish = validMembers(NEW_KEY, await readSealed(request));
+  const options = validMembers(NEW_KEY, await readSealed(request));
   const { who } = request;
-  const target = textIn(wish, 'targetUser') ?? who.accessKey;
+  const target = textIn(options, 'targetUser') ?? who.accessKey;
   const isOwn = target === who.accessKey || target === who.user;
-  const { expires, ...facts } = factsIn(wish, {
+  const { expires, ...facts } = factsIn(options, {
     policy: 'policy',
     secretKey: 'secretKey',
     name: 'name',
@@ -83,9 +83,9 @@ export async function issueAccessKey(
     addAccessKey(draft, {
       ...facts,
       ...(expires?.ms !== undefined && { expires }),
-      description: facts.description ?? textIn(wish, 'comment'),
-      accessKey: textIn(wish, 'accessKey'),
-      isEnabled: isEnabledBy(textIn(wish, 'status') ?? 'on'),
+      description: facts.description ?? textIn(options, 'comment'),
+      accessKey: textIn(options, 'accessKey'),
+      isEnabled: isEnabledBy(textIn(options, 'status') ?? 'on'),
       ...owner,
     }),
   );
@@ -95,15 +95,15 @@ export async function issueAccessKey(
 
 export async function editAccessKey({ changes, clock }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const accessKey = requiredParameter(request, 'accessKey');
-  const wish = validMembers(KEY_CHANGE, await readSealed(request));
-  const facts = factsIn(wish, {
+  const options = validMembers(KEY_CHANGE, await readSealed(request));
+  const facts = factsIn(options, {
     policy: 'newPolicy',
     secretKey: 'newSecretKey',
     name: 'newName',
     description: 'newDescription',
     expires: 'newExpiration',
   });
-  const status = textIn(wish, 'newStatus');
+  const status = textIn(options, 'newStatus');
   request.demand(['UpdateServiceAccount'], { details: lastingSeconds(facts.expires?.ms, clock.now()) });
   await changes.make((draft) =>
     updateAccessKey(draft, accessKey, { ...facts, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) }),
@@ -179,10 +179,10 @@ export async function listServiceAccounts({ changes }: AdminContext, request: Ad
   return sealedJson(request, { accounts: accounts.length === 0 ? null : accounts });
 }
 
-export const listAccessKeys = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const { changes } = room;
+export const listAccessKeys = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const { changes } = context;
   const { users } = await changes.directory();
-  return listKeysOf(room, request, {
+  return listKeysOf(context, request, {
     parameter: 'users',
     all: [...users.keys(), changes.root],
     find: (name) => Promise.resolve(name === changes.root || users.has(name) ? name : undefined),
@@ -314,20 +314,20 @@ function infoOf(directory: Directory, account: Account): object {
 }
 
 function factsIn(
-  wish: Members,
+  options: Members,
   names: Readonly<Record<'policy' | 'secretKey' | 'name' | 'description' | 'expires', string>>,
 ): AccessKeyInfo {
-  const expires = textIn(wish, names.expires);
+  const expires = textIn(options, names.expires);
   const ms = expires === undefined ? Number.NaN : Date.parse(expires);
   if (expires !== undefined && Number.isNaN(ms))
     throw new AdminError('XMinioAdminConfigBadJSON', `"${names.expires}" must be a time such as 2030-01-31T12:00:00Z.`);
   return {
-    secretKey: textIn(wish, names.secretKey),
-    name: textIn(wish, names.name),
-    description: textIn(wish, names.description),
+    secretKey: textIn(options, names.secretKey),
+    name: textIn(options, names.name),
+    description: textIn(options, names.description),
     // 1970 and the year 1 stand for never.
     ...(expires !== undefined && { expires: { ms: ms > 0 ? ms : undefined } }),
-    ...(wish[names.policy] !== undefined && { policy: wish[names.policy] }),
+    ...(options[names.policy] !== undefined && { policy: options[names.policy] }),
   };
 }
 

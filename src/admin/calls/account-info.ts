@@ -6,11 +6,11 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { wireTime } from '../wire.js';
 import { backendOf } from './info.js';
 
-export async function accountInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function accountInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { who, may } = request;
-  const directory = await room.changes.directory();
-  const [reports, buckets] = await Promise.all([room.nodes.reports(), room.store.listBuckets()]);
-  const usage = room.healing.usage();
+  const directory = await context.changes.directory();
+  const [reports, buckets] = await Promise.all([context.nodes.reports(), context.store.listBuckets()]);
+  const usage = context.healing.usage();
   // Lets the console flag public buckets without one request per bucket.
   const withPolicies = request.query.get('mts-policies') === 'true';
   const shown = buckets.map(async ({ name, createdMs }) => {
@@ -19,7 +19,7 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
       write: may('s3:PutObject', name),
     };
     if (!access.read && !access.write) return undefined;
-    const settings = await room.store.bucketSettings(name).catch(undefinedWhereGone);
+    const settings = await context.store.bucketSettings(name).catch(undefinedWhereGone);
     if (settings === undefined) return undefined;
     const counted = usage.buckets.get(name);
     return {
@@ -38,7 +38,7 @@ export async function accountInfo(room: AdminContext, request: AdminRequest): Pr
   return {
     json: {
       AccountName: who.user,
-      Server: backendOf(room, reports),
+      Server: backendOf(context, reports),
       Policy: who.isRoot
         ? policyOf({ directory }, 'consoleAdmin').document
         : policyOfUser(directory, who.user, who.groups),

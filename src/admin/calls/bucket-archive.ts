@@ -155,13 +155,13 @@ function filesOf(bucket: string, settings: BucketSettings): ZipEntry[] {
  * Validates all files first, then creates missing buckets and writes their settings. A bucket with a refused file is left
  * as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access block.
  */
-export async function importBuckets(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { kms, region, events, store } = room;
+export async function importBuckets(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { kms, region, events, store } = context;
   const report = new ImportReport();
   const archive = archivedBuckets(await readArchiveBody(request), request.query.get('bucket') ?? '', report);
   const existing = new Set((await store.listBuckets()).map(({ name }) => name));
   const draft = new DraftedBuckets(store, new Set([...archive.keys()].filter((name) => !existing.has(name))));
-  const context = { store: draft, kms, region, events, areMoved: true } as const;
+  const imported = { store: draft, kms, region, events, isImport: true } as const;
   const refusals = new Map<string, string>();
   for (const [bucket, files] of archive) {
     const unknown = [...files.keys()].find((name) => !FILE_NAMES.includes(name));
@@ -171,7 +171,7 @@ export async function importBuckets(room: AdminContext, request: AdminRequest): 
   for (const file of FILES)
     for (const [bucket, files] of archive) {
       const bytes = files.get(file.name);
-      const error = bytes && (await takeFile(context, bucket, file, bytes, report));
+      const error = bytes && (await takeFile(imported, bucket, file, bytes, report));
       if (error !== undefined && file.needsSetup !== true) refusals.set(bucket, `${file.name}: ${error}`);
     }
   for (const bucket of archive.keys()) {

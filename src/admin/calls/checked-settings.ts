@@ -9,11 +9,11 @@ import { AdminError } from '../errors.js';
 
 /** Throws XMinioConfigError if the server could not apply the settings in one of `places`. */
 export async function checkSettings(
-  room: AdminContext,
+  context: AdminContext,
   stored: StoredSettings,
   places: readonly Place[],
 ): Promise<void> {
-  const settings = new Settings(room.environment, stored);
+  const settings = new Settings(context.environment, stored);
   try {
     for (const place of places) {
       if (place.subsystem.name === externalAuthorizer(settings))
@@ -21,9 +21,9 @@ export async function checkSettings(
           `${place.subsystem.name} is not supported: mts cannot delegate authorization to another server`,
           'leave its url empty and use policies instead',
         );
-      if (place.subsystem.name === 'storage_class') checkClasses(room, settings);
-      if (/^identity_(openid|ldap|tls)$/.test(place.subsystem.name)) await checkSource(room, settings, place);
-      if (place.subsystem.name.startsWith('notify_')) await checkTarget(room, settings, place);
+      if (place.subsystem.name === 'storage_class') checkClasses(context, settings);
+      if (/^identity_(openid|ldap|tls)$/.test(place.subsystem.name)) await checkSource(context, settings, place);
+      if (place.subsystem.name.startsWith('notify_')) await checkTarget(context, settings, place);
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
@@ -39,12 +39,12 @@ function checkClasses({ deployment }: AdminContext, settings: Settings): void {
   });
 }
 
-async function checkSource(room: AdminContext, settings: Settings, place: Place): Promise<void> {
+async function checkSource(context: AdminContext, settings: Settings, place: Place): Promise<void> {
   const faults: string[] = [];
   const { providers, ldap } = openSources(sourceSettings(settings), {
-    region: room.region,
-    authorities: room.authorities,
-    clock: room.clock,
+    region: context.region,
+    authorities: context.authorities,
+    clock: context.clock,
     log: { info: () => {}, warn: () => {}, error: (message) => faults.push(message) },
   });
   const fault = faults.find((message) => message.startsWith(`${nameOf(place)} `));

@@ -78,9 +78,9 @@ function describe({ meaning, default: value, isIdle, key }: Setting): string {
 }
 
 /** Returns the settings of a subsystem with all its targets, or of one target. */
-export async function showSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function showSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = request.query.get('key') ?? '';
-  const settings = await latest(room);
+  const settings = await latest(context);
   const { subsystem, target } = refusing(() => placeNamed(name));
   const targets = settings.targets(subsystem.name);
   if (!targets.includes(target))
@@ -92,24 +92,24 @@ export async function showSettings(room: AdminContext, request: AdminRequest): P
   return sealedText(request, shown.map((one) => shownTarget(settings, { subsystem, target: one })).join(''));
 }
 
-export async function setSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function setSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(room, (stored) => setLines(stored, text), text));
+  return changed(await edit(context, (stored) => setLines(stored, text), text));
 }
 
-export async function resetSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function resetSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(room, (stored) => resetLines(stored, text)));
+  return changed(await edit(context, (stored) => resetLines(stored, text)));
 }
 
 /** Includes secrets, so that another server can import the result. */
-export const exportSettings = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  sealedText(request, exportedLines(await latest(room)));
+export const exportSettings = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  sealedText(request, exportedLines(await latest(context)));
 
 /** Settings missing from the import are reset to their defaults. */
-export async function importSettings(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function importSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(room, () => setLines({}, text), text));
+  return changed(await edit(context, () => setLines({}, text), text));
 }
 
 export async function listHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
@@ -124,13 +124,13 @@ export async function listHistory({ settings }: AdminContext, request: AdminRequ
   );
 }
 
-export async function restoreFromHistory(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function restoreFromHistory(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const id = requiredParameter(request, 'restoreId');
-  const text = await room.settings.pastText(id);
+  const text = await context.settings.pastText(id);
   if (text === undefined)
     throw new AdminError('XMinioConfigError', `The configuration history has no entry ${id.slice(0, 100)} to restore.`);
-  const done = await edit(room, (stored) => setLines(stored, text));
-  await room.settings.forget(id);
+  const done = await edit(context, (stored) => setLines(stored, text));
+  await context.settings.forget(id);
   return changed(done);
 }
 
@@ -143,11 +143,11 @@ export async function clearHistory({ settings }: AdminContext, request: AdminReq
 const latest = async ({ environment, settings }: AdminContext): Promise<Settings> =>
   new Settings(environment, await settings.read());
 
-async function edit(room: AdminContext, make: (stored: StoredSettings) => Edit, typed?: string): Promise<Edit> {
+async function edit(context: AdminContext, make: (stored: StoredSettings) => Edit, typed?: string): Promise<Edit> {
   let done: Edit | undefined;
-  await room.settings.change(async (stored) => {
+  await context.settings.change(async (stored) => {
     done = refusing(() => make(stored));
-    await checkSettings(room, done.stored, done.places);
+    await checkSettings(context, done.stored, done.places);
     return done.stored;
   }, typed);
   if (done === undefined) throw new Error('assertion failed: a stored change has been applied');

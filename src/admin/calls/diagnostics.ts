@@ -27,16 +27,16 @@ function duration({ query }: AdminRequest): number {
 }
 
 /** The locks of a node that does not respond expire with their lease, so they are left out. */
-export async function topLocks(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function topLocks(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const count = integer(request, 'count', 10, 1, LOCKS_MAX);
-  const { results } = await room.diagnostics.locks(count);
+  const { results } = await context.diagnostics.locks(count);
   const locks = results.flatMap(({ node, value }) => value.map((lock) => ({ node, ...lock })));
   return {
     json: locks
       .sort((a, b) => b.heldMs - a.heldMs)
       .slice(0, count)
       .map(({ node, name, mode, heldMs }) => ({
-        time: wireTime(Math.round(room.clock.now() - heldMs)),
+        time: wireTime(Math.round(context.clock.now() - heldMs)),
         elapsed: nanoseconds(heldMs),
         resource: name,
         type: mode.toUpperCase(),
@@ -45,26 +45,26 @@ export async function topLocks(room: AdminContext, request: AdminRequest): Promi
   };
 }
 
-export function driveSpeedTest(room: AdminContext, request: AdminRequest): AdminResponse {
+export function driveSpeedTest(context: AdminContext, request: AdminRequest): AdminResponse {
   const blockBytes = integer(request, 'blocksize', 4 * MIB, SECTOR_BYTES, 64 * MIB);
   if (blockBytes % SECTOR_BYTES !== 0)
     throw new AdminError('XMinioAdminInvalidArgument', `blocksize must be a multiple of ${SECTOR_BYTES}.`);
   const fileBytes = integer(request, 'filesize', 1024 * MIB, blockBytes, 16 * 1024 * MIB);
   const query = { blockBytes, fileBytes, isSerial: request.query.get('serial') === 'true' };
   return jsonLines(async function* (signal) {
-    const { results, failures } = await room.diagnostics.driveSpeed(query, signal);
-    for (const { node, value } of results) yield { version: room.version, endpoint: node, drivePerf: value };
+    const { results, failures } = await context.diagnostics.driveSpeed(query, signal);
+    for (const { node, value } of results) yield { version: context.version, endpoint: node, drivePerf: value };
     // MinIO's clients read a node's error from a member of this name.
-    for (const { node, reason } of failures) yield { version: room.version, endpoint: node, string: reason };
+    for (const { node, reason } of failures) yield { version: context.version, endpoint: node, string: reason };
   });
 }
 
-export function networkSpeedTest(room: AdminContext, request: AdminRequest): AdminResponse {
-  if (!room.nodes.isDistributed)
+export function networkSpeedTest(context: AdminContext, request: AdminRequest): AdminResponse {
+  if (!context.nodes.isDistributed)
     throw new AdminError('XMinioAdminInvalidArgument', 'The network test requires a cluster of several nodes.');
   const durationMs = duration(request);
   return jsonLines(async function* (signal) {
-    yield networkResults(await room.diagnostics.networkSpeed(durationMs, signal));
+    yield networkResults(await context.diagnostics.networkSpeed(durationMs, signal));
   });
 }
 
@@ -81,11 +81,11 @@ function networkResults({ results, failures }: Awaited<ReturnType<Diagnostics['n
 }
 
 /** mc asks for several types at once, so the archive names those that only Go has. */
-export async function profile(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function profile(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const types = (request.query.get('profilerType') ?? '').split(',');
   if (!types.includes('cpu'))
     throw new AdminError('XMinioAdminInvalidArgument', 'Only the profile type cpu is supported.');
-  const { results, failures } = await room.diagnostics.cpuProfile(duration(request), request.signal);
+  const { results, failures } = await context.diagnostics.cpuProfile(duration(request), request.signal);
   const errors = failures.map(({ node, reason }) => `${node}: ${reason}`);
   if (results.length === 0) throw new AdminError('XMinioAdminJobConflict', errors.join('; '));
   errors.push(...types.filter((type) => type !== 'cpu').map((type) => `the profile type ${type} is not supported`));

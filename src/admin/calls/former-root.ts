@@ -3,7 +3,7 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealed, textIn } from '../sealed.js';
 
-export async function adoptFormerRoot(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function adoptFormerRoot(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   if (!request.who.isOwner)
     throw new AdminError('XMinioAdminInvalidArgument', 'Only the root user can perform this operation.');
   const members = await readSealed(request);
@@ -13,5 +13,5 @@ export async function adoptFormerRoot(room: AdminContext, request: AdminRequest)
       'XMinioAdminInvalidArgument',
       'Specify both the previous access key and the previous secret key.',
     );
-  return { json: await room.adoptRoot({ accessKey, secretKey }) };
+  return { json: await context.adoptRoot({ accessKey, secretKey }) };
 }

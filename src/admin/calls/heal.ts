@@ -12,7 +12,7 @@ import { wireDrive, wireTime } from '../wire.js';
 
 const SETTINGS_SIZE_MAX = 64 * 1024;
 
-export async function heal(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function heal(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { query } = request;
   const token = query.get('clientToken') ?? '';
   const isForcedStart = query.has('forceStart');
@@ -21,12 +21,14 @@ export async function heal(room: AdminContext, request: AdminRequest): Promise<A
     throw new AdminError('XMinioAdminInvalidArgument', 'clientToken, forceStart and forceStop cannot be combined.');
   }
   const target = parsePath(request.rest);
-  const sequences = sequencesOf(room);
+  const sequences = sequencesOf(context);
   if (token !== '')
-    return { json: wireStatus(await here(() => sequences.poll(target, token), room, { kind: 'poll', target, token })) };
+    return {
+      json: wireStatus(await here(() => sequences.poll(target, token), context, { kind: 'poll', target, token })),
+    };
   if (isForcedStop)
     return {
-      json: wireStart(await here(() => sequences.stop(target), room, { kind: 'stop', target, token: '' }), request),
+      json: wireStart(await here(() => sequences.stop(target), context, { kind: 'stop', target, token: '' }), request),
     };
   const settings = parseSettings(await request.body(SETTINGS_SIZE_MAX));
   const { pool, set } = settings;
@@ -37,19 +39,19 @@ export async function heal(room: AdminContext, request: AdminRequest): Promise<A
   };
   return {
     json: wireStart(
-      await startHeal({ ...room, sequences }, narrowed, optionsOf(settings), settings, isForcedStart),
+      await startHeal({ ...context, sequences }, narrowed, optionsOf(settings), settings, isForcedStart),
       request,
     ),
   };
 }
 
 /** Falls back to the other nodes, so that any node can respond for any heal. */
-async function here<T>(ask: () => Promise<T> | T, room: AdminContext, question: HealQuery): Promise<T> {
+async function here<T>(ask: () => Promise<T> | T, context: AdminContext, question: HealQuery): Promise<T> {
   try {
     return await ask();
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
-    const answer = await room.nodes.askHeal(question);
+    const answer = await context.nodes.queryHeal(question);
     if (answer === undefined || answer === null) throw error;
     return answer as T;
   }
@@ -167,19 +169,19 @@ function sequencesOf({ sequences }: AdminContext): HealSequences {
   return sequences;
 }
 
-export async function backgroundHealStatus(room: AdminContext): Promise<AdminResponse> {
-  sequencesOf(room);
-  const reports = await room.nodes.reports();
+export async function backgroundHealStatus(context: AdminContext): Promise<AdminResponse> {
+  sequencesOf(context);
+  const reports = await context.nodes.reports();
   const offline = reports.filter(({ state }) => state !== 'online').map(({ endpoint }) => endpoint);
   const scanner = reports.map((report) => report.scanner).find((one) => one?.isLeader === true);
-  const { standard, reduced } = parityNames(room);
+  const { standard, reduced } = parityNames(context);
   const healing = reports.flatMap(({ drives }) => drives.flatMap((drive) => (drive.isHealing ? [drive.endpoint] : [])));
   return {
     json: {
       offline_nodes: offline.length === 0 ? null : offline,
       ScannedItemsCount: scanner?.checked ?? 0,
       HealDisks: healing.length === 0 ? null : healing,
-      sets: room.deployment.pools.flatMap((pool) =>
+      sets: context.deployment.pools.flatMap((pool) =>
         pool.sets.map((set) => wireSet(set.poolIndex, set.setIndex, reports)),
       ),
       mrf: Object.fromEntries(
@@ -216,24 +218,24 @@ function parityNames({ deployment }: AdminContext): { standard: number; reduced:
   return { standard: set?.defaultParity ?? 0, reduced: set?.reducedParity ?? 0 };
 }
 
-export async function listQuarantine(room: AdminContext): Promise<AdminResponse> {
-  const items = await room.healing.quarantine.list();
+export async function listQuarantine(context: AdminContext): Promise<AdminResponse> {
+  const items = await context.healing.quarantine.list();
   return {
     json: items.map(({ quarantinedMs, ...item }) => ({ ...item, quarantined: wireTime(quarantinedMs) })),
   };
 }
 
-export async function restoreQuarantined(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function restoreQuarantined(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const id = request.query.get('id') ?? '';
-  const known = await room.healing.quarantine.list();
+  const known = await context.healing.quarantine.list();
   if (!known.some((item) => item.id === id)) throw new AdminError('XMinioAdminNoSuchQuarantineItem');
-  await room.healing.quarantine.restore(id);
+  await context.healing.quarantine.restore(id);
   return { json: { id } };
 }
 
-export async function emptyQuarantine(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function emptyQuarantine(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const olderThanMs = Number(request.query.get('olderThanMs') ?? Number.NaN);
   if (!Number.isFinite(olderThanMs) || olderThanMs < 0)
     throw new AdminError('XMinioAdminInvalidArgument', 'olderThanMs must be a number of milliseconds.');
-  return { json: { removed: await room.healing.quarantine.empty({ olderThanMs }) } };
+  return { json: { removed: await context.healing.quarantine.empty({ olderThanMs }) } };
 }

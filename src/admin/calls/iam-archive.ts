@@ -29,8 +29,8 @@ export async function exportIam({ changes }: AdminContext): Promise<AdminRespons
 }
 
 /** Reports the result of each entry. */
-export async function importIam(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const all = await take(room, request);
+export async function importIam(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const all = await take(context, request);
   const listed = (isMeant: (entry: Imported) => boolean, form: (entry: Imported) => unknown): object => {
     const lists: Record<string, unknown[]> = {};
     for (const entry of all.filter(isMeant)) (lists[NAMES[entry.kind]] ??= []).push(form(entry));
@@ -47,8 +47,8 @@ export async function importIam(room: AdminContext, request: AdminRequest): Prom
 }
 
 /** For older clients, which get no per-entry results: an entry that cannot be imported fails the call. */
-export async function importIamV1(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const failed = (await take(room, request)).find(({ outcome }) => typeof outcome === 'object');
+export async function importIamV1(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const failed = (await take(context, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };
   const { failure } = failed.outcome as { readonly failure: string };
   throw new AdminError(

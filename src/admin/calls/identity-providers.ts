@@ -39,10 +39,10 @@ function askedBy({ rest }: AdminRequest): Asked {
 }
 
 /** Lists the providers of a type, or returns the settings of one. */
-export async function showProviders(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function showProviders(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { type, name, place } = askedBy(request);
-  const settings = new Settings(room.environment, await room.settings.read());
-  const { providers, ldap } = room.authority.sources();
+  const settings = new Settings(context.environment, await context.settings.read());
+  const { providers, ldap } = context.authority.sources();
   const roleOf = (target: string): Readonly<Record<string, string>> => {
     const roleARN = providers.get(target)?.roleArn ?? '';
     return roleARN === '' ? {} : { roleARN };
@@ -61,36 +61,36 @@ export async function showProviders(room: AdminContext, request: AdminRequest): 
   if (!targets.includes(name)) throw notThere(name);
   const roles = Object.entries(type === 'openid' ? roleOf(name) : {});
   const info = [
-    ...saidOf(settings, place).map(({ key, value, isEnv }) => ({ key, value, isCfg: true, isEnv })),
+    ...configuredValues(settings, place).map(({ key, value, isEnv }) => ({ key, value, isCfg: true, isEnv })),
     ...roles.map(([key, value]) => ({ key, value, isCfg: false, isEnv: false })),
   ];
   return sealedJson(request, { type, name, info: info.sort((a, b) => (a.key < b.key ? -1 : 1)) });
 }
 
 /** The configured values, except secrets and defaults. */
-function saidOf(
+function configuredValues(
   settings: Settings,
   { subsystem, target }: Place,
 ): { readonly key: string; readonly value: string; readonly isEnv: boolean }[] {
   return [...subsystem.settings, COMMENT].flatMap((setting) => {
-    const value = settings.said(`${subsystem.name}.${setting.key}` as SettingName, target);
+    const value = settings.rawValue(`${subsystem.name}.${setting.key}` as SettingName, target);
     if (value === '' || value === setting.default || setting.isSecret === true) return [];
     return [{ key: setting.key, value, isEnv: settings.variable(subsystem, setting, target) !== undefined }];
   });
 }
 
-export const addProvider = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  put(room, request, true);
-export const editProvider = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  put(room, request, false);
+export const addProvider = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  put(context, request, true);
+export const editProvider = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  put(context, request, false);
 
-async function put(room: AdminContext, request: AdminRequest, isNew: boolean): Promise<AdminResponse> {
+async function put(context: AdminContext, request: AdminRequest, isNew: boolean): Promise<AdminResponse> {
   const { type, place } = askedBy(request);
   const { target } = place;
   const text = (await readSealedText(request)).replace(/\s*\n\s*/g, ' ');
   const line = `${SUBSYSTEMS[type]}:${target} ${text}`;
-  await room.settings.change(async (stored) => {
-    const isThere = saidOf(new Settings(room.environment, stored), place).length > 0;
+  await context.settings.change(async (stored) => {
+    const isThere = configuredValues(new Settings(context.environment, stored), place).length > 0;
     if (isThere && isNew)
       throw new AdminError(
         'XMinioAdminConfigIDPCfgNameAlreadyExists',
@@ -103,7 +103,7 @@ async function put(room: AdminContext, request: AdminRequest, isNew: boolean): P
       );
     try {
       const changed = setLines(stored, line);
-      await checkSettings(room, changed.stored, changed.places);
+      await checkSettings(context, changed.stored, changed.places);
       return changed.stored;
     } catch (error) {
       throw error instanceof UsageError ? new AdminError('XMinioConfigError', error.message) : error;
@@ -112,12 +112,12 @@ async function put(room: AdminContext, request: AdminRequest, isNew: boolean): P
   return { empty: 200 };
 }
 
-export async function removeProvider(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function removeProvider(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { type, name, place } = askedBy(request);
-  await room.settings.change((stored) => {
-    const settings = new Settings(room.environment, stored);
+  await context.settings.change((stored) => {
+    const settings = new Settings(context.environment, stored);
     if (!settings.targets(SUBSYSTEMS[type]).includes(name)) throw notThere(name);
-    if (saidOf(settings, place).some(({ isEnv }) => isEnv))
+    if (configuredValues(settings, place).some(({ isEnv }) => isEnv))
       throw new AdminError(
         'XMinioAdminConfigEnvOverridden',
         'This identity provider is configured by environment variables; remove it there.',

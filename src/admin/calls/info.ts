@@ -8,25 +8,27 @@ import { replicationLags } from '../replication-lag.js';
 import { wireDrive, wireTime } from '../wire.js';
 import { kmsServers } from './kms.js';
 
-export async function serverInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function serverInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const [reports, buckets, kmsStatus, warnings, replication] = await Promise.all([
-    room.nodes.reports(),
-    room.store.listBuckets().catch(() => undefined),
-    kmsServers(room),
+    context.nodes.reports(),
+    context.store.listBuckets().catch(() => undefined),
+    kmsServers(context),
     // Without a quorum the state of the drives must still be reported.
-    room.sites.warnings().catch(() => []),
-    room.replication.status().then(({ targets }) => replicationLags(targets)),
+    context.sites.warnings().catch(() => []),
+    context.replication.status().then(({ targets }) => replicationLags(targets)),
   ]);
-  const counted = room.healing.usage();
+  const counted = context.healing.usage();
   const usage = totalUsage(counted);
   const uncounted = counted.lastUpdateMs === undefined && { error: 'object usage has not been calculated yet' };
   const drives = reports.flatMap((report) => report.drives);
   return {
     json: {
       mode: 'online',
-      ...(room.events.targets.length > 0 && { sqsARN: room.events.targets.map((name) => arnOf(name, room.region)) }),
-      deploymentID: room.deployment.id,
-      ...(room.region !== '' && { region: room.region }),
+      ...(context.events.targets.length > 0 && {
+        sqsARN: context.events.targets.map((name) => arnOf(name, context.region)),
+      }),
+      deploymentID: context.deployment.id,
+      ...(context.region !== '' && { region: context.region }),
       // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
       buckets:
         buckets === undefined ? { count: 0, error: 'the buckets could not be listed' } : { count: buckets.length },
@@ -45,12 +47,12 @@ export async function serverInfo(room: AdminContext, request: AdminRequest): Pro
         backendType: 'Erasure',
         onlineDisks: drives.filter(({ state }) => state === 'ok').length,
         offlineDisks: drives.filter(({ state }) => state !== 'ok').length,
-        ...parities(room),
-        totalSets: room.deployment.pools.map((pool) => pool.sets.length),
-        totalDrivesPerSet: room.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
+        ...parities(context),
+        totalSets: context.deployment.pools.map((pool) => pool.sets.length),
+        totalDrivesPerSet: context.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
       },
-      servers: reports.map((report) => server(room, request, report)),
-      pools: pools(room, drives, usage),
+      servers: reports.map((report) => server(context, request, report)),
+      pools: pools(context, drives, usage),
       ...(warnings.length + replication.length > 0 && {
         mts: { ...(warnings.length > 0 && { warnings }), ...(replication.length > 0 && { replication }) },
       }),
@@ -106,17 +108,17 @@ function records(reports: readonly NodeReport[]): object {
   return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
 }
 
-function server(room: AdminContext, request: AdminRequest, report: NodeReport): object {
+function server(context: AdminContext, request: AdminRequest, report: NodeReport): object {
   const withMetrics = request.query.get('metrics') === 'true';
   const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
   const { process, drives, heals } = report;
   return {
     state: report.state,
-    endpoint: nameOf(room, request, report.endpoint),
+    endpoint: nameOf(context, request, report.endpoint),
     uptime: report.state === 'online' ? Math.floor((report.nowMs - report.startedMs) / 1000) : 0,
     version: report.version,
     commitID: report.version && `mts-${report.version}`,
-    network: networkOf(room, request, report),
+    network: networkOf(context, request, report),
     drives: drives.map((drive) =>
       wireDrive(drive, { withMetrics, heal: heals.find(({ driveId }) => driveId === drive.id) }),
     ),
@@ -147,14 +149,14 @@ function server(room: AdminContext, request: AdminRequest, report: NodeReport): 
 }
 
 /** The nodes as this node sees them. A node that is offline or runs an older release reports only itself. */
-function networkOf(room: AdminContext, request: AdminRequest, report: NodeReport): object {
+function networkOf(context: AdminContext, request: AdminRequest, report: NodeReport): object {
   const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
-  return Object.fromEntries([[nameOf(room, request, report.endpoint), report.state], ...others]) as object;
+  return Object.fromEntries([[nameOf(context, request, report.endpoint), report.state], ...others]) as object;
 }
 
 /** A single-node server uses the host name that the client used, because clients build URLs from it. */
-function nameOf(room: AdminContext, request: AdminRequest, endpoint: string): string {
-  return room.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
+function nameOf(context: AdminContext, request: AdminRequest, endpoint: string): string {
+  return context.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
 }
 
 function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
@@ -188,8 +190,8 @@ function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usa
   );
 }
 
-export async function storageInfo(room: AdminContext): Promise<AdminResponse> {
-  const reports = await room.nodes.reports();
+export async function storageInfo(context: AdminContext): Promise<AdminResponse> {
+  const reports = await context.nodes.reports();
   const heals = reports.flatMap((report) => report.heals);
   return {
     json: {
@@ -198,14 +200,14 @@ export async function storageInfo(room: AdminContext): Promise<AdminResponse> {
           wireDrive(drive, { withMetrics: true, heal: heals.find(({ driveId }) => driveId === drive.id) }),
         ),
       ),
-      Backend: backendOf(room, reports),
+      Backend: backendOf(context, reports),
     },
   };
 }
 
-export function backendOf(room: AdminContext, reports: readonly NodeReport[]): object {
+export function backendOf(context: AdminContext, reports: readonly NodeReport[]): object {
   const perPool = <T>(of: (set: ErasureSet) => T): T[] =>
-    room.deployment.pools.flatMap((pool) => pool.sets.slice(0, 1).map(of));
+    context.deployment.pools.flatMap((pool) => pool.sets.slice(0, 1).map(of));
   const byHost = (isOnline: boolean): Record<string, number> =>
     Object.fromEntries(
       reports.map(({ endpoint, drives }) => [
@@ -213,7 +215,7 @@ export function backendOf(room: AdminContext, reports: readonly NodeReport[]): o
         drives.filter(({ state }) => (state === 'ok') === isOnline).length,
       ]),
     );
-  const { standardSCParity, rrSCParity } = parities(room);
+  const { standardSCParity, rrSCParity } = parities(context);
   return {
     Type: 2,
     GatewayOnline: false,
@@ -223,18 +225,18 @@ export function backendOf(room: AdminContext, reports: readonly NodeReport[]): o
     StandardSCParities: perPool((set) => set.defaultParity),
     RRSCData: perPool((set) => set.size - set.reducedParity),
     RRSCParities: perPool((set) => set.reducedParity),
-    TotalSets: room.deployment.pools.map((pool) => pool.sets.length),
+    TotalSets: context.deployment.pools.map((pool) => pool.sets.length),
     DrivesPerSet: perPool((set) => set.size),
     StandardSCParity: standardSCParity,
     RRSCParity: rrSCParity,
   };
 }
 
-export async function dataUsageInfo(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const usage = room.healing.usage();
+export async function dataUsageInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const usage = context.healing.usage();
   const totals = totalUsage(usage);
   const buckets = [...usage.buckets];
-  const capacity = request.query.get('capacity') === 'true' ? await capacityOf(room) : {};
+  const capacity = request.query.get('capacity') === 'true' ? await capacityOf(context) : {};
   return {
     json: {
       lastUpdate: wireTime(usage.lastUpdateMs),
@@ -251,8 +253,8 @@ export async function dataUsageInfo(room: AdminContext, request: AdminRequest): 
   };
 }
 
-async function capacityOf(room: AdminContext): Promise<object> {
-  const spaces = (await room.nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
+async function capacityOf(context: AdminContext): Promise<object> {
+  const spaces = (await context.nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
   return {
     capacity: sum(spaces.map(({ totalBytes }) => totalBytes)),
     freeCapacity: sum(spaces.map(({ freeBytes }) => freeBytes)),

@@ -14,10 +14,10 @@ const FORM_SIZE_MAX = 64 * 1024;
 /** Limit on the files of all drives together, because the response is built in memory. */
 const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 
-export async function inspectData(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function inspectData(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
   if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify a volume and a file.');
-  const files = await Promise.all(drivesOf(room).map((drive) => readFrom(drive, volume, file)));
+  const files = await Promise.all(drivesOf(context).map((drive) => readFrom(drive, volume, file)));
   const found = files.flatMap((read) => ('bytes' in read ? [read] : []));
   if (found.reduce((sum, { bytes }) => sum + bytes.length, 0) > ANSWER_SIZE_MAX)
     throw new AdminError('XMinioAdminInvalidArgument', 'The files are too large to inspect.');
@@ -32,7 +32,7 @@ export async function inspectData(room: AdminContext, request: AdminRequest): Pr
     ),
     { name: 'manifest.json', bytes: Buffer.from(JSON.stringify({ volume, file, files: manifest }, undefined, 1)) },
   ]);
-  const key = room.random.bytes(32);
+  const key = context.random.bytes(32);
   return {
     bytes: Buffer.concat([Uint8Array.of(1), key, sealChunks(key, zip)]),
     contentType: 'application/octet-stream',

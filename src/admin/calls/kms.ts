@@ -4,8 +4,8 @@ import { requireKms } from '../../content/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { requiredParameter } from '../sealed.js';
 
-export async function kmsStatus(room: AdminContext): Promise<AdminResponse> {
-  const kms = requireKms(room.kms);
+export async function kmsStatus(context: AdminContext): Promise<AdminResponse> {
+  const kms = requireKms(context.kms);
   const endpoints = [...(await kms.status())].map(([endpoint, fault]) => [endpoint, wordFor(fault)] as const);
   return { json: { name: kms.name, 'default-key-id': kms.defaultKey, endpoints: Object.fromEntries(endpoints) } };
 }
@@ -23,8 +23,8 @@ export async function kmsServers({ kms }: AdminContext): Promise<readonly object
 const wordFor = (fault: string | undefined): string => (fault === undefined ? 'online' : 'offline');
 
 /** Tests the key by encrypting and decrypting with it. */
-export async function keyStatus(room: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
-  const kms = requireKms(room.kms);
+export async function keyStatus(context: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
+  const kms = requireKms(context.kms);
   const keyName = query.get('key-id') || kms.defaultKey;
   const { sealing, opening } = await kms.check(keyName);
   return {
@@ -36,8 +36,8 @@ export async function keyStatus(room: AdminContext, { query }: AdminRequest): Pr
   };
 }
 
-export async function listKeys(room: AdminContext, { query, may }: AdminRequest): Promise<AdminResponse> {
-  const names = await requireKms(room.kms).listKeys();
+export async function listKeys(context: AdminContext, { query, may }: AdminRequest): Promise<AdminResponse> {
+  const names = await requireKms(context.kms).listKeys();
   const pattern = query.get('pattern') || '*';
   return {
     json: names
@@ -46,7 +46,7 @@ export async function listKeys(room: AdminContext, { query, may }: AdminRequest)
   };
 }
 
-export async function createKey(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  await requireKms(room.kms).createKey(requiredParameter(request, 'key-id'));
+export async function createKey(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  await requireKms(context.kms).createKey(requiredParameter(request, 'key-id'));
   return { empty: 200 };
 }

@@ -13,18 +13,18 @@ function ldapOf({ authority }: AdminContext): LdapSource {
   return ldap;
 }
 
-export const attachToExternalUser = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const ldap = ldapOf(room);
-  return associate(room, request, ATTACH, async (named) => {
+export const attachToExternalUser = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const ldap = ldapOf(context);
+  return associate(context, request, ATTACH, async (named) => {
     if ('user' in named) return { outsider: (await ldap.userNamed(named.user)) ?? nobody('user', named.user) };
     return { outsideGroup: (await ldap.groupNamed(named.group)) ?? nobody('group', named.group) };
   });
 };
 
 /** A user who was removed from the directory can still be identified by DN. */
-export const detachFromExternalUser = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const ldap = ldapOf(room);
-  return associate(room, request, DETACH, async (named) => {
+export const detachFromExternalUser = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const ldap = ldapOf(context);
+  return associate(context, request, DETACH, async (named) => {
     if ('group' in named) return { outsideGroup: normalName(named.group) ?? nobody('group', named.group) };
     const left = ldap.isUser(named.user) ? normalName(named.user) : undefined;
     return { outsider: (await ldap.userNamed(named.user)) ?? left ?? nobody('user', named.user) };
@@ -38,10 +38,10 @@ function nobody(kind: 'user' | 'group', name: string): never {
   );
 }
 
-export const externalEntities = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const ldap = ldapOf(room);
-  const directory = await room.changes.directory();
-  return entitiesResponse(room, request, {
+export const externalEntities = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const ldap = ldapOf(context);
+  const directory = await context.changes.directory();
+  return entitiesResponse(context, request, {
     ofUser: async (name) => {
       const known = await ldap.lookUp(name);
       const user = known?.user ?? normalName(name) ?? name;
@@ -66,16 +66,16 @@ function ofGroup(directory: Directory, group: string): object[] {
   return policies.length === 0 ? [] : [{ group: readableName(group), policies }];
 }
 
-export const createExternalUserKey = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const ldap = ldapOf(room);
-  return issueAccessKey(room, request, (name) => ldap.lookUp(name));
+export const createExternalUserKey = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const ldap = ldapOf(context);
+  return issueAccessKey(context, request, (name) => ldap.lookUp(name));
 };
 
-export const listExternalUserKeys = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const ldap = ldapOf(room);
-  const { outsiderAttachments, accessKeys, temporary } = await room.changes.directory();
+export const listExternalUserKeys = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const ldap = ldapOf(context);
+  const { outsiderAttachments, accessKeys, temporary } = await context.changes.directory();
   const parents = [...accessKeys.values(), ...temporary.values()].map(({ parent }) => parent);
-  return listKeysOf(room, request, {
+  return listKeysOf(context, request, {
     parameter: 'userDNs',
     all: [...new Set([...outsiderAttachments.keys(), ...parents])].filter((name) => ldap.isUser(name)),
     find: (name) => ldap.userNamed(name),
@@ -84,8 +84,8 @@ export const listExternalUserKeys = async (room: AdminContext, request: AdminReq
 };
 
 /** The access keys of one user: by default the requester. */
-export async function listKeysOfExternalUser(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const ldap = ldapOf(room);
+export async function listKeysOfExternalUser(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const ldap = ldapOf(context);
   const { query, who } = request;
   const named = query.get('userDN') || who.user;
   const listType = query.get('listType') || 'all';
@@ -93,7 +93,7 @@ export async function listKeysOfExternalUser(room: AdminContext, request: AdminR
   if (!['all', 'sts-only', 'svcacc-only'].includes(listType))
     throw new AdminError('XMinioAdminInvalidArgument', 'The list type must be all, sts-only or svcacc-only.');
   const user = (await ldap.userNamed(named)) ?? nobody('user', named);
-  const directory = await room.changes.latest();
+  const directory = await context.changes.latest();
   return sealedJson(request, {
     serviceAccounts: wireKeys(listType === 'sts-only' ? [] : keysOf(directory, user)),
     stsKeys: wireKeys(listType === 'svcacc-only' ? [] : temporaryOf(directory, user)),

@@ -6,12 +6,12 @@ import { AdminError } from '../errors.js';
 import { sealedJson } from '../sealed.js';
 import { keyListOptions, wireKeys } from './access-keys.js';
 
-export async function listProvidersKeys(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { providers } = room.authority.sources();
+export async function listProvidersKeys(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { providers } = context.authority.sources();
   const { named, isAll, isOwn, hasKeys, hasTemporary } = keyListOptions(request, 'users');
   const { query, who } = request;
   const asked = query.get('allConfigs') === 'true' ? [...providers.keys()] : [query.get('configName') || MAIN_TARGET];
-  const { accessKeys, temporary } = await room.changes.latest();
+  const { accessKeys, temporary } = await context.changes.latest();
   const answer = asked.sort().map((configName) => {
     const provider = providers.get(configName);
     // The default provider counts as existing even if it is not configured.

@@ -59,11 +59,11 @@ export async function replacePolicies({ changes }: AdminContext, request: AdminR
   return { empty: 200 };
 }
 
-export const attachPolicy = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  associate(room, request, ATTACH, (holder) => holder);
+export const attachPolicy = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  associate(context, request, ATTACH, (holder) => holder);
 
-export const detachPolicy = (room: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  associate(room, request, DETACH, (holder) => holder);
+export const detachPolicy = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+  associate(context, request, DETACH, (holder) => holder);
 
 interface Association {
   /** The response field that lists the policies whose attachment changed. */
@@ -80,8 +80,8 @@ export async function associate(
   { member, change }: Association,
   find: (named: { readonly user: string } | { readonly group: string }) => PolicyHolder | Promise<PolicyHolder>,
 ): Promise<AdminResponse> {
-  const wish = await readSealed(request);
-  const [user, group, names] = [textIn(wish, 'user'), textIn(wish, 'group'), textsIn(wish, 'policies')];
+  const options = await readSealed(request);
+  const [user, group, names] = [textIn(options, 'user'), textIn(options, 'group'), textsIn(options, 'policies')];
   if ((user === undefined) === (group === undefined) || names.length === 0)
     throw new AdminError('XMinioAdminInvalidArgument', 'Specify at least one policy, and either a user or a group.');
   const holder = await find(user === undefined ? { group: group ?? '' } : { user });
@@ -91,9 +91,9 @@ export async function associate(
   return sealedJson(request, { [member]: changed, updatedAt });
 }
 
-export const policyEntities = async (room: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
-  const directory = await room.changes.directory();
-  return entitiesResponse(room, request, {
+export const policyEntities = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
+  const directory = await context.changes.directory();
+  return entitiesResponse(context, request, {
     ofUser: (user) => Promise.resolve(ofUser(directory, user)),
     ofGroup: (group) => ofGroup(directory, group),
     holdersOf: (policy) => holdersOf({ directory }, policy),
@@ -108,7 +108,7 @@ interface Entities {
 
 /** Policy mappings of the named users, groups and policies, or of all policies if none is named. */
 export async function entitiesResponse(
-  room: AdminContext,
+  context: AdminContext,
   request: AdminRequest,
   entities: Entities,
 ): Promise<AdminResponse> {
@@ -116,14 +116,14 @@ export async function entitiesResponse(
     request.query.pairs.flatMap(([key, value]) => (key === name ? [value] : []));
   const [users, groups, policies] = [named('user'), named('group'), named('policy')];
   const isAll = users.length + groups.length + policies.length === 0;
-  const asked = isAll ? (await room.changes.directory()).policyNames : policies;
+  const asked = isAll ? (await context.changes.directory()).policyNames : policies;
   const mappings = asked.flatMap((policy) => {
     const holders = entities.holdersOf(policy);
     if (holders.users.length + holders.groups.length === 0) return [];
     return [{ policy, users: listOrNull(holders.users), groups: listOrNull(holders.groups) }];
   });
   return sealedJson(request, {
-    timestamp: new Date(room.clock.now()).toISOString(),
+    timestamp: new Date(context.clock.now()).toISOString(),
     ...(users.length > 0 && { userMappings: (await Promise.all(users.map(entities.ofUser))).flat() }),
     ...(groups.length > 0 && { groupMappings: groups.flatMap(entities.ofGroup) }),
     ...(mappings.length > 0 && { policyMappings: mappings }),

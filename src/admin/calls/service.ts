@@ -12,7 +12,7 @@ const NEEDS: Readonly<Record<ServiceAction, string>> = {
   unfreeze: 'ServiceFreeze',
 };
 
-export async function service(room: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function service(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const wanted = request.query.get('action') ?? '';
   const action = ACTIONS.find((candidate) => candidate === wanted);
   if (action === undefined)
@@ -22,14 +22,14 @@ export async function service(room: AdminContext, request: AdminRequest): Promis
     );
   request.demand([NEEDS[action]]);
   const isDryRun = request.query.get('dry-run') === 'true';
-  const others = isDryRun ? [] : await room.nodes.announce(action);
-  const self = room.nodes.isDistributed ? room.nodes.self : (request.message.headers.host ?? room.nodes.self);
+  const others = isDryRun ? [] : await context.nodes.announce(action);
+  const self = context.nodes.isDistributed ? context.nodes.self : (request.message.headers.host ?? context.nodes.self);
   const results = [
     { host: self },
     ...others.map(({ host, error }) => (error === undefined ? { host } : { host, err: error })),
   ];
   return {
     json: { action, dryRun: isDryRun, ...((action === 'restart' || action === 'stop') && { results }) },
-    ...(!isDryRun && { afterwards: () => room.service[action]() }),
+    ...(!isDryRun && { afterwards: () => context.service[action]() }),
   };
 }

@@ -32,9 +32,9 @@ export interface LogOptions {
   readonly limit: number;
 }
 
-export function trace(room: AdminContext, request: AdminRequest): AdminResponse {
+export function trace(context: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
-  const wish: TraceOptions = {
+  const options: TraceOptions = {
     kinds: (Object.keys(KINDS) as (keyof typeof KINDS)[]).filter((kind) => query.get(KINDS[kind].flag) === 'true'),
     onlyErrors: query.get('err') === 'true',
     thresholdMs: parseGoDurationMs(query.get('threshold') ?? '0s'),
@@ -43,13 +43,15 @@ export function trace(room: AdminContext, request: AdminRequest): AdminResponse 
     contentType: STREAM_TYPE,
     stream: (write, signal) =>
       pushed(write, signal, TRACE_KEEPALIVE_MS, (push) => {
-        room.nodes.follow(
+        context.nodes.follow(
           'trace',
-          wish,
+          options,
           (node, event) => push(JSON.stringify(wireTrace(event as TraceEvent, node))),
           signal,
         );
-        return listenTrace(room.tracer, wish, (event) => push(JSON.stringify(wireTrace(event, room.nodes.self))));
+        return listenTrace(context.tracer, options, (event) =>
+          push(JSON.stringify(wireTrace(event, context.nodes.self))),
+        );
       }),
   };
 }
@@ -122,19 +124,19 @@ function wireHeaders(
   );
 }
 
-export function consoleLog(room: AdminContext, request: AdminRequest): AdminResponse {
+export function consoleLog(context: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
-  const wish: LogOptions = { limit: Number(query.get('limit') ?? 10) || 0 };
+  const options: LogOptions = { limit: Number(query.get('limit') ?? 10) || 0 };
   const node = query.get('node') ?? '';
   return {
     contentType: STREAM_TYPE,
     stream: (write, signal) =>
       pushed(write, signal, LOG_KEEPALIVE_MS, (push) => {
         const show = (from: string, record: LogRecord): void => {
-          if (node === '' || node === from) push(JSON.stringify(logEntry(room.deployment.id, from, record)));
+          if (node === '' || node === from) push(JSON.stringify(logEntry(context.deployment.id, from, record)));
         };
-        room.nodes.follow('log', wish, (from, record) => show(from, record as LogRecord), signal);
-        return listenLog(room.log, wish, (record) => show(room.nodes.self, record));
+        context.nodes.follow('log', options, (from, record) => show(from, record as LogRecord), signal);
+        return listenLog(context.log, options, (record) => show(context.nodes.self, record));
       }),
   };
 }
@@ -186,7 +188,7 @@ const NET = 32;
 const MEMORY = 64;
 const CPU = 128;
 
-export function realtimeMetrics(room: AdminContext, request: AdminRequest): AdminResponse {
+export function realtimeMetrics(context: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
   const types = Number(query.get('types') ?? 0) || SCANNER + DISK + NET + MEMORY + CPU;
   const rounds = Number(query.get('n') ?? 0) || Infinity;
@@ -195,7 +197,7 @@ export function realtimeMetrics(room: AdminContext, request: AdminRequest): Admi
     contentType: 'application/json',
     stream: async (write, signal) => {
       for (let round = 1; round <= rounds && !signal.aborted; round++) {
-        write(`${JSON.stringify(await realtime(room, query, types, round === rounds))}\n`);
+        write(`${JSON.stringify(await realtime(context, query, types, round === rounds))}\n`);
         if (round < rounds) await sleep(intervalMs, undefined, { signal }).catch(() => undefined);
       }
     },
@@ -203,17 +205,17 @@ export function realtimeMetrics(room: AdminContext, request: AdminRequest): Admi
 }
 
 async function realtime(
-  room: AdminContext,
+  context: AdminContext,
   query: AdminRequest['query'],
   types: number,
   isFinal: boolean,
 ): Promise<object> {
   const isByHost = query.get('by-host') === 'true';
   const hosts = (query.get('hosts') ?? '').split(',').filter((host) => host !== '');
-  const reports = (await room.nodes.reports()).filter(
+  const reports = (await context.nodes.reports()).filter(
     ({ state, endpoint }) => state === 'online' && (hosts.length === 0 || hosts.includes(endpoint)),
   );
-  const collected = wireTime(room.clock.now());
+  const collected = wireTime(context.clock.now());
   const section = <T>(bit: number, name: string, value: () => T): object =>
     (types & bit) === 0 ? {} : { [name]: value() };
   const of = (chosen: typeof reports): object => ({
@@ -258,7 +260,7 @@ async function realtime(
     hosts: reports.map(({ endpoint }) => endpoint),
     aggregated: {
       ...of(reports),
-      ...((types & BATCH_JOBS) !== 0 && (await batchMetrics(room, query.get('by-jobID') ?? ''))),
+      ...((types & BATCH_JOBS) !== 0 && (await batchMetrics(context, query.get('by-jobID') ?? ''))),
     },
     ...(isByHost && { by_host: Object.fromEntries(reports.map((report) => [report.endpoint, of([report])])) }),
     final: isFinal,

@@ -87,13 +87,13 @@ export async function removeFormat(drive: Drive): Promise<void> {
   await drive.remove(SYSTEM_VOLUME, FORMAT_PATH).catch(() => undefined);
 }
 
-interface TrackerFacts extends SlotPlace {
+interface TrackerInfo extends SlotPlace {
   readonly driveId: string;
   readonly poolIndex: number;
 }
 
 /** Marks an empty drive for healing, by mts or MinIO, before it is formatted. */
-export async function writeTracker(drive: Drive, facts: TrackerFacts, clock: Clock): Promise<void> {
+export async function writeTracker(drive: Drive, facts: TrackerInfo, clock: Clock): Promise<void> {
   const tracker = newHealingTracker({
     ...facts,
     path: drive.endpoint,
@@ -150,7 +150,7 @@ async function readIfThere(drive: Drive, path: string): Promise<Uint8Array | und
  */
 export async function refuseHiding(drives: readonly Drive[], format: PoolFormat): Promise<void> {
   for (const [position, drive] of drives.entries()) {
-    const object = format.sets.length > 1 ? await anyObject(drive) : await objectOfElsewhere(drive, position, format);
+    const object = format.sets.length > 1 ? await anyObject(drive) : await misplacedObject(drive, position, format);
     if (object === undefined) continue;
     throw new UsageError(
       `drive ${drive.endpoint} contains objects (${object}), but format.json is missing from every drive of ` +
@@ -160,7 +160,7 @@ export async function refuseHiding(drives: readonly Drive[], format: PoolFormat)
   }
 }
 
-async function objectOfElsewhere(drive: Drive, position: number, format: PoolFormat): Promise<string | undefined> {
+async function misplacedObject(drive: Drive, position: number, format: PoolFormat): Promise<string | undefined> {
   const evidence = await slotEvidence(drive, format);
   return evidence === undefined || evidence.slot === position ? undefined : evidence.object;
 }

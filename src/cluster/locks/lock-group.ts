@@ -110,7 +110,7 @@ export class LockGroup implements Locker {
         const { answered } = hold;
         this.#release(hold);
         hold = this.#newHold(name, mode, voters, quorum);
-        tally = await this.#standInLine(hold, answered, Math.min(QUEUE_MS, deadlineMs - clock.monotonicMs()));
+        tally = await this.#waitInQueue(hold, answered, Math.min(QUEUE_MS, deadlineMs - clock.monotonicMs()));
       }
       if (tally === 'granted' && this.#isValid(hold)) {
         this.#silentSince.delete(voters);
@@ -119,8 +119,8 @@ export class LockGroup implements Locker {
       this.#release(hold);
       this.#noteSilence(voters, tally);
       const nowMs = clock.monotonicMs();
-      const patienceMs = tally === 'starting' ? STARTING_MAX_MS : SILENCE_MAX_MS;
-      if (this.#isClosed || nowMs - (this.#silentSince.get(voters) ?? nowMs) >= patienceMs)
+      const timeoutMs = tally === 'starting' ? STARTING_MAX_MS : SILENCE_MAX_MS;
+      if (this.#isClosed || nowMs - (this.#silentSince.get(voters) ?? nowMs) >= timeoutMs)
         throw unavailable(name, quorum, voters.length);
       if (nowMs >= deadlineMs)
         throw new StorageError(
@@ -141,7 +141,7 @@ export class LockGroup implements Locker {
    * Waits for a held name in the queue of the first node that responded, which is the same for all requesters unless
    * nodes are offline. With that node's grant, it requests the other votes.
    */
-  async #standInLine(hold: Hold, answered: ReadonlySet<LockVoter>, waitMs: number): Promise<Tally> {
+  async #waitInQueue(hold: Hold, answered: ReadonlySet<LockVoter>, waitMs: number): Promise<Tally> {
     for (const voter of hold.voters) {
       if (!answered.has(voter)) continue;
       const vote = await this.#vote(hold, voter, waitMs);

@@ -103,7 +103,7 @@ export class LockTable implements LockVoter {
   async vote(owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote> {
     if (!this.#isOpen) return 'starting';
     const state = this.#stateOf(claim.name);
-    dropEarlierLives(state, owner);
+    dropPreviousProcessGrants(state, owner);
     this.#dropExpired(state);
     const isKept = claim.mode === 'read' && this.#clock.monotonicMs() < state.keptForWriterMs;
     if (state.queue.length === 0 && isFree(state, claim) && !isKept) {
@@ -144,7 +144,7 @@ export class LockTable implements LockVoter {
 
   renew(owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]> {
     for (const [name, state] of this.#names) {
-      dropEarlierLives(state, owner);
+      dropPreviousProcessGrants(state, owner);
       this.#serve(name, state);
     }
     const lost = claims.filter((claim) => {
@@ -221,7 +221,7 @@ function isFree(state: NameState, claim: LockClaim): boolean {
 }
 
 /** Drops the grants of a restarted node's previous process. */
-function dropEarlierLives(state: NameState, owner: LockOwner): void {
+function dropPreviousProcessGrants(state: NameState, owner: LockOwner): void {
   for (const [id, grant] of state.grants)
     if (grant.owner.node === owner.node && grant.owner.process !== owner.process) state.grants.delete(id);
 }

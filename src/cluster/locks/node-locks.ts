@@ -8,7 +8,7 @@ import { LocalLocker } from './local-locker.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
 /** Deadline for calls that the node's process serves from memory. */
-const ANSWER_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 const RELEASE_AGAIN_MS = 100;
 const LANE = { lane: 'control' } as const;
 
@@ -41,7 +41,7 @@ export class NodeLocker implements Locker {
     const release = async (): Promise<void> => {
       while (!connected.aborted) {
         try {
-          await this.node.call('lock.release', number, { ...LANE, deadlineMs: ANSWER_MS });
+          await this.node.call('lock.release', number, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS });
           return;
         } catch {
           await pause(RELEASE_AGAIN_MS, connected);
@@ -52,7 +52,7 @@ export class NodeLocker implements Locker {
     try {
       isLeased = await this.node.call('lock.acquire', { number, names, mode, timeoutMs } satisfies LockPayload, {
         ...LANE,
-        deadlineMs: timeoutMs + ANSWER_MS,
+        deadlineMs: timeoutMs + RESPONSE_TIMEOUT_MS,
         signal,
       });
     } catch (error) {
@@ -69,9 +69,11 @@ export class NodeLocker implements Locker {
         if (connected.aborted) throw lost();
         // Without a lease, the lock is lost only with the connection.
         if (isLeased === false) return;
-        await this.node.call('lock.check', number, { ...LANE, deadlineMs: ANSWER_MS }).catch((error: unknown) => {
-          throw isStorageError(error, 'write-quorum') ? error : lost(error);
-        });
+        await this.node
+          .call('lock.check', number, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS })
+          .catch((error: unknown) => {
+            throw isStorageError(error, 'write-quorum') ? error : lost(error);
+          });
       },
       release: () => {
         if (isHeld) void release();

@@ -3,7 +3,7 @@ import { PeerError, type Caller, type Peer, type PeerService } from '../../net/i
 import type { LockClaim, LockOwner, LockTable, LockVote, LockVoter } from './lock-table.js';
 
 /** A node that takes longer than this to respond from memory is considered unresponsive. */
-const ANSWER_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 const LANE = { lane: 'control' } as const;
 
 export class RemoteLocks implements LockVoter {
@@ -14,17 +14,21 @@ export class RemoteLocks implements LockVoter {
   }
 
   async vote(_owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote> {
-    const vote = await this.peer.call('lock.vote', { claim, waitMs }, { ...LANE, deadlineMs: waitMs + ANSWER_MS });
+    const vote = await this.peer.call(
+      'lock.vote',
+      { claim, waitMs },
+      { ...LANE, deadlineMs: waitMs + RESPONSE_TIMEOUT_MS },
+    );
     if (vote === 'granted' || vote === 'held' || vote === 'starting') return vote;
     throw malformed(this.node);
   }
 
   release(_owner: LockOwner, claim: LockClaim): void {
-    this.peer.call('lock.release', { claim }, { ...LANE, deadlineMs: ANSWER_MS }).catch(() => undefined);
+    this.peer.call('lock.release', { claim }, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS }).catch(() => undefined);
   }
 
   async renew(_owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]> {
-    const lost = await this.peer.call('lock.renew', { claims }, { ...LANE, deadlineMs: ANSWER_MS });
+    const lost = await this.peer.call('lock.renew', { claims }, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS });
     if (!Array.isArray(lost)) throw malformed(this.node);
     return (lost as unknown[]).map(String);
   }

@@ -97,7 +97,7 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
   let said = '';
   let saidMs = startedMs;
   for (;;) {
-    const obstacles = await patiently(options, () => obstaclesOf(pools, options));
+    const obstacles = await withDelayedError(options, () => obstaclesOf(pools, options));
     if (obstacles.length === 0) return;
     if (waiting === undefined) throw new Error('assertion failed: only other nodes are waited for');
     const nowMs = clock.monotonicMs();
@@ -115,7 +115,7 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
  * In a cluster, delays a UsageError until all nodes have had time to see it, and drops it if it no longer applies: the
  * first node may have been formatting. Nodes that have exited on the error in the meantime do not clear it.
  */
-async function patiently({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
+async function withDelayedError({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
   try {
     return await look();
   } catch (error) {

@@ -176,7 +176,7 @@ export class PoolDrives {
     const plan = this.#plan;
     if (plan?.kind !== 'start') return;
     if (this.#slots.isWhole) {
-      await this.#slots.lookAtOthersHealing();
+      await this.#slots.refreshRemoteHealing();
       return;
     }
     const answers = await this.#drives.askAgain(plan.format);

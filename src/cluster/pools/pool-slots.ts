@@ -65,7 +65,7 @@ export class PoolSlots {
   }
 
   /** Refreshes the healing state of other nodes' drives: data missing on a healing drive must prove nothing here. */
-  async lookAtOthersHealing(): Promise<void> {
+  async refreshRemoteHealing(): Promise<void> {
     await Promise.all(
       this.drives.all.map(async (drive, position) => {
         const place = this.#plans[position]?.place;

@@ -51,7 +51,7 @@ class PackageCutter {
   *cut(piece: Uint8Array): Generator<Uint8Array, void> {
     let rest = piece;
     if (this.#begun !== undefined) {
-      rest = this.#goOn(this.#begun, piece);
+      rest = this.#append(this.#begun, piece);
       if (this.#begunLength < this.#begun.length) return;
       yield this.#begun;
       freeMemory(this.#begun);
@@ -68,11 +68,11 @@ class PackageCutter {
     this.#begun = new Uint8Array(Math.min(PACKAGE_BYTES, this.left));
     this.left -= this.#begun.length;
     this.#begunLength = 0;
-    this.#goOn(this.#begun, rest.subarray(whole));
+    this.#append(this.#begun, rest.subarray(whole));
   }
 
   /** Appends to the partial package and returns the rest of the piece. */
-  #goOn(begun: Uint8Array, piece: Uint8Array): Uint8Array {
+  #append(begun: Uint8Array, piece: Uint8Array): Uint8Array {
     const taken = piece.subarray(0, begun.length - this.#begunLength);
     begun.set(taken, this.#begunLength);
     this.#begunLength += taken.length;

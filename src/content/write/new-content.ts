@@ -86,7 +86,7 @@ export class NewContent {
    * For a multipart upload in progress. Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown,
    * content-corrupt.
    */
-  static async ofBegun(metaSys: Metadata, name: ObjectName, keys: ContentKeys): Promise<NewContent> {
+  static async resumeUpload(metaSys: Metadata, name: ObjectName, keys: ContentKeys): Promise<NewContent> {
     const kind = encryptionKind(metaSys);
     return new NewContent(metaSys, kind && (await openObjectKey(kind, metaSys, name, keys)));
   }

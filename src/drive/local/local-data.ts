@@ -68,7 +68,7 @@ export class LocalDataReader implements DataReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.link.tell('closeData', [this.reader]);
+    this.link.notify('closeData', [this.reader]);
   }
 }
 

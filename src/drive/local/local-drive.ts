@@ -84,7 +84,7 @@ export class LocalDrive implements Drive {
 
   attach(id: string): void {
     this.#id = id;
-    this.#link.tell('attach', [id]);
+    this.#link.notify('attach', [id]);
   }
 
   info(): Promise<DriveInfo> {
@@ -191,7 +191,7 @@ export class LocalDrive implements Drive {
   async listStaged({ abandonedMs }: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {
     const abandoned = this.#order.abandoned(abandonedMs);
     const staged = await this.#link.call('listStaged', [abandoned]);
-    this.#order.told(abandoned);
+    this.#order.acknowledge(abandoned);
     return staged;
   }
 
@@ -208,7 +208,7 @@ export class LocalDrive implements Drive {
 
   openData(volume: string, path: string, dataDir: string): DataReader {
     const reader = ++this.#lastNumber;
-    this.#link.tell('openData', [reader, volume, path, dataDir]);
+    this.#link.notify('openData', [reader, volume, path, dataDir]);
     return new LocalDataReader(this.#link, reader);
   }
 

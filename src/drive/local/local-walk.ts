@@ -34,7 +34,7 @@ export async function* walkBatches(
       yieldedMs = performance.now();
     }
   } finally {
-    if (isOpen) link.tell('closeWalk', [walk]);
+    if (isOpen) link.notify('closeWalk', [walk]);
   }
 }
 

@@ -97,7 +97,7 @@ export class StagedOrder {
   }
 
   /** Call once the drive's thread knows that these transactions have ended. */
-  told(transactions: readonly string[]): void {
+  acknowledge(transactions: readonly string[]): void {
     for (const transaction of transactions) this.#left.delete(transaction);
   }
 }

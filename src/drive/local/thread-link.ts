@@ -47,7 +47,7 @@ interface Pending {
 
 export class ThreadLink {
   readonly #pending = new InFlightMap<number, Pending>();
-  readonly #parcel = new BatchBuffer();
+  readonly #batchBuffer = new BatchBuffer();
   readonly #meter = new CallMeter();
   #requests: Request[] = [];
   #lastId = 0;
@@ -91,7 +91,7 @@ export class ThreadLink {
 
   /** Copies bytes into the batch that the next calls travel in. */
   pack(bytes: Uint8Array): BytesRef {
-    return this.#parcel.add(bytes);
+    return this.#batchBuffer.add(bytes);
   }
 
   /** Makes a call and returns its result. */
@@ -107,7 +107,7 @@ export class ThreadLink {
   }
 
   /** Makes a call without a response. */
-  tell<Name extends CallName>(name: Name, args: Calls[Name]['args']): void {
+  notify<Name extends CallName>(name: Name, args: Calls[Name]['args']): void {
     if (this.#end === undefined) this.#push([0, name, args] as unknown as Request);
   }
 
@@ -146,7 +146,7 @@ export class ThreadLink {
   }
 
   #write(): OutgoingBatch<RequestBatch> {
-    const buffers = this.#parcel.seal();
+    const buffers = this.#batchBuffer.seal();
     const requests = this.#requests;
     this.#requests = [];
     return { batch: { requests, buffers }, transfers: buffers };

@@ -32,7 +32,7 @@ export class WorkerFiles {
   }
 
   attach(id: string): void {
-    this.#link.tell('attach', [id]);
+    this.#link.notify('attach', [id]);
   }
 
   close(): Promise<void> {
@@ -54,7 +54,7 @@ export class WorkerFiles {
   /** @param openPart opened at once, so that it stays readable if the owner removes the directory */
   openData(volume: string, path: string, dataDir: string, openPart?: number): DataReader {
     const reader = ++this.#lastNumber;
-    this.#link.tell('openData', [reader, volume, path, dataDir, openPart]);
+    this.#link.notify('openData', [reader, volume, path, dataDir, openPart]);
     return new LocalDataReader(this.#link, reader);
   }
 
@@ -69,6 +69,6 @@ export class WorkerFiles {
 
   /** Closes the part files of a transaction that are still open. */
   dropParts(transaction: string): void {
-    this.#link.tell('dropParts', [transaction]);
+    this.#link.notify('dropParts', [transaction]);
   }
 }

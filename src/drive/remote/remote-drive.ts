@@ -50,7 +50,7 @@ export class RemoteDrive implements Drive {
   readonly #writtenOn = new Map<string, number>();
   #id: string | undefined;
   /** The state that the owner last reported on this connection, if any. */
-  #told: DriveState | undefined;
+  #reportedState: DriveState | undefined;
   #stopWatch = new AbortController();
   #waiting = 0;
   #isClosed = false;
@@ -75,7 +75,7 @@ export class RemoteDrive implements Drive {
 
   get state(): DriveState {
     if (this.#isClosed || this.#options.peer.state.kind !== 'connected') return 'offline';
-    return this.#told ?? (this.#id === undefined ? 'online' : 'offline');
+    return this.#reportedState ?? (this.#id === undefined ? 'online' : 'offline');
   }
 
   get calls(): DriveCalls {
@@ -85,7 +85,7 @@ export class RemoteDrive implements Drive {
   attach(id: string): void {
     this.#id = id;
     // As on a local drive, the previous state is stale; the next call checks it.
-    this.#told = 'online';
+    this.#reportedState = 'online';
     this.#call('attach', []).catch(() => undefined);
     this.#watch();
   }
@@ -265,12 +265,12 @@ export class RemoteDrive implements Drive {
     const startedMs = performance.now();
     this.#waiting++;
     try {
-      if (this.#isClosed && !GIVES_UP.has(name))
+      if (this.#isClosed && !CLEANUP_CALLS.has(name))
         throw new StorageError('drive-not-found', `drive ${this.endpoint} was closed`);
       for (const text of args) if (typeof text === 'string') checkUnicode(text);
       const answer = await peer.call(`drive.${name}`, [path, this.#id ?? null, ...args], { deadlineMs, ...options });
       const [state, value] = answer as StatefulResponse;
-      this.#told = state;
+      this.#reportedState = state;
       const nowMs = performance.now();
       this.#meter.answered(MINIO_CALLS[name], nowMs - startedMs, nowMs);
       return value ?? undefined;
@@ -288,7 +288,7 @@ export class RemoteDrive implements Drive {
     const code = error instanceof PeerError ? codeOf(error) : error.code;
     this.#meter.failed(code as Parameters<CallMeter['failed']>[0]);
     const state = STATE_OF[code];
-    if (state !== undefined) this.#told = state;
+    if (state !== undefined) this.#reportedState = state;
     return new StorageError(code, message, { drive: this.endpoint, cause: error });
   }
 
@@ -299,22 +299,22 @@ export class RemoteDrive implements Drive {
     this.#stopWatch = new AbortController();
     const { signal } = this.#stopWatch;
     if (peer.state.kind !== 'connected') {
-      this.#told = undefined;
+      this.#reportedState = undefined;
       return;
     }
     if (this.#isClosed || this.#id === undefined) return;
     const listen = async (): Promise<void> => {
       for await (const state of peer.open('drive.states', [path, this.#id], { signal }))
-        this.#told = state as DriveState;
+        this.#reportedState = state as DriveState;
     };
     listen().catch((error: unknown) => {
-      if (!signal.aborted) this.#told = isStorageError(error, 'drive-foreign') ? 'foreign' : 'offline';
+      if (!signal.aborted) this.#reportedState = isStorageError(error, 'drive-foreign') ? 'foreign' : 'offline';
     });
   }
 }
 
 /** Cleanup calls. A closed drive still makes them, or part files would remain on the owner's drive. */
-const GIVES_UP: ReadonlySet<CallName> = new Set<CallName>(['abortPart', 'settle', 'closeData']);
+const CLEANUP_CALLS: ReadonlySet<CallName> = new Set<CallName>(['abortPart', 'settle', 'closeData']);
 
 /** States that an error implies before the owner's next report. */
 const STATE_OF: Readonly<Partial<Record<string, DriveState>>> = {

@@ -15,7 +15,7 @@ import { ThreadCalls, WalkResponse } from './thread-calls.js';
 
 /** One drive's end of the channel to the event loop. */
 export class Responder {
-  readonly #parcel = new BatchBuffer();
+  readonly #batchBuffer = new BatchBuffer();
   readonly #root: string;
   readonly #calls: ThreadCalls;
   #answers: DriveResponse[] = [];
@@ -57,7 +57,7 @@ export class Responder {
     if (value instanceof WalkResponse) {
       this.#transfers.push(value.batch.metas.buffer, value.batch.sizes.buffer);
       this.#answers.push([id, 'value', value.batch]);
-    } else if (value instanceof Uint8Array) this.#answers.push([id, 'bytes', this.#parcel.add(value)]);
+    } else if (value instanceof Uint8Array) this.#answers.push([id, 'bytes', this.#batchBuffer.add(value)]);
     else this.#answers.push([id, 'value', value]);
   }
 
@@ -72,14 +72,14 @@ export class Responder {
   }
 
   #write(): OutgoingBatch<ResponseBatch> {
-    const buffers = this.#parcel.seal();
-    const letter = {
+    const buffers = this.#batchBuffer.seal();
+    const outgoing = {
       batch: { answers: this.#answers, buffers, state: this.#calls.state },
       transfers: [...buffers, ...this.#transfers],
     };
     this.#answers = [];
     this.#transfers = [];
-    return letter;
+    return outgoing;
   }
 }
 

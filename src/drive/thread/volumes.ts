@@ -101,7 +101,7 @@ export class Volumes {
             drive: root.path,
           });
         }
-        for (const dataDir of leaving) this.#carryOut(dataDir);
+        for (const dataDir of leaving) this.#moveOutUntilClosed(dataDir);
         removeEmptyFolders(folder);
       }
       await this.syncs.folder(root.path);
@@ -186,7 +186,7 @@ export class Volumes {
   }
 
   /** Moves a deleted object's data out of its volume, and removes it after the last reader closes. */
-  #carryOut(dataDir: string): void {
+  #moveOutUntilClosed(dataDir: string): void {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');
     this.area.create(trash, () => renameSync(dataDir, into));

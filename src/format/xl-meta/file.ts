@@ -43,7 +43,7 @@ const MINOR = 3;
 const HEADER_VERSION = 3;
 const METADATA_VERSION = 3;
 /** RELEASE.2025-01-18T00-31-37Z in Unix seconds, the first that writes both of these. */
-const WRITES_TODAYS_SINCE = 1_737_160_297;
+const CURRENT_FORMAT_SINCE = 1_737_160_297;
 const OLD_HEADER_VERSION = 2;
 const OLD_METADATA_VERSION = 1;
 /** Magic, versions and the head of the bin, as we write them. */
@@ -106,16 +106,16 @@ export function versionHeadersOf(bytes: Uint8Array): Uint8Array {
 
 /** Parsing and serializing a file of RELEASE.2025-10-15 gives the same bytes. */
 export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
-  const isOfToday = versions.some(({ record }) => releaseOfRecord(record) >= WRITES_TODAYS_SINCE);
+  const isCurrentFormat = versions.some(({ record }) => releaseOfRecord(record) >= CURRENT_FORMAT_SINCE);
   let sizeMax = inlineDataSizeMax(inline);
   for (const { headerBytes, record } of versions) sizeMax += headerBytes.length + record.length + 10;
   return writeXlMeta({
-    isOfToday,
+    isCurrentFormat,
     sizeMax,
     count: versions.length,
     writeVersions: (writer) => {
       for (const { headerBytes, record } of versions) {
-        writer.bin(isOfToday ? headerBytes : shortened(headerBytes));
+        writer.bin(isCurrentFormat ? headerBytes : shortened(headerBytes));
         writer.bin(record);
       }
     },
@@ -127,7 +127,7 @@ export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
 /** The contents of a file; the callbacks write its sections. */
 interface Contents {
   /** If false, headers are written in version 2. */
-  readonly isOfToday: boolean;
+  readonly isCurrentFormat: boolean;
   /** Approximate size of the versions and inline data together. */
   readonly sizeMax: number;
   readonly count: number;
@@ -137,7 +137,7 @@ interface Contents {
 }
 
 export function writeXlMeta({
-  isOfToday,
+  isCurrentFormat,
   sizeMax,
   count,
   writeVersions,
@@ -147,8 +147,8 @@ export function writeXlMeta({
   const writer = new MsgpackWriter(HEAD_SIZE + CRC_SIZE + 64 + sizeMax);
   writer.raw(Uint8Array.of(0x58, 0x4c, 0x32, 0x20, 1, 0, MINOR, 0));
   writer.bin32Length(0);
-  writer.uint(isOfToday ? HEADER_VERSION : OLD_HEADER_VERSION);
-  writer.uint(isOfToday ? METADATA_VERSION : OLD_METADATA_VERSION);
+  writer.uint(isCurrentFormat ? HEADER_VERSION : OLD_HEADER_VERSION);
+  writer.uint(isCurrentFormat ? METADATA_VERSION : OLD_METADATA_VERSION);
   writer.int(count);
   writeVersions(writer);
   const index = writer.view().subarray(HEAD_SIZE);
@@ -171,15 +171,15 @@ export function indexAsWritten(source: Uint8Array): WrittenIndex | undefined {
   if (minor !== MINOR) return undefined;
   const reader = new MsgpackReader(bytes, indexStart, indexEnd);
   const [header, metadata] = [reader.size(), reader.size()];
-  const isOfToday = header === HEADER_VERSION && metadata === METADATA_VERSION;
-  if (!isOfToday && !(header === OLD_HEADER_VERSION && metadata === OLD_METADATA_VERSION)) return undefined;
-  return { reader, inlineStart, isOfToday };
+  const isCurrentFormat = header === HEADER_VERSION && metadata === METADATA_VERSION;
+  if (!isCurrentFormat && !(header === OLD_HEADER_VERSION && metadata === OLD_METADATA_VERSION)) return undefined;
+  return { reader, inlineStart, isCurrentFormat };
 }
 
 interface WrittenIndex {
   readonly reader: MsgpackReader;
   readonly inlineStart: number;
-  readonly isOfToday: boolean;
+  readonly isCurrentFormat: boolean;
 }
 
 /** True for a JSON document: no xl.meta begins with `{`. */

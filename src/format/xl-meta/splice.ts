@@ -37,7 +37,7 @@ export class SpliceableMeta {
     private readonly bytes: Buffer,
     private readonly versions: readonly VersionPiece[],
     private readonly inline: readonly Piece[],
-    private readonly isOfToday: boolean,
+    private readonly isCurrentFormat: boolean,
   ) {}
 
   /**
@@ -48,7 +48,7 @@ export class SpliceableMeta {
     try {
       const index = indexAsWritten(bytes);
       if (index === undefined) return undefined;
-      const { reader, inlineStart, isOfToday } = index;
+      const { reader, inlineStart, isCurrentFormat } = index;
       const versions: VersionPiece[] = [];
       for (let left = reader.size(); left > 0; left--) {
         const start = reader.offset;
@@ -59,7 +59,7 @@ export class SpliceableMeta {
         if (isFreeAt(reader.bytes, headerStart, headerEnd) !== false) return undefined;
         versions.push({ start, headerStart, headerEnd, end: reader.offset });
       }
-      return new SpliceableMeta(reader.bytes, versions, inlinePieces(reader.bytes, inlineStart), isOfToday);
+      return new SpliceableMeta(reader.bytes, versions, inlinePieces(reader.bytes, inlineStart), isCurrentFormat);
     } catch (error) {
       if (isStorageError(error, 'metadata-corrupt')) return undefined;
       throw error;
@@ -83,9 +83,9 @@ export class SpliceableMeta {
   #entryOf({ headerStart, headerEnd }: VersionPiece): XlVersionEntry {
     const record = new MsgpackReader(this.bytes, headerEnd).bin();
     const own = this.bytes.subarray(headerStart, headerEnd);
-    const headerBytes = this.isOfToday ? withShards(own, record) : lengthened(own, record);
+    const headerBytes = this.isCurrentFormat ? withShards(own, record) : lengthened(own, record);
     if (headerBytes === undefined)
-      return this.isOfToday
+      return this.isCurrentFormat
         ? { header: headerAt(this.bytes, headerStart), headerBytes: own, record }
         : entryOfRecord(record);
     return { header: parseHeader(headerBytes, 0, headerBytes.length), headerBytes, record };
@@ -114,13 +114,13 @@ export class SpliceableMeta {
     const at = next === undefined ? kept.length : this.#placeOf(next.entry, kept);
     const added = next === undefined ? 0 : next.entry.headerBytes.length + next.entry.record.length;
     return writeXlMeta({
-      isOfToday: this.isOfToday,
+      isCurrentFormat: this.isCurrentFormat,
       sizeMax: this.bytes.length + added + (next?.inline?.length ?? 0),
       count: kept.length + (next === undefined ? 0 : 1),
       writeVersions: (writer) => {
         this.#copy(writer, kept.slice(0, at));
         if (next === undefined) return;
-        writer.bin(this.isOfToday ? next.entry.headerBytes : shortened(next.entry.headerBytes));
+        writer.bin(this.isCurrentFormat ? next.entry.headerBytes : shortened(next.entry.headerBytes));
         writer.bin(next.entry.record);
         this.#copy(writer, kept.slice(at));
       },

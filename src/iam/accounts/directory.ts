@@ -24,7 +24,7 @@ export interface StoredPolicy {
 }
 
 /** Documents of one kind, keyed by the part of their path between `folder` and `end`. */
-class Shelf<T> {
+class DocumentMap<T> {
   readonly values = new Map<string, T>();
 
   constructor(
@@ -81,18 +81,18 @@ export class Directory {
     if (before !== undefined) this.#derivedFrom.remove(before.parent, name);
     if (now !== undefined) this.#derivedFrom.add(now.parent, name);
   };
-  readonly #users = new Shelf('users/', '/identity.json', accountOf);
-  readonly #accessKeys = new Shelf('service-accounts/', '/identity.json', accountOf, this.#noteParent);
-  readonly #temporary = new Shelf('sts/', '/identity.json', accountOf, this.#noteParent);
-  readonly #groups = new Shelf<Group>('groups/', '/members.json', groupOf, (name, before, now) => {
+  readonly #users = new DocumentMap('users/', '/identity.json', accountOf);
+  readonly #accessKeys = new DocumentMap('service-accounts/', '/identity.json', accountOf, this.#noteParent);
+  readonly #temporary = new DocumentMap('sts/', '/identity.json', accountOf, this.#noteParent);
+  readonly #groups = new DocumentMap<Group>('groups/', '/members.json', groupOf, (name, before, now) => {
     for (const member of before?.members ?? []) this.#groupsOf.remove(member, name);
     for (const member of now?.members ?? []) this.#groupsOf.add(member, name);
   });
-  readonly #policies = new Shelf('policies/', '/policy.json', readPolicy);
-  readonly #ofUsers = new Shelf('policydb/users/', '.json', attachmentOf);
-  readonly #ofOutsiders = new Shelf('policydb/sts-users/', '.json', attachmentOf);
-  readonly #ofGroups = new Shelf('policydb/groups/', '.json', attachmentOf);
-  readonly #shelves: readonly Pick<Shelf<unknown>, 'holds' | 'put'>[] = [
+  readonly #policies = new DocumentMap('policies/', '/policy.json', readPolicy);
+  readonly #ofUsers = new DocumentMap('policydb/users/', '.json', attachmentOf);
+  readonly #ofOutsiders = new DocumentMap('policydb/sts-users/', '.json', attachmentOf);
+  readonly #ofGroups = new DocumentMap('policydb/groups/', '.json', attachmentOf);
+  readonly #shelves: readonly Pick<DocumentMap<unknown>, 'holds' | 'put'>[] = [
     this.#users,
     this.#accessKeys,
     this.#temporary,

@@ -39,26 +39,26 @@ export interface NewAccessKey extends AccessKeyInfo {
   readonly claims: Claims;
 }
 
-export async function addAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
-  refuseSiteKey(wish.accessKey);
-  return putAccessKey(draft, wish, false);
+export async function addAccessKey(draft: Draft, options: NewAccessKey): Promise<Account> {
+  refuseSiteKey(options.accessKey);
+  return putAccessKey(draft, options, false);
 }
 
 /**
  * Creates or replaces an access key from an export in one write, so a refused one leaves the existing key as it is. The
  * limits on the name, description and lifetime of new keys do not apply: the exporting server may have had others.
  */
-export function importAccessKey(draft: Draft, wish: NewAccessKey): Promise<Account> {
-  return putAccessKey(draft, wish, true);
+export function importAccessKey(draft: Draft, options: NewAccessKey): Promise<Account> {
+  return putAccessKey(draft, options, true);
 }
 
-async function putAccessKey(draft: Draft, wish: NewAccessKey, isImport: boolean): Promise<Account> {
-  if (!isImport) checkLimits(wish, draft.nowMs);
+async function putAccessKey(draft: Draft, options: NewAccessKey, isImport: boolean): Promise<Account> {
+  if (!isImport) checkLimits(options, draft.nowMs);
   const { directory, root } = draft;
-  const { user, groups, claims } = wish;
-  if ((wish.accessKey === undefined) !== (wish.secretKey === undefined))
+  const { user, groups, claims } = options;
+  if ((options.accessKey === undefined) !== (options.secretKey === undefined))
     throw new StorageError('secret-key-invalid', 'Specify both the access key and the secret key, or neither');
-  const { accessKey = newAccessKey(), secretKey = newSecretKey() } = wish;
+  const { accessKey = newAccessKey(), secretKey = newSecretKey() } = options;
   checkAccessKey(accessKey);
   if (accessKey === user || accessKey === root)
     throw new StorageError('identity-refused', `${accessKey} is a user name and cannot also be an access key`);
@@ -69,7 +69,7 @@ async function putAccessKey(draft: Draft, wish: NewAccessKey, isImport: boolean)
   const credentials = changed(
     { accessKey, parentUser: user, status: 'on', expiration: NEVER, ...(groups.length > 0 && { groups }) },
     { ...claims, accessKey, parent: user, 'sa-policy': 'inherited-policy' },
-    { ...wish, secretKey },
+    { ...options, secretKey },
   );
   return write(draft, accessKey, credentials);
 }

@@ -48,10 +48,10 @@ export interface Policy {
 export type Decision = 'allowed' | 'denied' | 'open';
 
 /** The combined decision of an identity's policies; `open` if no statement matches. */
-export function decide(policies: readonly Policy[], wish: AccessRequest): Decision {
+export function decide(policies: readonly Policy[], options: AccessRequest): Decision {
   // A bucket name gets a trailing slash here, so that `photos/*` covers listing the bucket.
-  const name = `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
-  return decideBy(policies, (statement) => speaksOf(statement, wish, name));
+  const name = `${options.bucket}${options.key.startsWith('/') ? '' : '/'}${options.key}`;
+  return decideBy(policies, (statement) => matchesRequest(statement, options, name));
 }
 
 /** True if a statement names the bucket or a pattern that matches it. */
@@ -65,22 +65,23 @@ export const isPublic = ({ statements }: Policy): boolean =>
   );
 
 /** Evaluates a bucket policy; `who` is empty for an anonymous request. */
-export function decideForBucket(policy: Policy, who: string, wish: AccessRequest): Decision {
-  const name = wish.key === '' ? wish.bucket : `${wish.bucket}${wish.key.startsWith('/') ? '' : '/'}${wish.key}`;
+export function decideForBucket(policy: Policy, who: string, options: AccessRequest): Decision {
+  const name =
+    options.key === '' ? options.bucket : `${options.bucket}${options.key.startsWith('/') ? '' : '/'}${options.key}`;
   return decideBy(
     [policy],
     (statement) =>
       statement.principals?.some((pattern) => matchesWildcard(pattern, who)) === true &&
-      speaksOf(statement, wish, name),
+      matchesRequest(statement, options, name),
   );
 }
 
 /** Evaluates a bucket policy for a service that writes objects whose keys begin with `wish.key`. */
-export function decideForService(policy: Policy, service: string, wish: AccessRequest): Decision {
-  const name = `${wish.bucket}/${wish.key}`;
+export function decideForService(policy: Policy, service: string, options: AccessRequest): Decision {
+  const name = `${options.bucket}/${options.key}`;
   return decideBy(
     [policy],
-    (statement) => statement.principals?.includes(service) === true && speaksOf(statement, wish, name),
+    (statement) => statement.principals?.includes(service) === true && matchesRequest(statement, options, name),
   );
 }
 
@@ -96,7 +97,7 @@ function decideBy(policies: readonly Policy[], speaks: (statement: Statement) =>
   return isAllowed ? 'allowed' : 'open';
 }
 
-function speaksOf(statement: Statement, { action, facts }: AccessRequest, name: string): boolean {
+function matchesRequest(statement: Statement, { action, facts }: AccessRequest, name: string): boolean {
   const { family, actions, notActions, resources, notResources, conditions } = statement;
   if ((actions.length > 0 && !covers(actions, action)) || covers(notActions, action)) return false;
   const isAnywhere =

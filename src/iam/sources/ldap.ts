@@ -46,7 +46,7 @@ export class LdapSource implements IdentitySource<Login> {
   readonly #scheme: 'ldap' | 'ldaps';
   readonly #startsTls: boolean;
   readonly #tls: ConnectionOptions;
-  readonly #asker: readonly [name: string, password: string];
+  readonly #lookupBind: readonly [name: string, password: string];
   readonly #users: Search;
   readonly #groups: Search;
 
@@ -66,7 +66,7 @@ export class LdapSource implements IdentitySource<Login> {
       rejectUnauthorized: !isOn(values, 'tls_skip_verify'),
       ...(isIP(host) === 0 && { servername: host }),
     };
-    this.#asker = [needed(values, 'lookup_bind_dn'), values('lookup_bind_password')];
+    this.#lookupBind = [needed(values, 'lookup_bind_dn'), values('lookup_bind_password')];
     this.#users = {
       bases: listed(needed(values, 'user_dn_search_base_dn'), ';'),
       filter: needed(values, 'user_dn_search_filter', /%s/),
@@ -89,7 +89,7 @@ export class LdapSource implements IdentitySource<Login> {
       if (typeof user === 'string') return wrongLogin(user);
       await logIn(client, user, password);
       // The user may lack permission to search for groups.
-      await stillThere(client).bind(...this.#asker);
+      await stillThere(client).bind(...this.#lookupBind);
       return this.#vouch(client, name, user);
     });
   }
@@ -195,7 +195,7 @@ export class LdapSource implements IdentitySource<Login> {
         });
         try {
           if (this.#startsTls) await client.startTLS({ ...tls, host: hostOf(this.#address) });
-          await client.bind(...this.#asker);
+          await client.bind(...this.#lookupBind);
         } catch (error) {
           failure = error;
           continue;

@@ -153,7 +153,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
    *
    * @param issuer the callback's `iss` parameter (RFC 9207); empty if absent
    */
-  async welcome(code: string, issuer: string, visit: AuthorizationFlow): Promise<ExternalIdentity> {
+  async handleCallback(code: string, issuer: string, visit: AuthorizationFlow): Promise<ExternalIdentity> {
     const provider = await this.#found();
     if (issuer !== '' && issuer !== provider.description['issuer'])
       refuseExternalUser('The authorization code is from a different OpenID provider; log in again');

@@ -8,7 +8,7 @@ export function sourceSettings(settings: Settings): SourceSettings {
   const values =
     (subsystem: 'identity_openid' | 'identity_ldap' | 'identity_tls', target?: string): Values =>
     (key) =>
-      settings.said(`${subsystem}.${key}` as SettingName, target);
+      settings.rawValue(`${subsystem}.${key}` as SettingName, target);
   const certificates = values('identity_tls');
   return {
     openId: new Map(settings.targets('identity_openid').map((target) => [target, values('identity_openid', target)])),
@@ -21,5 +21,5 @@ export function sourceSettings(settings: Settings): SourceSettings {
 
 /** The subsystem that delegates authorization to another server, if one is configured. mts supports neither. */
 export function externalAuthorizer(settings: Settings): string | undefined {
-  return (['policy_plugin', 'policy_opa'] as const).find((name) => settings.said(`${name}.url`) !== '');
+  return (['policy_plugin', 'policy_opa'] as const).find((name) => settings.rawValue(`${name}.url`) !== '');
 }

@@ -75,7 +75,7 @@ class RemotePeer implements Peer {
   call(operation: string, payload: unknown, options: CallOptions = {}): Promise<unknown> {
     const { connection } = this.#lanes[options.lane ?? 'data'];
     if (connection === undefined || (options.connection !== undefined && options.connection !== connection.number))
-      return Promise.reject(this.#away(connection !== undefined));
+      return Promise.reject(this.#unreachableError(connection !== undefined));
     return connection.call(operation, payload, { ...options, deadlineMs: options.deadlineMs ?? this.#timeouts.callMs });
   }
 
@@ -85,7 +85,9 @@ class RemotePeer implements Peer {
     { signal, lane = 'data' }: Pick<CallOptions, 'signal' | 'lane'> = {},
   ): PeerStream {
     const { connection } = this.#lanes[lane];
-    return connection === undefined ? failedStream(this.#away(false)) : connection.open(operation, payload, signal);
+    return connection === undefined
+      ? failedStream(this.#unreachableError(false))
+      : connection.open(operation, payload, signal);
   }
 
   onChange(listener: (state: PeerState) => void): () => void {
@@ -106,7 +108,7 @@ class RemotePeer implements Peer {
     return best;
   }
 
-  #away(isNewer: boolean): PeerError {
+  #unreachableError(isNewer: boolean): PeerError {
     const why = isNewer ? 'the connection used by this operation was lost' : this.#state.why;
     return new PeerError('unreachable', `node ${this.node} cannot be reached: ${why}`);
   }

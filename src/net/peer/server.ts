@@ -66,7 +66,7 @@ export class PeerServer implements PeerService {
   readonly #unproved = new Set<Socket>();
   readonly #logged = new Map<string, number>();
   /** Lines logged for unauthenticated clients since `#strangersSinceMs`, by address. */
-  readonly #strangers = new Map<string, Set<string>>();
+  readonly #unauthenticated = new Map<string, Set<string>>();
   #strangersSinceMs = -Infinity;
   #isClosed = false;
 
@@ -223,19 +223,19 @@ export class PeerServer implements PeerService {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#strangersSinceMs >= LOG_AGAIN_MS) {
       this.#strangersSinceMs = nowMs;
-      this.#strangers.clear();
+      this.#unauthenticated.clear();
     }
     const address = socket.remoteAddress ?? 'an unknown address';
-    const lines = this.#strangers.get(address) ?? new Set<string>();
+    const lines = this.#unauthenticated.get(address) ?? new Set<string>();
     if (lines.has(message) || lines.size > STRANGERS_LINES_MAX) return;
-    if (lines.size === 0 && this.#strangers.size >= STRANGERS_MAX) {
+    if (lines.size === 0 && this.#unauthenticated.size >= STRANGERS_MAX) {
       this.#warn(
         `internode connections from more than ${STRANGERS_MAX} addresses that are not cluster nodes were ` +
           'refused recently; suppressing further messages',
       );
       return;
     }
-    this.#strangers.set(address, lines.add(message));
+    this.#unauthenticated.set(address, lines.add(message));
     if (lines.size <= STRANGERS_LINES_MAX) this.#warn(message);
     else
       this.#warn(

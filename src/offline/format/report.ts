@@ -15,8 +15,8 @@ import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from '.
  */
 export async function inspectFormats(paths: readonly string[], access?: SourceAccess): Promise<FormatReport> {
   if (access === undefined) return compareFormats(await Promise.all(expandPlaces(paths).map(lookAt)));
-  const { seePlaces } = await import('./sources.js');
-  return compareFormats(eachOnce((await seePlaces(paths, access)).flatMap(({ sightings }) => sightings)));
+  const { inspectLocations } = await import('./sources.js');
+  return compareFormats(eachOnce((await inspectLocations(paths, access)).flatMap(({ sightings }) => sightings)));
 }
 
 /** The comparison alone, a pure function. */

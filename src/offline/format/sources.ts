@@ -38,7 +38,7 @@ const SERVER_PORT = 9000;
  * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
  * only for a malformed location.
  */
-export async function seePlaces(places: readonly string[], access: SourceAccess): Promise<SeenPlace[]> {
+export async function inspectLocations(places: readonly string[], access: SourceAccess): Promise<SeenPlace[]> {
   const expanded = expandPlaces(places);
   const logins = new Logins(access.ssh);
   try {

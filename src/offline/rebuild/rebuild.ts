@@ -5,7 +5,7 @@ import { slotEvidence, type SlotEvidence } from '../../cluster/index.js';
 import { LocalDrive } from '../../drive/index.js';
 import { encodeHealingTracker, msToNs, newHealingTracker, type FormatJson } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
-import { ownVolumes, seePlaces, type SourceAccess } from '../format/sources.js';
+import { ownVolumes, inspectLocations, type SourceAccess } from '../format/sources.js';
 import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
 import { openSlotError, parseSlot } from './slots.js';
@@ -52,7 +52,7 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
     );
   for (const path of own) await refuseRunningServer(path);
   const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
-  const seen = await seePlaces(from, { ...access, layout: options.layout });
+  const seen = await inspectLocations(from, { ...access, layout: options.layout });
   const all = eachOnce(seen.flatMap(({ sightings }) => sightings));
   // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
   const isOwn = await Promise.all(

@@ -47,13 +47,13 @@ async function writeClaimed(
     replaces === undefined
       ? undefined
       : join(system, `format.json.mts-${new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '')}`);
-  if (backup !== undefined && replaces !== undefined) await writeWhole(backup, replaces, owner);
+  if (backup !== undefined && replaces !== undefined) await writeAtomically(backup, replaces, owner);
   if (tracker !== undefined) {
     // The tracker is written first: a drive with an identity but no tracker would appear healthy.
     await makeFolder(join(system, 'buckets'), owner);
-    await writeWhole(join(system, 'buckets', '.healing.bin'), tracker, owner);
+    await writeAtomically(join(system, 'buckets', '.healing.bin'), tracker, owner);
   }
-  await writeWhole(join(system, 'format.json'), bytes, owner);
+  await writeAtomically(join(system, 'format.json'), bytes, owner);
   const written = await lookAt(path);
   if (written.format?.driveId !== driveId)
     throw new Error(
@@ -75,7 +75,7 @@ async function makeFolder(path: string, { uid, gid }: Owner): Promise<void> {
 }
 
 /** Writes and syncs a temporary file, renames it over the old one, and syncs the directory. */
-async function writeWhole(path: string, bytes: Uint8Array, { uid, gid }: Owner): Promise<void> {
+async function writeAtomically(path: string, bytes: Uint8Array, { uid, gid }: Owner): Promise<void> {
   const fresh = `${path}.${randomBytes(6).toString('hex')}.new`;
   try {
     const file = await open(fresh, 'wx', 0o644);

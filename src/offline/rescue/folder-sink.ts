@@ -65,7 +65,7 @@ export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink 
       }
       const isNew = await makeParent(path);
       if (!isNew && (await isThere(path, job))) return { target: path, isPresent: true };
-      await storeAs(path, job, (fresh) => writeWhole(fresh, job));
+      await storeAs(path, job, (fresh) => writeAtomically(fresh, job));
       return { target: path, isPresent: false };
     },
     async writePartial(job) {
@@ -128,7 +128,7 @@ function folderInTheWay(path: string): Error {
   );
 }
 
-async function writeWhole(path: string, job: CopyJob): Promise<void> {
+async function writeAtomically(path: string, job: CopyJob): Promise<void> {
   const { read, signal } = job;
   if (read.size <= SMALL_BYTES_MAX) return writeFile(path, await smallContent(job));
   const file = await open(path, 'w');

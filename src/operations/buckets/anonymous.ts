@@ -38,7 +38,7 @@ export function accessOf(policy: BucketPolicy | undefined, bucket: string, prefi
   const statements = statementsIn(policy);
   if (statements.length === 0) return 'private';
   const [onBucket, onObjects] = [`${ARN}${bucket}`, `${ARN}${bucket}/${prefix}*`];
-  const open = statements.filter(isForEverybody);
+  const open = statements.filter(allowsAnonymous);
   const bucketActions = open
     .filter((statement) => listOf(statement.Resource).includes(onBucket))
     .flatMap((statement) => listOf(statement.Action).filter((action) => holds(statement, action, prefix)));
@@ -71,7 +71,7 @@ export function anonymousGrants(
   policy: BucketPolicy | undefined,
 ): { readonly actions: readonly string[]; readonly isConditional: boolean }[] {
   return statementsIn(policy)
-    .filter(isForEverybody)
+    .filter(allowsAnonymous)
     .map((statement) => ({ actions: listOf(statement.Action ?? '*'), isConditional: !isUnconditional(statement) }));
 }
 
@@ -113,7 +113,7 @@ function statementsOf(bucket: string, prefix: string, access: SettableAccess): S
 function without(statements: readonly Statement[], bucket: string, prefix: string): Statement[] {
   const onBucket = `${ARN}${bucket}`;
   const left = statements.flatMap((statement) => {
-    if (!isForEverybody(statement)) return [statement];
+    if (!allowsAnonymous(statement)) return [statement];
     if (isUnconditional(statement)) {
       const closed = minus(statement, [...READ, ...WRITE], `${onBucket}/${prefix}*`);
       return prefix === '' ? closed.flatMap((rest) => minus(rest, [LIST], onBucket)) : closed;
@@ -121,14 +121,14 @@ function without(statements: readonly Statement[], bucket: string, prefix: strin
     return prefix === '' ? [statement] : withoutListing(statement, onBucket, prefix);
   });
   const stillOpen = left
-    .filter((statement) => isForEverybody(statement) && isUnconditional(statement))
+    .filter((statement) => allowsAnonymous(statement) && isUnconditional(statement))
     .flatMap(({ Action, Resource }) => (listOf(Resource).some((one) => one !== onBucket) ? listOf(Action) : []));
   const unneeded = [
     ...(stillOpen.length === 0 ? [LOCATE] : []),
     ...(stillOpen.includes('s3:PutObject') ? [] : [LIST_UPLOADS]),
   ];
   return left.flatMap((statement) =>
-    isForEverybody(statement) && isUnconditional(statement) ? minus(statement, unneeded, onBucket) : [statement],
+    allowsAnonymous(statement) && isUnconditional(statement) ? minus(statement, unneeded, onBucket) : [statement],
   );
 }
 
@@ -158,7 +158,7 @@ const isGiven = (statements: readonly Statement[], added: Statement): boolean =>
   isUnconditional(added) &&
   statements.some(
     (statement) =>
-      isForEverybody(statement) &&
+      allowsAnonymous(statement) &&
       isUnconditional(statement) &&
       includesAll(listOf(statement.Action), listOf(added.Action)) &&
       includesAll(listOf(statement.Resource), listOf(added.Resource)),
@@ -169,7 +169,7 @@ const listOf = (value: OneOrMore | undefined): readonly string[] => [value ?? []
 const includesAll = (all: readonly string[], wanted: readonly string[]): boolean =>
   wanted.every((one) => all.includes(one));
 
-function isForEverybody({ Effect, Principal }: Statement): boolean {
+function allowsAnonymous({ Effect, Principal }: Statement): boolean {
   const who = typeof Principal === 'object' && 'AWS' in Principal ? Principal['AWS'] : Principal;
   return Effect === 'Allow' && (who === '*' || (Array.isArray(who) && who.includes('*')));
 }
@@ -196,7 +196,7 @@ function mostExact(statements: readonly Statement[], resource: string): readonly
       .filter((pattern) => matchesWildcard(pattern, resource))
       .map(({ length }) => ({
         length,
-        actions: isForEverybody(statement) && isUnconditional(statement) ? listOf(statement.Action) : [],
+        actions: allowsAnonymous(statement) && isUnconditional(statement) ? listOf(statement.Action) : [],
       })),
   );
   const longest = Math.max(...matches.map(({ length }) => length));

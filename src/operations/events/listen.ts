@@ -35,16 +35,16 @@ export class EventStream {
   /**
    * Resolves when the server starts responding, or to undefined if it does not support notification streams.
    *
-   * @param patienceMs a server that is silent this long is treated as not supporting them; some never respond
+   * @param timeoutMs a server that is silent this long is treated as not supporting them; some never respond
    */
   static async open(
     s3: S3,
-    wish: ListenOptions,
-    { signal, patienceMs }: { readonly signal: AbortSignal; readonly patienceMs?: number },
+    options: ListenOptions,
+    { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs?: number },
   ): Promise<EventStream | undefined> {
     const stop = new AbortController();
-    const patience = patienceMs === undefined ? undefined : setTimeout(() => stop.abort(), patienceMs);
-    const { bucket, ...query } = wish;
+    const patience = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort(), timeoutMs);
+    const { bucket, ...query } = options;
     try {
       const { headers, body } = await s3.request({
         method: 'GET',

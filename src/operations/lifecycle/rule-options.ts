@@ -22,7 +22,7 @@ export interface RuleOptions {
 }
 
 /** The ID has twenty letters and digits, as in mc. */
-export const newRule = (wishes: RuleOptions): LifecycleRule =>
+export const newRule = (options: RuleOptions): LifecycleRule =>
   changedRule(
     {
       id: [...randomBytes(20)].map((byte) => (byte % 32).toString(32)).join(''),
@@ -32,17 +32,17 @@ export const newRule = (wishes: RuleOptions): LifecycleRule =>
       transitions: [],
       noncurrentTransitions: [],
     },
-    wishes,
+    options,
   );
 
-export function changedRule(rule: LifecycleRule, wishes: RuleOptions): LifecycleRule {
+export function changedRule(rule: LifecycleRule, options: RuleOptions): LifecycleRule {
   const { filter, noncurrent } = rule;
-  const { prefix = filter.prefix, tags, sizeAbove = filter.sizeAbove, sizeBelow = filter.sizeBelow } = wishes;
-  const { noncurrentDays = noncurrent?.days, noncurrentNewer = noncurrent?.newerVersions } = wishes;
+  const { prefix = filter.prefix, tags, sizeAbove = filter.sizeAbove, sizeBelow = filter.sizeBelow } = options;
+  const { noncurrentDays = noncurrent?.days, noncurrentNewer = noncurrent?.newerVersions } = options;
   const isFiltered = tags !== undefined || sizeAbove !== undefined || sizeBelow !== undefined;
   return {
     ...rule,
-    isEnabled: wishes.isEnabled ?? rule.isEnabled,
+    isEnabled: options.isEnabled ?? rule.isEnabled,
     isOldForm: rule.isOldForm && !isFiltered,
     filter: {
       prefix: prefix === '' ? undefined : prefix,
@@ -50,23 +50,23 @@ export function changedRule(rule: LifecycleRule, wishes: RuleOptions): Lifecycle
       sizeAbove: sizeAbove === 0 ? undefined : sizeAbove,
       sizeBelow: sizeBelow === 0 ? undefined : sizeBelow,
     },
-    expiration: expirationOf(rule.expiration, wishes),
+    expiration: expirationOf(rule.expiration, options),
     noncurrent:
       noncurrentDays === undefined && noncurrentNewer === undefined
         ? undefined
         : { days: noncurrentDays, newerVersions: noncurrentNewer },
-    transitions: transitionsOf(rule.transitions, wishes.transitionDays, wishes.transitionTier),
+    transitions: transitionsOf(rule.transitions, options.transitionDays, options.transitionTier),
     noncurrentTransitions: transitionsOf(
       rule.noncurrentTransitions,
-      wishes.noncurrentTransitionDays,
-      wishes.noncurrentTransitionTier,
+      options.noncurrentTransitionDays,
+      options.noncurrentTransitionTier,
     ),
   };
 }
 
 /** Days, date and delete marker expiration are mutually exclusive: the requested one replaces the others. */
-function expirationOf(before: LifecycleRule['expiration'], wishes: RuleOptions): LifecycleRule['expiration'] {
-  const { expireDays: days, expireDate, expireDeleteMarker, expireAllVersions } = wishes;
+function expirationOf(before: LifecycleRule['expiration'], options: RuleOptions): LifecycleRule['expiration'] {
+  const { expireDays: days, expireDate, expireDeleteMarker, expireAllVersions } = options;
   const allVersions = (expireAllVersions ?? before?.allVersions) || undefined;
   if (days === undefined && expireDate === undefined && expireDeleteMarker === undefined)
     return before === undefined && allVersions === undefined ? undefined : { ...before, allVersions };

@@ -133,7 +133,7 @@ async function actionFor(
   if (!passesAge(from.modifiedMs, options)) return undefined;
   const item = copyItemFor(source, target, from);
   if (to === undefined || item.refusal !== undefined) return { kind: 'copy', item, entry: from };
-  const refusal = await whyNotOver(target, to);
+  const refusal = await overwriteError(target, to);
   if (refusal !== undefined) return { kind: 'copy', item: { ...item, refusal }, entry: from };
   if (await comparison.areEqual(from, to)) return undefined;
   if (options.isOverwriting) return { kind: 'copy', item, entry: from };
@@ -145,7 +145,7 @@ const isBucket = (folder: Place, name: string): boolean =>
   folder.kind === 'remote' && folder.bucket === '' && name.indexOf('/') === name.length - 1;
 
 /** Returns why a local target entry cannot be overwritten, for example a link that points outside the target. */
-async function whyNotOver(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
+async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);

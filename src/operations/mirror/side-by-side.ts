@@ -21,7 +21,7 @@ export async function* sideBySide(
     while (left.head !== undefined || right.head !== undefined) {
       const [a, b] = [left.head, right.head];
       const order = a === undefined ? 1 : b === undefined ? -1 : byteOrder(a.name, b.name);
-      const isShown = order === 0 || !(order < 0 ? isToldBelow(a, b) : isToldBelow(b, a));
+      const isShown = order === 0 || !(order < 0 ? isImpliedDirectory(a, b) : isImpliedDirectory(b, a));
       if (isShown) {
         yield {
           source: order <= 0 ? a : left.obstacleAbove(b?.name),
@@ -36,7 +36,7 @@ export async function* sideBySide(
 }
 
 /** True for a local directory that is implied by an entry under it on the other side. */
-const isToldBelow = (folder: MirrorEntry | undefined, other: MirrorEntry | undefined): boolean =>
+const isImpliedDirectory = (folder: MirrorEntry | undefined, other: MirrorEntry | undefined): boolean =>
   folder !== undefined &&
   isFolder(folder) &&
   folder.etag === '' &&

@@ -68,8 +68,8 @@ async function followFolder(source: LocalPlace, watched: Watched): Promise<void>
             'target; restart the mirror when the source is available again.',
         );
       }
-      if (name !== '') await carryOver(name, watched);
-      else await mirrorOnce(watched).catch((error: unknown) => tellFailure(source, error, watched));
+      if (name !== '') await applyChange(name, watched);
+      else await mirrorOnce(watched).catch((error: unknown) => reportFailure(source, error, watched));
     }
   } finally {
     watching.close();
@@ -80,20 +80,20 @@ const SHORT =
   'The inotify watch limit was reached, so directories are rescanned periodically instead. To raise the limit, ' +
   'run `sysctl fs.inotify.max_user_watches=1048576`.';
 
-function tellFailure(place: Place, error: unknown, { options, listener }: Watched): void {
+function reportFailure(place: Place, error: unknown, { options, listener }: Watched): void {
   options.signal.throwIfAborted();
   listener.onObstacle(place, error as Error);
 }
 
 /** Copies the entry, or removes it from the target if deleted. Failures are reported and watching continues. */
-async function carryOver(name: string, watched: Watched): Promise<void> {
+async function applyChange(name: string, watched: Watched): Promise<void> {
   const { source, target, options } = watched;
   try {
     const entry = await entryAt(source, name, options.signal);
     if (entry) await copyEntry(entry, watched);
     else if (options.isRemoving) await removeName(name, watched);
   } catch (error) {
-    tellFailure(placeInside(target, name), error, watched);
+    reportFailure(placeInside(target, name), error, watched);
   }
 }
 
@@ -212,7 +212,7 @@ async function changesOf(
     return await EventStream.open(
       s3,
       { bucket, prefix, suffix: '', events: CHANGES },
-      { signal, patienceMs: OPEN_MS_MAX },
+      { signal, timeoutMs: OPEN_MS_MAX },
     );
   } catch (error) {
     if (isS3Error(error)) return undefined;
@@ -224,7 +224,7 @@ async function changesOf(
 async function drainChanges(watching: EventStream, prefix: string, scope: Watched): Promise<void> {
   let work = Promise.resolve();
   await watching.run(({ key }) => {
-    if (key.startsWith(prefix)) work = work.then(() => carryOver(key.slice(prefix.length), scope));
+    if (key.startsWith(prefix)) work = work.then(() => applyChange(key.slice(prefix.length), scope));
   });
   await work;
 }

@@ -103,7 +103,7 @@ export async function publish(
   await file.datasync();
   await file.close();
   const { path, present } = target;
-  if (present !== undefined && !(await takeAfter(partial, present))) {
+  if (present !== undefined && !(await copyOwnerAndMode(partial, present))) {
     // Another user owns the file: overwrite it in place, because a rename would change the owner.
     await copyFile(partial, path);
     await rm(partial);
@@ -117,7 +117,7 @@ export async function publish(
 }
 
 /** Copies owner and mode. Returns false if this process may not set that owner. */
-async function takeAfter(path: string, { uid, gid, mode }: Stats): Promise<boolean> {
+async function copyOwnerAndMode(path: string, { uid, gid, mode }: Stats): Promise<boolean> {
   const fresh = await stat(path);
   if (fresh.uid !== uid || fresh.gid !== gid) {
     try {

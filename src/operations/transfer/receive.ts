@@ -288,7 +288,7 @@ class RangedReceive {
     }
     const composite = openDigest(stored.name, 0);
     for (const { crc } of parts) await composite.update(crc);
-    if ((await finishHex(composite)) !== stored.hex && !(await this.#comesAgain()))
+    if ((await finishHex(composite)) !== stored.hex && !(await this.#matchesSecondDownload()))
       throw mismatch(source, stored, ' and differs between attempts');
   }
 
@@ -296,7 +296,7 @@ class RangedReceive {
    * The parts may differ from the ranges after all, and some servers compute multipart ETags in other ways. The bytes are
    * accepted if a second download matches.
    */
-  async #comesAgain(): Promise<boolean> {
+  async #matchesSecondDownload(): Promise<boolean> {
     const { source, context } = this;
     let isSame = true;
     await forEachParallel(this.#ranges, context.partParallel, (range) =>

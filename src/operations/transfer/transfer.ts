@@ -185,13 +185,13 @@ async function copyFile(from: string, to: string, options: TransferOptions, cont
 /** Removes the source of a move, after its copy is safe. */
 export async function removeSource(item: CopyItem, context: TransferContext): Promise<void> {
   const { source, target } = item;
-  if (target.kind === 'local') await makeLasting(resolve(target.text));
+  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
   if (source.kind === 'local') await rm(resolve(source.text));
   else await source.s3.delete(source.bucket, source.key, { versionId: item.versionId, signal: context.signal });
 }
 
 /** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
-async function makeLasting(path: string): Promise<void> {
+async function syncParentDirectory(path: string): Promise<void> {
   const copy = await stat(path);
   if (!copy.isFile() && !copy.isDirectory())
     throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);

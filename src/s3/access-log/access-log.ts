@@ -62,10 +62,10 @@ export class AccessLog {
     if (logging === undefined && ofSource === undefined) return;
     const durationMs = endedMs - exchange.startedMs;
     const startedMs = this.tools.clock.now() - durationMs;
-    const add = (where: BucketLogging, deed: LoggedOperation): void => {
-      const place = placeOf(where, { source: deed.bucket, region: this.context.region, startedMs });
-      const line = accessLine(exchange, target, deed, { startedMs, durationMs });
-      this.#books.add(`${place.bucket}/${place.folder}`, place, deed.bucket, line);
+    const add = (where: BucketLogging, loggedOperation: LoggedOperation): void => {
+      const place = placeOf(where, { source: loggedOperation.bucket, region: this.context.region, startedMs });
+      const line = accessLine(exchange, target, loggedOperation, { startedMs, durationMs });
+      this.#books.add(`${place.bucket}/${place.folder}`, place, loggedOperation.bucket, line);
     };
     const { status, error } = exchange;
     const outcome = { status, errorCode: errorCodeOf(error) };

@@ -19,14 +19,14 @@ export interface AccessLogBatch<P> {
   readonly lines: ReadonlyMap<string, readonly string[]>;
 }
 
-interface OpenBook<P> extends AccessLogBatch<P> {
+interface OpenBatch<P> extends AccessLogBatch<P> {
   readonly lines: Map<string, string[]>;
   readonly firstMs: number;
   lastMs: number;
   bytes: number;
 }
 
-interface LogBooksOptions<P> {
+interface AccessLogBufferOptions<P> {
   /** Never rejects. */
   readonly write: (book: AccessLogBatch<P>) => Promise<void>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -35,11 +35,11 @@ interface LogBooksOptions<P> {
 
 export class AccessLogBuffer<P> {
   /** Keyed by destination name. */
-  readonly #open = new Map<string, OpenBook<P>>();
+  readonly #open = new Map<string, OpenBatch<P>>();
   readonly #writing = new Set<Promise<void>>();
   #heldBytes = 0;
 
-  constructor(private readonly options: LogBooksOptions<P>) {}
+  constructor(private readonly options: AccessLogBufferOptions<P>) {}
 
   /** @param name identifies `place` */
   add(name: string, place: P, source: string, line: string): void {
@@ -66,7 +66,7 @@ export class AccessLogBuffer<P> {
     await Promise.all(this.#writing);
   }
 
-  #watch(name: string, book: OpenBook<P>): void {
+  #watch(name: string, book: OpenBatch<P>): void {
     if (this.#open.get(name) !== book) return;
     const dueMs = Math.min(book.lastMs + QUIET_MS, book.firstMs + OPEN_MS_MAX);
     const leftMs = dueMs - this.options.clock.monotonicMs();
@@ -74,7 +74,7 @@ export class AccessLogBuffer<P> {
     else setTimeout(() => this.#watch(name, book), leftMs).unref();
   }
 
-  #close(name: string, book: OpenBook<P>): void {
+  #close(name: string, book: OpenBatch<P>): void {
     this.#open.delete(name);
     const writing = this.options.write(book).finally(() => {
       this.#heldBytes -= book.bytes;

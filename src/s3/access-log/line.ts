@@ -38,7 +38,7 @@ function timeField(ms: number): string {
 export function accessLine(
   exchange: Exchange,
   target: RequestTarget,
-  deed: LoggedOperation,
+  loggedOperation: LoggedOperation,
   { startedMs, durationMs }: { readonly startedMs: number; readonly durationMs: number },
 ): string {
   const { message, requestId, requester, sent, responseHeaders } = exchange;
@@ -47,7 +47,7 @@ export function accessLine(
   const query = target.rawQuery === '' ? '' : `?${sanitize(target.rawQuery)}`;
   return [
     OWNER_ID,
-    deed.bucket,
+    loggedOperation.bucket,
     timeField(startedMs),
     bare(clientOf(message).reportedAddress),
     requester === undefined
@@ -56,18 +56,18 @@ export function accessLine(
         ? OWNER_ID
         : `arn:aws:iam::${OWNER_ID}:user/${encodePath(requester.user)}`,
     requestId,
-    deed.operation,
-    bare(encodePath(deed.key)),
+    loggedOperation.operation,
+    bare(encodePath(loggedOperation.key)),
     quoted(`${method} ${target.rawPath}${query} HTTP/${httpVersion}`),
-    count(deed.status),
-    bare(deed.errorCode),
+    count(loggedOperation.status),
+    bare(loggedOperation.errorCode),
     count(sent?.bytes),
-    count(objectSize(exchange, deed)),
+    count(objectSize(exchange, loggedOperation)),
     durationMs.toFixed(0),
     sent === undefined ? '-' : (sent.firstByteMs - exchange.startedMs).toFixed(0),
     quoted(sanitize(headers.referer ?? '')),
     quoted(headers['user-agent']),
-    bare(deed.versionId),
+    bare(loggedOperation.versionId),
     bare(responseHeaders['x-amz-id-2']),
     ...signatureFields(exchange, target, socket),
     bare(headers.host),

@@ -26,17 +26,19 @@ export function mayReceive(
     SourceAccount: [OWNER_ID],
     SecureTransport: ['true'],
   };
-  const wish: AccessRequest = {
+  const options: AccessRequest = {
     action: 's3:PutObject',
     bucket: targetBucket,
     key: targetPrefix,
     facts: (name) => told[name],
   };
-  if (decideForService(parseServicePolicy(read(ofServices), targetBucket), SERVICE, wish) !== 'allowed') return false;
+  if (decideForService(parseServicePolicy(read(ofServices), targetBucket), SERVICE, options) !== 'allowed')
+    return false;
   const ofUsers = documents.get('PolicyConfigJSON');
   // A Deny for all principals also applies to services.
   return (
-    ofUsers === undefined || decideForBucket(parseBucketPolicy(read(ofUsers), targetBucket), SERVICE, wish) !== 'denied'
+    ofUsers === undefined ||
+    decideForBucket(parseBucketPolicy(read(ofUsers), targetBucket), SERVICE, options) !== 'denied'
   );
 }
 

@@ -74,7 +74,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
     const customer = parameters.customer?.key;
     if (customer === undefined && encryptionKind(metaSys) === 'SSE-C')
       throw new S3Error('InvalidArgument', "The object's checksum is stored encrypted: provide the encryption key.");
-    return (await continued(NewContent.ofBegun(metaSys, request, { kms: context.kms, customer }))).sealed(plain);
+    return (await continued(NewContent.resumeUpload(metaSys, request, { kms: context.kms, customer }))).sealed(plain);
   };
   let info: ObjectInfo;
   try {

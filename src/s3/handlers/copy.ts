@@ -17,7 +17,7 @@ import { replaces, type CopyParameters, type PartCopyParameters } from '../param
 import { encryptionHeaders } from '../parameters/encryption.js';
 import { copiedMetadata, etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY } from '../parameters/metadata.js';
 import { parseCopyRange } from '../parameters/ranges.js';
-import { begunContent, storedEncryption, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
+import { uploadContent, storedEncryption, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { isoTime } from './listing-entries.js';
 import { uploadChecksum } from './multipart.js';
 import { refuseForbiddenAcl } from './public-access.js';
@@ -231,7 +231,7 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
   const { bucket, key } = request;
   const begun = await context.store.uploadInfo(bucket, key, uploadId);
   await authorizeUpload(request, begun, undefined);
-  const newContent = await begunContent(context, bucket, begun, parameters.encryption);
+  const newContent = await uploadContent(context, bucket, begun, parameters.encryption);
   const wanted = uploadChecksum(begun);
   const { object, info, content } = await openSource(context, request, parameters);
   try {

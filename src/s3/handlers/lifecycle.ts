@@ -32,16 +32,16 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   };
 };
 
-export const applyBucketLifecycle: ApplyDocument = async ({ store, areMoved }, bucket, read) => {
+export const applyBucketLifecycle: ApplyDocument = async ({ store, isImport }, bucket, read) => {
   const sent = parseLifecycle(await read());
   const settings = await store.bucketSettings(bucket);
   const isStored = (id: string): boolean =>
     bucketLifecycle(settings)?.rules.some(
       (rule) => rule.id === id && rule.filter.tags.length > 0 && rule.expiration?.deleteMarker === true,
     ) === true;
-  checkLifecycle(sent, ({ id }) => areMoved === true || isStored(id));
+  checkLifecycle(sent, ({ id }) => isImport === true || isStored(id));
   const rules = sent.rules.map((rule) => (rule.id === '' ? { ...rule, id: randomUUID() } : rule));
-  if (areMoved !== true) await checkTransitions(store, sent, settings);
+  if (isImport !== true) await checkTransitions(store, sent, settings);
   const takesAll = rules.some(({ expiration, deleteMarkerDays }) => expiration?.allVersions || deleteMarkerDays);
   if (settings.objectLockEnabled && takesAll)
     throw new S3Error(

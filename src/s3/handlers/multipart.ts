@@ -17,7 +17,7 @@ import type {
   UploadParameters,
 } from '../parameters/multipart.js';
 import { originOf } from '../parameters/origin.js';
-import { begunContent, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
+import { uploadContent, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-entries.js';
 import { refuseForbiddenAcl } from './public-access.js';
@@ -83,7 +83,7 @@ export const uploadPart: Handler<PartParameters> = async (
   const content =
     isOfReplica && encryption === undefined && encryptionKind(begun.metaSys) === 'SSE-C'
       ? NewContent.ofCiphertext(begun.metaSys)
-      : await begunContent(context, bucket, begun, encryption);
+      : await uploadContent(context, bucket, begun, encryption);
   const wanted = uploadChecksum(begun);
   const upload = receiveUpload(request.body, claims);
   // A source may have kept only the checksum of the whole object; completing the upload verifies that one.

@@ -28,10 +28,10 @@ export const getObjectLockConfiguration: Handler = async (context, { bucket }) =
   return { status: 200, headers: XML, body: documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT };
 };
 
-export const applyObjectLockConfiguration: ApplyDocument = async ({ store, areMoved }, bucket, read) => {
+export const applyObjectLockConfiguration: ApplyDocument = async ({ store, isImport }, bucket, read) => {
   const retention = parseObjectLock(await read());
   // Clients send this document to clear a default retention. Sent to the wrong bucket, it would lock it permanently.
-  if (retention === undefined && areMoved !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)
+  if (retention === undefined && isImport !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)
     throw new S3Error(
       'InvalidBucketState',
       `Object lock is not enabled for the bucket ${bucket}: set a default retention to enable it.`,

@@ -77,7 +77,7 @@ export function trimKey(key: string): string {
 }
 
 /** A `.` or `..` path segment. MinIO treats backslashes as slashes here on all platforms, and cannot open such keys. */
-const CLIMBS = /(?:^|\\)\s*\.\.?\s*(?:$|\\)/;
+const DOT_SEGMENT = /(?:^|\\)\s*\.\.?\s*(?:$|\\)/;
 
 /**
  * Refuses keys that no drive could hold or that would leave their bucket, as MinIO does.
@@ -94,7 +94,7 @@ export function checkKey(key: string): void {
   if (key === '' || key.includes('//') || key.includes('\0')) throw new S3Error('XMinioInvalidObjectName');
   if (bytes <= NAME_BYTES_MAX && !key.includes('.')) return;
   for (const name of key.split('/')) {
-    if (CLIMBS.test(name)) throw new S3Error('XMinioInvalidObjectName');
+    if (DOT_SEGMENT.test(name)) throw new S3Error('XMinioInvalidObjectName');
     if (name.length > NAME_BYTES_MAX || Buffer.byteLength(name) > NAME_BYTES_MAX) throw new S3Error('KeyTooLongError');
   }
 }

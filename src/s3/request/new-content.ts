@@ -79,7 +79,7 @@ export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encr
  * @param asked the encryption in the part's request
  * @throws S3Error InvalidRequest if it differs from the upload's, NotImplemented; StorageError kms-key-missing
  */
-export async function begunContent(
+export async function uploadContent(
   { kms }: S3Context,
   bucket: string,
   upload: UploadInfo,
@@ -96,7 +96,7 @@ export async function begunContent(
     );
   }
   return continued(
-    NewContent.ofBegun(
+    NewContent.resumeUpload(
       upload.metaSys,
       { bucket, key: upload.key },
       { kms, customer: asked?.kind === 'SSE-C' ? asked.key : undefined },

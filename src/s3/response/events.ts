@@ -21,10 +21,10 @@ export function publishEvent(
 }
 
 /** Stored with the user metadata, but omitted from events. */
-const UNTOLD: ReadonlySet<string> = new Set(['etag', TAGGING_KEY.toLowerCase()]);
+const OMITTED_METADATA: ReadonlySet<string> = new Set(['etag', TAGGING_KEY.toLowerCase()]);
 
 async function contentOf(context: S3Context, bucket: string, info: ObjectInfo): Promise<ObjectContent> {
   const seen = await listed(context, bucket, info);
-  const metadata = new Map([...info.metaUser].filter(([name]) => !UNTOLD.has(name.toLowerCase())));
+  const metadata = new Map([...info.metaUser].filter(([name]) => !OMITTED_METADATA.has(name.toLowerCase())));
   return { size: clientSize(info), etag: etagOf(seen), metadata };
 }

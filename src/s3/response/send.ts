@@ -4,7 +4,7 @@ import type { S3Response, StreamedBody } from '../handler.js';
 
 /** The client disconnected before the response was complete, so nothing more can be sent. */
 export class ClientDisconnected extends Error {
-  override readonly name = 'HungUp';
+  override readonly name = 'ClientDisconnected';
 }
 
 export interface SendOptions {

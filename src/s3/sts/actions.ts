@@ -25,7 +25,7 @@ interface StsAnswer {
 
 type StsAction = (asked: StsRequest) => Promise<StsAnswer>;
 
-const wishOf = ({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] => ({
+const credentialOptions = ({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] => ({
   seconds: value('DurationSeconds'),
   policy: value('Policy'),
   revokeType: value('TokenRevokeType'),
@@ -38,17 +38,17 @@ const assumeRole: StsAction = async (asked) => {
   const bodyHash = createHash('sha256').update(body).digest('hex');
   const { identity, payloadHash } = authenticate(request, { ...context, service: 'sts', bodyHash });
   if (payloadHash !== bodyHash) throw new S3Error('AccessDenied');
-  return { credentials: await authority.issueTemporary(identity.accessKey, wishOf(asked)) };
+  return { credentials: await authority.issueTemporary(identity.accessKey, credentialOptions(asked)) };
 };
 
 /** Issues credentials for an external identity. The provider is contacted only once IAM is ready. */
-async function vouched(
+async function issueForExternal(
   asked: StsRequest,
   identify: () => Promise<ExternalIdentity>,
 ): Promise<StsAnswer & { who: ExternalIdentity }> {
   await asked.authority.ready();
   const who = await identify();
-  return { who, credentials: await asked.authority.issueVouched(who, wishOf(asked)) };
+  return { who, credentials: await asked.authority.issueExternal(who, credentialOptions(asked)) };
 }
 
 function setUp<T>(source: T | undefined, what: string): T {
@@ -64,7 +64,7 @@ const withToken =
       token: value('Token') || value('WebIdentityToken'),
       accessToken: value('WebIdentityAccessToken'),
     };
-    const { credentials, who } = await vouched(asked, () =>
+    const { credentials, who } = await issueForExternal(asked, () =>
       setUp(authority.sources().providerOf(value('RoleArn')), 'OpenID provider for this role').identify(proof),
     );
     return { credentials, more: element(subject, String(who.claims['sub'])) };
@@ -75,7 +75,7 @@ const withLogin: StsAction = (asked) => {
   const login = { name: value('LDAPUsername'), password: value('LDAPPassword') };
   if (login.name === '' || login.password === '')
     throw new S3Error('MissingParameter', 'LDAPUsername and LDAPPassword are required.');
-  return vouched(asked, () => setUp(authority.sources().ldap, 'LDAP directory').identify(login));
+  return issueForExternal(asked, () => setUp(authority.sources().ldap, 'LDAP directory').identify(login));
 };
 
 const withCertificate: StsAction = (asked) => {
@@ -84,7 +84,7 @@ const withCertificate: StsAction = (asked) => {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) throw new S3Error('MissingParameter', 'The client did not send a certificate.');
   const fault = socket.authorized ? undefined : String(socket.authorizationError);
-  return vouched(asked, () =>
+  return issueForExternal(asked, () =>
     setUp(asked.authority.sources().certificates, 'client certificate authentication').identify({ certificate, fault }),
   );
 };

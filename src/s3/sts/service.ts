@@ -15,8 +15,8 @@ const VERSION = '2011-06-15';
 export const STS_BODY_BYTES_MAX = 64 * 1024;
 
 /** Errors whose message is for the client. */
-const OF_WISHES = ['policy-invalid', 'duration-invalid'] as const;
-const OF_OUTSIDERS = ['outsider-refused', 'outsider-denied', 'certificate-refused'] as const;
+const PARAMETER_ERRORS = ['policy-invalid', 'duration-invalid'] as const;
+const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied', 'certificate-refused'] as const;
 
 const isForm = (request: RawRequest): boolean =>
   /^application\/x-www-form-urlencoded\b/i.test(header(request, 'content-type') ?? '');
@@ -57,7 +57,7 @@ export async function handleSts(
     const result = wrap(`${action}Result`, wrap('Credentials', fields.join('')) + more);
     return { status: 200, headers: XML, body: xmlDocument(`${action}Response`, result, NAMESPACE) };
   } catch (error) {
-    if (isStorageError(error, ...OF_OUTSIDERS))
+    if (isStorageError(error, ...PROVIDER_ERRORS))
       log.warn(`${action} was refused: ${error.message}`, { reason: reasonOf(error.cause) });
     return refused(error);
   }
@@ -70,11 +70,11 @@ export function reasonOf(cause: unknown): string | undefined {
 }
 
 function refused(error: unknown): S3Response {
-  const known = isStorageError(error, ...OF_WISHES) ? new S3Error('InvalidParameterValue') : toS3Error(error);
+  const known = isStorageError(error, ...PARAMETER_ERRORS) ? new S3Error('InvalidParameterValue') : toS3Error(error);
   if (known.status >= 500) throw error;
   // Do not reveal whether the key or the signature was wrong.
   const code = known.status === 403 ? 'AccessDenied' : known.code;
-  const message = isStorageError(error, ...OF_WISHES, ...OF_OUTSIDERS) ? error.message : known.message;
+  const message = isStorageError(error, ...PARAMETER_ERRORS, ...PROVIDER_ERRORS) ? error.message : known.message;
   const document = wrap('Error', element('Type', '') + element('Code', code) + element('Message', message));
   return { status: known.status, headers: XML, body: xmlDocument('ErrorResponse', document, NAMESPACE) };
 }

@@ -132,7 +132,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       ? soleNode(endpoint, report)
       : peerNodes({ self: endpoint, report, peers: cluster.peers, statuses: facts.statuses, now: () => clock.now() });
   const handler = createAdminHandler({
-    room: {
+    context: {
       nodes,
       deployment: opened.deployment,
       locker: options.locker,

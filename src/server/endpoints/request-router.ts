@@ -8,7 +8,7 @@ import { FreezeGate } from './gate.js';
 import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
-interface Doors {
+interface Endpoints {
   /** The deployment that health probes check. */
   readonly deployment: Deployment;
   /** True if no storage class is configured. */
@@ -31,7 +31,7 @@ export class RequestRouter {
     if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
   };
 
-  open({ deployment, hasDefaultClasses, s3, admin, web }: Doors): void {
+  open({ deployment, hasDefaultClasses, s3, admin, web }: Endpoints): void {
     const { gate } = this;
     this.#health = { deployment, hasDefaultClasses };
     this.#admin = admin;

@@ -30,7 +30,7 @@ export interface DeploymentSettings {
   readonly stopped?: Promise<unknown> | undefined;
 }
 
-interface Room {
+interface DeploymentTools {
   readonly layout: ClusterLayout;
   readonly drives: NodeDrives;
   /** undefined for a single-node server. */
@@ -46,7 +46,7 @@ export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleOnce };
 /** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(
   { standardClass, reducedClass, allowRootDrive, isReadOnly = false, withoutPools, stopped }: DeploymentSettings,
-  { layout, drives, peers, ...tools }: Room,
+  { layout, drives, peers, ...tools }: DeploymentTools,
 ): Promise<OpenedDeployment> {
   const folders = new NewDirectories();
   return openDeployment({

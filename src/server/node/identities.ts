@@ -80,8 +80,8 @@ export function openIdentities(
     const { authorities } = settings;
     sources = openSources(sourceSettings(atStart), { region: regionIn(atStart), authorities, clock, log });
   };
-  let isShutOut = false;
-  served.follow((latest) => (isShutOut = isRootDisabled(latest)));
+  let isDisabled = false;
+  served.follow((latest) => (isDisabled = isRootDisabled(latest)));
   const checkNonRoot = guardLocalPolicies(served, log);
   // The root user need not wait for the others.
   const loaded = Promise.all([identities.load(), openAll()]);
@@ -90,7 +90,7 @@ export function openIdentities(
     unrecorded,
     recorder,
     identities,
-    authority: new Authority({ ...settings, isShutOut: () => isShutOut, checkNonRoot }, identities, clock, () => {
+    authority: new Authority({ ...settings, isDisabled: () => isDisabled, checkNonRoot }, identities, clock, () => {
       if (sources !== undefined) return sources;
       throw new StorageError('not-initialized', 'The settings have not been read from the drives yet');
     }),

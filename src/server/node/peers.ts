@@ -28,7 +28,7 @@ interface PeersOptions {
 }
 
 /** The deadline for a notification, so that a slow node does not hold up a request. */
-const TELL_MS = 1000;
+const ANNOUNCE_MS = 1000;
 /** How long a starting node waits to learn which peers are reachable. */
 const SETTLE_MS = 5000;
 
@@ -162,7 +162,7 @@ export class Peers {
   ): Promise<void> {
     const connected = [...this.#peers.values()].filter((peer) => peer.state.kind === 'connected');
     await Promise.allSettled(
-      connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: TELL_MS })),
+      connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: ANNOUNCE_MS })),
     );
   }
 

@@ -68,7 +68,7 @@ export class ServedSettings {
           'the stored settings cannot be read: only the environment applies, and only the root user can authenticate',
           { reason: failure },
         );
-        void this.#insist();
+        void this.#loadWithRetry();
       }
       if (failure === undefined || tries === TRIES) this.#atStart = this.#latest;
       else await pause(AGAIN_MS, signal);
@@ -77,7 +77,7 @@ export class ServedSettings {
   }
 
   /** Keeps retrying, so that dynamic settings apply once the drives, or the KMS that encrypted them, are back. */
-  async #insist(): Promise<void> {
+  async #loadWithRetry(): Promise<void> {
     const { signal } = this.#closing;
     do await pause(AGAIN_MS, signal);
     while (!signal.aborted && (await this.#read()) !== undefined);

@@ -16,7 +16,7 @@ import { VERSION } from '../version.js';
 import {
   driveArguments,
   isSwitchedOn,
-  judgeSettings,
+  validateEnvironment,
   logJudgement,
   requestWorkers,
   readOldConfig,
@@ -120,7 +120,7 @@ async function openUnlessStopped(
 async function open(options: OpenOptions, address: string, log: Log, stopped: Promise<void>): Promise<Opened> {
   const { environment, isJson, isQuiet } = options;
   const keys = await rootKeys(environment);
-  const judgement = judgeSettings(environment, { changes: !options.isReadOnly });
+  const judgement = validateEnvironment(environment, { changes: !options.isReadOnly });
   const found = await findCertificate(options, environment['MINIO_CERT_PASSWD'], log);
   const server = await openServer({
     drives: driveArguments(options.drives, environment),

@@ -16,7 +16,8 @@ export function compressionIn(settings: Settings): CompressionRules | undefined 
 /** A stored empty list stays empty instead of falling back to the default. */
 function listIn(settings: Settings, key: 'extensions' | 'mime_types'): readonly string[] {
   const isEmpty =
-    settings.said(`compression.${key}`) === '' && storedValue(settings.stored, 'compression', MAIN_TARGET, key) === '';
+    settings.rawValue(`compression.${key}`) === '' &&
+    storedValue(settings.stored, 'compression', MAIN_TARGET, key) === '';
   return isEmpty ? [] : settings.list(`compression.${key}`);
 }
 

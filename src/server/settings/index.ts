@@ -13,7 +13,7 @@ export { withFiles } from './environment.js';
 export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';
 export * from './served.js';
-export { givenVariables, isFulfilled, isSwitchedOn, judgeSettings, knownSetting, logJudgement } from './judge.js';
+export { givenVariables, isFulfilled, isSwitchedOn, validateEnvironment, knownSetting, logJudgement } from './judge.js';
 export { splitWords, wordsOf } from './words.js';
 export type { Environment } from './environment.js';
 

@@ -42,7 +42,7 @@ export function givenVariables(environment: Environment): Given[] {
 }
 
 /** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
-export function judgeSettings(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
+export function validateEnvironment(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
   const given = givenVariables(environment);
   for (const { name, value } of given) refuseAskedValue(name, value);
   const wanted = given.filter((one) => !one.isFulfilled);

@@ -7,7 +7,8 @@ export const configured = (environment: Settings['environment']): Settings['envi
   Object.fromEntries(Object.entries(environment).filter(([name]) => name.startsWith('MINIO_')));
 
 /** The region that signatures must name; empty: any. */
-export const regionIn = (settings: Settings): string => settings.said('site.region') || settings.said('region.name');
+export const regionIn = (settings: Settings): string =>
+  settings.rawValue('site.region') || settings.rawValue('region.name');
 
 /** The allowed CORS origins; empty: all. */
 export const originsIn = (settings: Settings): readonly string[] =>
@@ -15,7 +16,7 @@ export const originsIn = (settings: Settings): readonly string[] =>
 
 /** True if access is disabled for the root user and its access keys. */
 export function isRootDisabled(settings: Settings): boolean {
-  const said = settings.said('api.root_access');
+  const said = settings.rawValue('api.root_access');
   return said !== '' && !isSwitchedOn(said);
 }
 

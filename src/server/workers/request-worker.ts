@@ -36,7 +36,7 @@ import { reportingTo, workerProxy } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
-const TELL_MS = 1000;
+const ANNOUNCE_MS = 1000;
 
 export class RequestWorker implements WorkerCalls {
   readonly #clock = new SystemClock();
@@ -119,7 +119,7 @@ export class RequestWorker implements WorkerCalls {
       onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
         void (await node
-          .call('bucket.changed', bucket, { lane: 'control', deadlineMs: 2 * TELL_MS })
+          .call('bucket.changed', bucket, { lane: 'control', deadlineMs: 2 * ANNOUNCE_MS })
           .catch(() => undefined)),
       forwardTierWork: (...key) => void node.call('tier.work', key).catch(() => undefined),
       notices: {

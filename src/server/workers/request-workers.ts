@@ -33,7 +33,7 @@ export interface RequestWorkersOptions {
 type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClustered'>;
 
 /** The timeout for quick calls, so that a slow worker does not hold up the others. */
-const ANSWER_MS = 1000;
+const RESPONSE_TIMEOUT_MS = 1000;
 /** The restart delay: a worker in a crash loop must not monopolize the CPU. */
 const RESTART_PAUSE_MS = 200;
 /** The time that a worker has to exit after its last request. */
@@ -109,7 +109,7 @@ export class RequestWorkers implements Listener {
           () => true,
           () => false,
         ),
-        pause(ANSWER_MS, undefined),
+        pause(RESPONSE_TIMEOUT_MS, undefined),
       ]),
     );
     return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
@@ -133,7 +133,10 @@ export class RequestWorkers implements Listener {
   async reports(): Promise<WorkerReport[]> {
     await Promise.all(
       [...this.#links.values()].map(async (link) => {
-        const report = await Promise.race([link.ask('report').catch(() => undefined), pause(ANSWER_MS, undefined)]);
+        const report = await Promise.race([
+          link.ask('report').catch(() => undefined),
+          pause(RESPONSE_TIMEOUT_MS, undefined),
+        ]);
         if (report !== undefined) this.#reports.set(link, report);
       }),
     );
@@ -192,7 +195,9 @@ export class RequestWorkers implements Listener {
 
   async #tellAll<Name extends keyof WorkerCalls>(name: Name, ...args: Parameters<WorkerCalls[Name]>): Promise<void> {
     await Promise.allSettled(
-      [...this.#links.values()].map((link) => Promise.race([link.ask(name, ...args), pause(ANSWER_MS, undefined)])),
+      [...this.#links.values()].map((link) =>
+        Promise.race([link.ask(name, ...args), pause(RESPONSE_TIMEOUT_MS, undefined)]),
+      ),
     );
   }
 }

@@ -122,7 +122,7 @@ async function storeSetting(
     updateBucket: (_, documents) => write(keepsOriginal ? sent : documents.get(document)),
   };
   await APPLY_DOCUMENT[document](
-    { store: target, kms, region: region(), events: undefined, areMoved: true },
+    { store: target, kms, region: region(), events: undefined, isImport: true },
     bucket,
     () => Promise.resolve(sent),
   );

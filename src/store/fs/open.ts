@@ -26,13 +26,16 @@ export interface FsDrive {
 }
 
 /** The same timeout as for any other drive. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 /** The server's only drive, if it has no erasure coding. Combined with other drives, such a drive is rejected later. */
 export async function findFsDrive({ pools }: ClusterLayout): Promise<FsDrive | undefined> {
   const [only, ...others] = pools.flatMap((pool) => pool.drives);
   if (only === undefined || others.length > 0) return undefined;
-  const format = await Promise.race([fsFormatOf(only.path), pause(ANSWER_MS, undefined).then(() => undefined)]);
+  const format = await Promise.race([
+    fsFormatOf(only.path),
+    pause(RESPONSE_TIMEOUT_MS, undefined).then(() => undefined),
+  ]);
   return format && { path: only.path, format };
 }
 

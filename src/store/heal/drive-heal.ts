@@ -59,7 +59,7 @@ export interface DriveHealOptions {
    * Called after the tracker is marked finished and before this node marks the drive healthy, so that a healthy status
    * here holds on every node.
    */
-  readonly onWhole: () => Promise<void>;
+  readonly onHealthy: () => Promise<void>;
   /** The totals to heal, from the last usage count. */
   readonly total: () => { readonly objects: number; readonly bytes: number };
 }
@@ -107,7 +107,7 @@ export class DriveHeal {
           drive: this.drive.endpoint,
           queued: this.#known.queuedBuckets.length,
         });
-      await this.#foresee();
+      await this.#checkCapacity();
       await task.perform(() => this.#healQueued(task));
       await this.#finish();
       task.stop('ended');
@@ -161,7 +161,7 @@ export class DriveHeal {
   }
 
   /** Warns up front if the drive cannot hold the counted data. It is still rebuilt as far as possible. */
-  async #foresee(): Promise<void> {
+  async #checkCapacity(): Promise<void> {
     const { set, drive } = this;
     const room = await capacityOf(set, drive);
     if (room === undefined) return;
@@ -272,7 +272,7 @@ export class DriveHeal {
     await this.options.onFilled(this.set, this.slot, this.drive);
     this.#tracker = { ...this.#known, isFinished: true };
     await this.#save();
-    await this.options.onWhole();
+    await this.options.onHealthy();
     this.options.troubles.block(this.drive, undefined);
     this.set.setHealing(this.drive, false);
     const { counters } = this.#known;

@@ -1,6 +1,6 @@
 /**
  * Heals one object of a set, version by version: writes what the quorum agrees on to every online drive where it is
- * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onStray`.
+ * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onDangling`.
  */
 import { withCurrentDrives, type LockHandle } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../format/index.js';
@@ -106,9 +106,9 @@ async function healVersion(
   if (verdict.outcome === 'healable' && state.kind === 'agreed')
     return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
-  if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onStray === undefined) return verdict;
+  if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onDangling === undefined) return verdict;
   const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));
-  return options.onStray({ subject, entry, holders, isCertain: isCertain(version), verdict });
+  return options.onDangling({ subject, entry, holders, isCertain: isCertain(version), verdict });
 }
 
 function holds(answer: MetaResponse, { header }: XlVersionEntry): boolean {

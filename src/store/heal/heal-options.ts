@@ -18,7 +18,7 @@ export interface ObjectHealOptions {
   /** Slots that are known to have missed a change of the object. */
   readonly missedBy?: ReadonlySet<number> | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
-  readonly onStray?:
+  readonly onDangling?:
     ((stray: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
   /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;

@@ -46,7 +46,7 @@ export class Healer {
         isDryRun,
         scan,
         signal,
-        onStray: async (stray) => {
+        onDangling: async (stray) => {
           if (stray.isCertain && (await missedRemoval(set, name, stray.holders))) return removeStale(stray);
           return remove ? quarantine.put(stray) : stray.verdict;
         },
@@ -65,7 +65,7 @@ export class Healer {
     if (isListingCache(subject.volume, subject.path)) return [];
     return this.#object(subject, {
       isDryRun: false,
-      onStray: (stray) => this.options.quarantine.judge(stray),
+      onDangling: (stray) => this.options.quarantine.judge(stray),
       ...options,
     });
   }
@@ -75,11 +75,14 @@ export class Healer {
     { set, volume, path, slots }: MissedObject,
     confirm: NonNullable<ObjectHealOptions['confirm']>,
   ): Promise<HealItem[]> {
-    const onStray: ObjectHealOptions['onStray'] = (stray) => {
+    const onDangling: ObjectHealOptions['onDangling'] = (stray) => {
       if (stray.holders.every((slot) => slots.has(slot))) return removeStale(stray);
       return this.options.quarantine.judge(stray);
     };
-    return this.#object({ set, volume, path }, { isDryRun: false, scan: 'normal', missedBy: slots, onStray, confirm });
+    return this.#object(
+      { set, volume, path },
+      { isDryRun: false, scan: 'normal', missedBy: slots, onDangling, confirm },
+    );
   }
 
   async bucket(

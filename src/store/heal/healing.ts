@@ -163,7 +163,7 @@ export class StoreHealing implements Healing {
       schedule,
       node,
       onFilled: (set, slot, drive) => generations.catchUp(set, slot, drive),
-      onWhole: async () => options.announceDrives?.(),
+      onHealthy: async () => options.announceDrives?.(),
       total: () => {
         const { objects: versions, bytes } = totalOf(scanner.usage());
         const setCount = allSets(deployment).length;

@@ -187,9 +187,7 @@ export class Journal {
             // Absence from all drives counts only if enough of them are online.
             if (items.length === 0 && set.drives.filter((drive) => drive?.state === 'online').length < set.size / 2 + 1)
               return;
-            await forget(
-              [...slots].filter((slot) => !silent.has(slot) && items.every((item) => isBrought(item, slot))),
-            );
+            await forget([...slots].filter((slot) => !silent.has(slot) && items.every((item) => isHealed(item, slot))));
           });
       });
     } catch (error) {
@@ -214,7 +212,7 @@ export class Journal {
 }
 
 /** True if a version needs no more work on a drive. Dangling versions are left to the scanner. */
-function isBrought({ outcome, drives }: HealItem, slot: number): boolean {
+function isHealed({ outcome, drives }: HealItem, slot: number): boolean {
   if (outcome === 'failed') return drives[slot]?.before !== 'ok' && drives[slot]?.after === 'ok';
   return outcome !== 'skipped' && outcome !== 'healable';
 }

@@ -7,12 +7,12 @@ import { findUpload, removeUpload, removeUploadAndCopies, uploadLock, type Uploa
 export async function abortUpload(context: StoreContext, bucket: string, key: string, uploadId: string): Promise<void> {
   const known = await findUpload(context, bucket, key, uploadId);
   await withLock(context, uploadLock(known), async () =>
-    removeWhole(context, await findUpload(context, bucket, key, uploadId)),
+    removeWithSuccessor(context, await findUpload(context, bucket, key, uploadId)),
   );
 }
 
 /** Removes an upload, its successor first. The caller holds its lock. Throws read-quorum, write-quorum. */
-export async function removeWhole(context: StoreContext, upload: Upload): Promise<void> {
+export async function removeWithSuccessor(context: StoreContext, upload: Upload): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;
   if (successor !== undefined) await withLock(context, uploadLock(successor), () => removeUpload(context, successor));
   await removeUploadAndCopies(context, upload);

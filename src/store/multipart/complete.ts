@@ -12,7 +12,7 @@ import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
 import { runTransaction, type DriveChange } from '../write/transaction.js';
 import type { BodyVerdict, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
-import { removeWhole } from './abort.js';
+import { removeWithSuccessor } from './abort.js';
 import {
   healParts,
   resumedUpload,
@@ -132,7 +132,7 @@ async function successorWith(
 }
 
 async function removeLeftBehind(context: StoreContext, old: Upload): Promise<void> {
-  const removed = await outcomeOf(withLock(context, uploadLock(old), () => removeWhole(context, old)));
+  const removed = await outcomeOf(withLock(context, uploadLock(old), () => removeWithSuccessor(context, old)));
   if (!removed.ok)
     context.log.warn('a completed legacy upload could not be removed', {
       bucket: old.ref.bucket,

@@ -56,8 +56,8 @@ export async function listUploads(
     if (version === undefined || key?.startsWith(prefix) !== true) continue;
     // An ID from before 2022 is returned as its client knows it.
     const isOld = uploadStartNs(name) === undefined;
-    const goesOnFor = successorName(uploadUuid(name)) === name ? uploadUuid(name) : undefined;
-    const uploadId = isOld ? name : (goesOnFor ?? encodeUploadId(context.deployment.id, name));
+    const legacyUploadId = successorName(uploadUuid(name)) === name ? uploadUuid(name) : undefined;
+    const uploadId = isOld ? name : (legacyUploadId ?? encodeUploadId(context.deployment.id, name));
     const info = uploadInfoOf(key, uploadId, version);
     const known = all.get(`${key} ${uploadId}`);
     if (known === undefined || known.initiatedMs > info.initiatedMs) all.set(`${key} ${uploadId}`, info);

@@ -118,7 +118,7 @@ export async function healParts(
   const whole: ObjectVersion = { ...found.version, size: found.version.parts.reduce((sum, { size }) => sum + size, 0) };
   let start = 0;
   for (const part of whole.parts) {
-    if (wanted.includes(part.number)) await bringPart(context, { old, successor, found, whole }, { ...part, start });
+    if (wanted.includes(part.number)) await migratePart(context, { old, successor, found, whole }, { ...part, start });
     start += part.size;
   }
 }
@@ -130,7 +130,7 @@ interface Bringing {
   readonly whole: ObjectVersion;
 }
 
-async function bringPart(
+async function migratePart(
   context: StoreContext,
   { old, successor, found, whole }: Bringing,
   part: ObjectVersion['parts'][number] & { readonly start: number },

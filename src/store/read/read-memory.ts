@@ -32,7 +32,7 @@ export class ReadMemory {
   }
 
   /** True if `places` buffers are free. Takes a second slab if necessary and one is spare. */
-  hasRoom(): boolean {
+  hasFreeBuffers(): boolean {
     if (this.#free.length >= this.places) return true;
     const [first, second] = this.#slabs;
     const spare = first === undefined || second !== undefined ? undefined : trySpareSlab(first.bytes.length);

@@ -30,7 +30,7 @@ export class ShardSource implements RaceEntrant {
   readonly #options: ShardSourceOptions;
   /** Drives that were offline during an upload may lack different parts. */
   #lacks: Set<number> | undefined;
-  #told: Set<Damage> | undefined;
+  #reported: Set<Damage> | undefined;
   #checked: Promise<void> | undefined;
   #reader: ShardReader;
   #isClosed = false;
@@ -99,8 +99,8 @@ export class ShardSource implements RaceEntrant {
     else this.failure = error;
     if (!isStorageError(error, 'frame-corrupt', 'file-not-found', 'file-access-denied')) return;
     const damage = error.code as Damage;
-    if (this.#told?.has(damage) === true) return;
-    (this.#told ??= new Set()).add(damage);
+    if (this.#reported?.has(damage) === true) return;
+    (this.#reported ??= new Set()).add(damage);
     this.#options.onDamage(damage);
   }
 }

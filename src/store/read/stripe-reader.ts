@@ -96,7 +96,8 @@ export class StripeReader {
         const { slices, release } = await (next ?? this.#readBlocks(blocks));
         blocks = take(plan, this.#places);
         // Read-ahead doubles the memory. With many readers there is none to spare, and the others fill the idle time.
-        next = blocks.length > 0 && (await this.#memory)?.hasRoom() === true ? this.#readBlocks(blocks) : undefined;
+        next =
+          blocks.length > 0 && (await this.#memory)?.hasFreeBuffers() === true ? this.#readBlocks(blocks) : undefined;
         // Awaited above; until then a rejection must not count as unhandled.
         next?.catch(() => undefined);
         for (const slice of slices) {

@@ -21,7 +21,7 @@ interface SalvageSubject {
 export async function judgeVersions(subject: SalvageSubject, scan: HealScan): Promise<SalvagedVersion[]> {
   const { set, held } = subject;
   const says = [
-    ...held.answers.map((answer, i) => sayOf(answer, set, i)),
+    ...held.answers.map((answer, i) => versionsOf(answer, set, i)),
     ...new Array<DriveVersions>(Math.max(0, set.size - set.sources.length)).fill('unknown'),
   ];
   const judged: Judged[] = [];
@@ -74,7 +74,7 @@ function verdictOf(
   return good >= total && states.every((state) => state === 'ok') ? 'whole' : 'degraded';
 }
 
-function sayOf(answer: MetaResponse, set: SalvageSet, index: number): DriveVersions {
+function versionsOf(answer: MetaResponse, set: SalvageSet, index: number): DriveVersions {
   if (answer.kind === 'meta') return answer.meta.versions;
   return answer.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
 }

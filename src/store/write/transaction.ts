@@ -75,7 +75,7 @@ class Signal<T> {
 }
 
 /** One drive's progress through the transaction. Its promises never reject. */
-interface Passage {
+interface DriveProgress {
   readonly staged: Promise<Outcome<StageResult>>;
   readonly committed: Promise<Outcome<void>>;
 }
@@ -96,7 +96,7 @@ export async function runTransaction(
   const stagedOnce: Promise<Outcome<StageResult>>[] = [];
   const restage = new Signal<readonly DriveChange[] | undefined>();
 
-  const passages = request.drives.map((drive, slot): Passage => {
+  const progress = request.drives.map((drive, slot): DriveProgress => {
     const change = changes[slot];
     const refusal = change === undefined || change instanceof Error ? change : lanes.refuse(drive);
     if (drive === undefined || change === undefined || change instanceof Error || refusal !== undefined) {
@@ -126,7 +126,7 @@ export async function runTransaction(
       changes = request.changes(newest);
       restage.resolve(changes);
     } else restage.resolve(undefined);
-    staged = await vote(passages.map((passage) => passage.staged));
+    staged = await vote(progress.map((driveProgress) => driveProgress.staged));
     requireWriteQuorum(toOutcomes(staged, request), request.quorum, request.what, request);
     const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
     if (request.isNeeded?.(before) === false) return { committed: [], missed: [], changed: false };
@@ -135,11 +135,11 @@ export async function runTransaction(
     await request.lock?.check();
     const isComplete = (request.incomplete ?? []).length === 0 && staged.every((outcome) => outcome?.ok === true);
     decided.resolve({ kind: 'commit', leavesTrace: !isComplete, newestModTimeNs: newestOf(staged) });
-    const committed = await vote(passages.map((passage) => passage.committed));
+    const committed = await vote(progress.map((driveProgress) => driveProgress.committed));
     const outcomes = toOutcomes(committed, request);
     const missed = outcomes.flatMap((outcome, slot) => (outcome.ok ? [] : [slot]));
     requireWriteQuorum(outcomes, request.quorum, request.what, request);
-    for (const slot of missed) watchMissed(request, slot, passages[slot], log);
+    for (const slot of missed) watchMissed(request, slot, progress[slot], log);
     finished.resolve({
       kind: 'settle',
       missed: changed ? [...new Set([...missed, ...(request.incomplete ?? [])])] : [],
@@ -153,7 +153,7 @@ export async function runTransaction(
   }
 }
 
-interface PassageSignals {
+interface TransactionSignals {
   readonly slot: number;
   readonly stagedOnce: Promise<Outcome<StageResult>>[];
   readonly restage: Promise<readonly DriveChange[] | undefined>;
@@ -166,8 +166,8 @@ function enter(
   request: TransactionRequest,
   drive: Drive,
   change: VersionChange,
-  signals: PassageSignals,
-): Passage {
+  signals: TransactionSignals,
+): DriveProgress {
   const { id, volume, path } = request;
   const first = new Signal<Outcome<StageResult>>();
   const staged = new Signal<Outcome<StageResult>>();
@@ -285,10 +285,15 @@ function toOutcomes<T>(outcomes: readonly (Outcome<T> | undefined)[], request: T
 }
 
 /** Logs a warning if an online drive ultimately misses the change. */
-function watchMissed(request: TransactionRequest, slot: number, passage: Passage | undefined, log: Log): void {
+function watchMissed(
+  request: TransactionRequest,
+  slot: number,
+  driveProgress: DriveProgress | undefined,
+  log: Log,
+): void {
   const drive = request.drives[slot];
-  if (drive === undefined || passage === undefined) return;
-  void passage.committed.then((outcome) => {
+  if (drive === undefined || driveProgress === undefined) return;
+  void driveProgress.committed.then((outcome) => {
     if (outcome.ok || drive.state !== 'online') return;
     const { bucket, key } = request;
     const reason = outcome.error instanceof Error ? outcome.error.message : String(outcome.error);

@@ -16,7 +16,7 @@ import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 /** The same session lifetime as in MinIO's console. */
 const LASTS_SECONDS = 12 * 3600;
 /** `revoke-tokens` finds browser sessions by this token type. */
-const WISH = { seconds: String(LASTS_SECONDS), policy: '', revokeType: 'console' };
+const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: 'console' };
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
@@ -54,7 +54,7 @@ export class Sessions {
     const address = clientOf(message).address;
     this.#attempts.begin(name, address, clock.now());
     const known = await this.#secretOf(name);
-    const session = known === undefined ? this.#outsider(name, secretKey) : this.#insider(name, known, secretKey);
+    const session = known === undefined ? this.#ldapLogin(name, secretKey) : this.#builtinLogin(name, known, secretKey);
     const begun = await session;
     this.#attempts.succeeded(name, address);
     return { ...begun, expiresMs: clock.now() + LASTS_SECONDS * 1000 };
@@ -89,13 +89,13 @@ export class Sessions {
     return session;
   }
 
-  async #insider(user: string, known: string, given: string): Promise<Omit<Session, 'expiresMs'>> {
+  async #builtinLogin(user: string, known: string, given: string): Promise<Omit<Session, 'expiresMs'>> {
     if (!timingSafeEqual(digest(known), digest(given))) throw new ConsoleError('LoginRefused');
     const { authority } = this.options;
     try {
       // The root user may be disabled.
       authority.requester(user, '');
-      return { user, credentials: await authority.issueTemporary(user, WISH) };
+      return { user, credentials: await authority.issueTemporary(user, CREDENTIAL_OPTIONS) };
     } catch (error) {
       if (isStorageError(error, 'account-disabled')) throw new ConsoleError('LoginRefused', error.message);
       if (isStorageError(error, 'token-invalid'))
@@ -111,7 +111,7 @@ export class Sessions {
   }
 
   /** Logs in an LDAP user. */
-  async #outsider(name: string, password: string): Promise<Omit<Session, 'expiresMs'>> {
+  async #ldapLogin(name: string, password: string): Promise<Omit<Session, 'expiresMs'>> {
     const { ldap } = this.options.authority.sources();
     if (ldap === undefined || name === '' || password === '') throw new ConsoleError('LoginRefused');
     return this.#vouched(() => ldap.identify({ name, password }));
@@ -119,7 +119,7 @@ export class Sessions {
 
   async #vouched(identify: () => Promise<ExternalIdentity>): Promise<Omit<Session, 'expiresMs'>> {
     const who = await identify();
-    return { user: who.user, credentials: await this.options.authority.issueVouched(who, WISH) };
+    return { user: who.user, credentials: await this.options.authority.issueExternal(who, CREDENTIAL_OPTIONS) };
   }
 
   async #secretOf(user: string): Promise<string | undefined> {

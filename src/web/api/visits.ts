@@ -56,7 +56,7 @@ export class LoginFlows {
     if (secret === '' || state !== derive('state', secret))
       throw new ConsoleError('LoginRefused', 'This login has expired or was started in another browser. Log in again.');
     const provider = this.#provider(Buffer.from(name, 'base64url').toString());
-    return provider.welcome(code, issuer, this.#visit(secret, provider, message));
+    return provider.handleCallback(code, issuer, this.#visit(secret, provider, message));
   }
 
   /** The `Set-Cookie` header that clears the login cookie. */

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { useCell } from './base/cell.js';
 import { json } from './base/http.js';
 import { useAction, useLoad } from './base/load.js';
-import { beginVisit, logIn, loginProblem, type Provider } from './base/session.js';
+import { beginOpenIdLogin, logIn, loginProblem, type Provider } from './base/session.js';
 import { choose, language, t } from './base/text.js';
 import { TextField } from './ui/field.js';
 import { Mark } from './ui/mark.js';
@@ -57,7 +57,7 @@ export function LogIn(): JSX.Element {
             type="button"
             key={provider.name}
             disabled={isBusy}
-            onClick={() => attempt(() => beginVisit(provider))}
+            onClick={() => attempt(() => beginOpenIdLogin(provider))}
           >
             {t('Log in with {name}', { name: provider.title })}
           </button>

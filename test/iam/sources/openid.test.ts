@@ -124,8 +124,8 @@ describe('a browser that a provider sends back', () => {
     const source = sourceWith();
     const { code, issuer } = await comeBack(source);
     expect(issuer).toBe(provider.url);
-    expect((await source.welcome(code, issuer, visit)).claims).toMatchObject({ sub: 'ada' });
-    await expect(source.welcome(code, issuer, visit)).rejects.toThrow('did not issue a token');
+    expect((await source.handleCallback(code, issuer, visit)).claims).toMatchObject({ sub: 'ada' });
+    await expect(source.handleCallback(code, issuer, visit)).rejects.toThrow('did not issue a token');
   });
 
   it.each([
@@ -135,7 +135,7 @@ describe('a browser that a provider sends back', () => {
   ])('is refused %s', async (_, changed, issuer, message) => {
     const source = sourceWith();
     const { code } = await comeBack(source);
-    await expect(source.welcome(code, issuer, { ...visit, ...changed })).rejects.toThrow(message);
+    await expect(source.handleCallback(code, issuer, { ...visit, ...changed })).rejects.toThrow(message);
   });
 
   it('returns to where the settings say, and is asked for the scopes that they name', async () => {

@@ -346,13 +346,13 @@ describe('healing an object', () => {
     const files = new ObjectFiles(life, BUCKET, 'key');
     for (const slot of [0, 1, 2]) files.damage(slot, 'no folder');
     const strays: unknown[] = [];
-    const onStray: NonNullable<ObjectHealOptions['onStray']> = (stray) => {
+    const onDangling: NonNullable<ObjectHealOptions['onDangling']> = (stray) => {
       strays.push({ holders: stray.holders, isCertain: stray.isCertain });
       return Promise.resolve(stray.verdict);
     };
-    expect(await heal(life, 'key', { onStray })).toMatchObject([{ outcome: 'dangling' }]);
+    expect(await heal(life, 'key', { onDangling })).toMatchObject([{ outcome: 'dangling' }]);
     life.naughty[0]!.pretend('offline');
-    expect(await heal(life, 'key', { onStray })).toMatchObject([{ outcome: 'failed' }]);
+    expect(await heal(life, 'key', { onDangling })).toMatchObject([{ outcome: 'failed' }]);
     expect(strays).toEqual([
       { holders: [3], isCertain: true },
       { holders: [3], isCertain: false },

@@ -189,7 +189,7 @@ describe('what a drive missed', () => {
         heal: async ({ set, volume, path, slots }, confirm) => {
           await healObject(
             { context: life.context, set, volume, path },
-            { isDryRun: false, scan: 'normal', missedBy: slots, onStray: removeStale, confirm },
+            { isDryRun: false, scan: 'normal', missedBy: slots, onDangling: removeStale, confirm },
           );
         },
         healWholeDrive: () => Promise.reject(new Error('not asked for')),

@@ -40,7 +40,7 @@ async function stranded(size = 300_000): Promise<
   const heal = (): Promise<HealItem[]> =>
     healObject(
       { context: life.context, set, volume: BUCKET, path: 'dir/key' },
-      { isDryRun: false, scan: 'normal', onStray: (stray) => quarantine.judge(stray) },
+      { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.judge(stray) },
     );
   return { life, files, quarantine, clock, heal, [Symbol.asyncDispose]: () => life[Symbol.asyncDispose]() };
 }
@@ -126,7 +126,7 @@ describe('the quarantine', () => {
       {
         isDryRun: false,
         scan: 'normal',
-        onStray: (stray) => quarantine.put(stray),
+        onDangling: (stray) => quarantine.put(stray),
         onRemnant: (remnant) => quarantine.putRemnant(remnant),
       },
     );
@@ -147,7 +147,7 @@ describe('the quarantine', () => {
     const set = life.context.deployment.pools[0]!.sets[0]!;
     const items = await healObject(
       { context: life.context, set, volume: BUCKET, path: 'key' },
-      { isDryRun: false, scan: 'normal', onStray: (stray) => quarantine.put(stray) },
+      { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.put(stray) },
     );
     expect(items.map(({ outcome }) => outcome)).toEqual(['ok', 'quarantined', 'ok']);
     expect(await life.get('key')).toEqual(content(300_000, 3));

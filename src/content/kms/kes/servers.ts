@@ -31,9 +31,9 @@ interface Server {
 /** Any reachable server responds within this time. */
 const CONNECT_MS = 3000;
 /** A KES may have to fetch the key itself, from as far as another continent. */
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 /** Retry interval for an unreachable server. */
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 /** Interval for reloading certificates, which are renewed while the server runs. */
 const RENEW_MS = 15 * 60_000;
 /** KES closes connections that are idle for 90 s. */
@@ -85,7 +85,7 @@ export class KesServers {
   async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
-      const answer = server.fault ?? (await this.#send(server, method, path, body, ANSWER_MS));
+      const answer = server.fault ?? (await this.#send(server, method, path, body, RESPONSE_TIMEOUT_MS));
       if (typeof answer !== 'string' && answer.status < 500) {
         this.#counts[answer.status === 200 ? 'answered' : 'refused']++;
         return answer;
@@ -124,7 +124,7 @@ export class KesServers {
       const answer = await this.#look(server);
       server.fault = typeof answer === 'string' ? answer : undefined;
       if (server.fault === undefined) break;
-      await pause(AGAIN_MS, signal);
+      await pause(RETRY_MS, signal);
     }
     server.isWatched = false;
   }

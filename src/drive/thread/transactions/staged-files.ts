@@ -30,7 +30,7 @@ export class StagedFiles {
     link: string,
     plan: ChangePlan,
     change: VersionChange,
-  ): Pick<StagedState, 'metaMember' | 'hasLink' | 'isTight'> & { readonly file: number } {
+  ): Pick<StagedState, 'metaMember' | 'hasLink' | 'usesSpareFile'> & { readonly file: number } {
     const { area, spares } = this;
     const isFromUpload = change.kind === 'put' && change.dataFrom !== undefined;
     // After the commit such a change needs no trace: nothing is left to do.
@@ -45,7 +45,7 @@ export class StagedFiles {
       area.unlink(transaction, [...STAGED, metaMember]);
       const file = spares.take(area.path(transaction, metaMember), plan.bytes);
       if (file === undefined) throw error;
-      return { file, metaMember, hasLink: false, isTight: true };
+      return { file, metaMember, hasLink: false, usesSpareFile: true };
     }
   }
 

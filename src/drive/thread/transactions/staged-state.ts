@@ -62,7 +62,7 @@ export interface StagedState {
   /** `target` is there. */
   hasLink: boolean;
   /** The drive is too full for the transaction's other files. */
-  readonly isTight?: boolean;
+  readonly usesSpareFile?: boolean;
   /** The object did not exist, so its directory probably does not either. */
   readonly isNew: boolean;
   isVisible: boolean;

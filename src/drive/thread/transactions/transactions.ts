@@ -162,7 +162,7 @@ export class Transactions {
     });
     const isSettled = !leavesTrace && state.replaced === undefined && !state.hasLink && state.displaced.size === 0;
     if (isSettled) this.#forget(transaction);
-    if (state.isTight === true) this.tools.spares.fill();
+    if (state.usesSpareFile === true) this.tools.spares.fill();
     return isSettled;
   }
 
@@ -223,7 +223,7 @@ export class Transactions {
   }
 
   #leaveTrace(transaction: string, state: StagedState): void {
-    if (state.hasLink || state.removesObject || state.isTight === true) return;
+    if (state.hasLink || state.removesObject || state.usesSpareFile === true) return;
     // Not through `area.create`: an earlier process's transaction must remain one, so that listStaged reports it.
     symlinkSync(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
     state.hasLink = true;

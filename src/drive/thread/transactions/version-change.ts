@@ -44,7 +44,7 @@ export function planChange(bytes: Uint8Array | undefined, change: VersionChange)
   return {
     isNew: current === undefined,
     newest: current?.versions[0]?.header,
-    plan: planAnew(current, change),
+    plan: planRewrite(current, change),
   };
 }
 
@@ -81,7 +81,7 @@ function currentMeta(bytes: Uint8Array | undefined, change: VersionChange): XlMe
   }
 }
 
-function planAnew(current: XlMeta | undefined, change: VersionChange): ChangePlan | undefined {
+function planRewrite(current: XlMeta | undefined, change: VersionChange): ChangePlan | undefined {
   if (change.kind === 'put') {
     const meta = current ?? EMPTY;
     const before = meta.versions.find((entry) => entry.header.versionId === change.entry.header.versionId);

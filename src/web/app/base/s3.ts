@@ -122,7 +122,7 @@ export interface RemovalFailure {
 }
 
 /** XML cannot hold these, not even as references. */
-const UNSPEAKABLE = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
+const XML_INVALID_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 
 /** An object, or with `id` one of its versions. */
 export interface Removal {
@@ -137,7 +137,7 @@ export async function removeObjects(bucket: string, items: readonly Removal[]): 
   const rows: string[] = [];
   for (const { key, id } of items) {
     const version = id === undefined ? '' : `<VersionId>${escapeXml(id)}</VersionId>`;
-    if (UNSPEAKABLE.test(key)) await call(pathOf(bucket, key, { versionId: id }), { method: 'DELETE' });
+    if (XML_INVALID_CHARACTERS.test(key)) await call(pathOf(bucket, key, { versionId: id }), { method: 'DELETE' });
     else rows.push(`<Object><Key>${escapeXml(key)}</Key>${version}</Object>`);
   }
   if (rows.length === 0) return [];

@@ -41,7 +41,7 @@ export interface Provider {
 }
 
 /** Navigates to the provider's login page. */
-export async function beginVisit(provider: Provider): Promise<void> {
+export async function beginOpenIdLogin(provider: Provider): Promise<void> {
   const body = JSON.stringify({ provider: provider.name });
   const { url } = await json<{ readonly url: string }>('visit', { method: 'POST', body });
   location.assign(url);

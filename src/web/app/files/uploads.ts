@@ -98,7 +98,7 @@ async function send(one: Upload, signal: AbortSignal): Promise<void> {
   const type = file.type === '' ? 'application/octet-stream' : file.type;
   const report = (sentBytes: number): void => change(id, { sentBytes });
   if (file.size <= PART_SIZE) {
-    await insist(signal, () =>
+    await withRetries(signal, () =>
       sendBody(pathOf(bucket, key), file, { 'content-type': type, ...condition }, report, signal),
     );
     return;
@@ -116,7 +116,7 @@ async function refuseExisting(bucket: string, key: string, signal: AbortSignal):
 }
 
 /** Retries transient failures as soon as the server is reachable. */
-async function insist<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+async function withRetries<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   for (let failures = 1; ; failures++) {
     try {
       return await work();
@@ -183,7 +183,7 @@ async function sendParts(
         sent.set(part, loaded);
         tell();
       };
-      const answer = await insist(signal, () => sendBody(path, bytes, {}, onProgress, signal));
+      const answer = await withRetries(signal, () => sendBody(path, bytes, {}, onProgress, signal));
       etags.set(part, answer.getResponseHeader('etag') ?? '');
     }
   };
