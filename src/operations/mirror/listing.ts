@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
-import { walkObjectsInOrder, walkTree } from '../transfer/walk.js';
+import { walkObjectsInOrder, firstNonDirectory, walkTree, type WalkEntry } from '../transfer/walk.js';
 
 /** One file, folder or object of either side. */
 export interface MirrorEntry {
@@ -50,15 +50,21 @@ async function* listLocal(folder: string, signal: AbortSignal): AsyncGenerator<M
     throw error;
   });
   if (!present) return;
-  for await (const entry of walkTree(resolve(folder), signal)) {
-    const { name } = entry;
-    if (entry.kind === 'obstacle') yield { ...BARE, name, obstacle: entry.reason };
-    else if (entry.kind === 'folder') yield { ...BARE, name, modifiedMs: entry.modifiedMs, isImplied: !entry.isEmpty };
-    else {
-      const { sizeBytes, modifiedMs, state, isLink } = entry;
-      yield { ...BARE, name, sizeBytes, modifiedMs, state, isLink };
-    }
-  }
+  for await (const entry of walkTree(resolve(folder), signal)) yield localEntry(entry);
+}
+
+/** What a listing of a local target has at `name` or in place of one of its parent directories. */
+export async function entryInTheWay(target: Place, name: string): Promise<MirrorEntry | undefined> {
+  const entry = target.kind === 'local' ? await firstNonDirectory(resolve(target.text), name) : undefined;
+  return entry && localEntry(entry);
+}
+
+function localEntry(entry: WalkEntry): MirrorEntry {
+  const { name } = entry;
+  if (entry.kind === 'obstacle') return { ...BARE, name, obstacle: entry.reason };
+  if (entry.kind === 'folder') return { ...BARE, name, modifiedMs: entry.modifiedMs, isImplied: !entry.isEmpty };
+  const { sizeBytes, modifiedMs, state, isLink } = entry;
+  return { ...BARE, name, sizeBytes, modifiedMs, state, isLink };
 }
 
 async function* listPrefix(folder: RemotePlace, leading: string, signal: AbortSignal): AsyncGenerator<MirrorEntry> {

@@ -145,7 +145,10 @@ const isBucket = (folder: Place, name: string): boolean =>
   folder.kind === 'remote' && folder.bucket === '' && name.indexOf('/') === name.length - 1;
 
 /** Returns why a local target entry cannot be overwritten, for example a link that points outside the target. */
-async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
+export async function overwriteError(
+  target: Place,
+  { name, obstacle, isLink }: MirrorEntry,
+): Promise<Error | undefined> {
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);

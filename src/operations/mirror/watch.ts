@@ -13,8 +13,8 @@ import { placeInside, remoteAt, type LocalPlace, type Place, type RemotePlace } 
 import { emptyTotals, runTransfers } from '../transfer/run.js';
 import type { TransferContext } from '../transfer/send.js';
 import { KnownPairs } from './known-pairs.js';
-import { listFolder, type MirrorEntry } from './listing.js';
-import { bucketOf, copyItemFor, MirrorFilter } from './plan.js';
+import { entryInTheWay, listFolder, type MirrorEntry } from './listing.js';
+import { bucketOf, copyItemFor, MirrorFilter, overwriteError } from './plan.js';
 import { isThere, removePlaces } from './removals.js';
 import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
 import { ContentComparison } from './same-content.js';
@@ -119,6 +119,9 @@ async function copyEntry(entry: MirrorEntry, watched: Watched): Promise<void> {
   const { source, target, options, context, listener } = watched;
   const filter = new MirrorFilter(options);
   if (!filter.admits(entry, bucketOf(source, entry.name)) || !passesAge(entry.modifiedMs, options)) return;
+  const inTheWay = await entryInTheWay(target, entry.name);
+  const refusal = inTheWay && (await overwriteError(target, inTheWay));
+  if (refusal !== undefined) throw refusal;
   const present = await entryAt(target, entry.name, options.signal);
   if (present !== undefined) {
     // The first mirroring may have copied this very state a moment ago.
@@ -161,6 +164,9 @@ async function removeName(name: string, watched: Watched): Promise<void> {
     if (!filter.admits({ name: each, storageClass: '' }, bucketOf(target, each))) continue;
     if (!(await isThere(source, each, signal))) places.push(placeInside(target, each));
   }
+  // As in the initial run, a symbolic link to a directory is not followed.
+  const obstacle = places.length === 0 ? undefined : (await entryInTheWay(target, name))?.obstacle;
+  if (obstacle !== undefined) throw obstacle;
   await removePlaces(places, signal, {
     onRemove: (place) => listener.onRemove(place, { ...emptyTotals(), itemCount: 1, doneCount: 1 }),
     onRemoveFailed: (place, error) => listener.onRemoveFailed(place, error),

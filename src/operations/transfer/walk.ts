@@ -78,6 +78,18 @@ export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''
 const isGone = (error: NodeJS.ErrnoException, name: string): boolean =>
   error.code === 'ENOENT' && !name.includes('\uFFFD');
 
+/** The first component of the path `name` below `folder` that is not a real directory; undefined if there is none. */
+export async function firstNonDirectory(folder: string, name: string): Promise<WalkEntry | undefined> {
+  let prefix = '';
+  for (const component of name.split('/')) {
+    prefix = join(prefix, component);
+    const stats = await lstat(join(folder, prefix)).catch(absent);
+    if (stats === undefined) return undefined;
+    if (!stats.isDirectory()) return lookAt(join(folder, prefix), prefix);
+  }
+  return undefined;
+}
+
 async function lookAt(path: string, name: string): Promise<WalkEntry> {
   const link = await lstat(path.replace(/\/$/, ''), { bigint: true });
   const isLink = link.isSymbolicLink();

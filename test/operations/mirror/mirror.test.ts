@@ -22,6 +22,7 @@ import {
   compareFolders,
   mirrorBuckets,
   runMirror,
+  watchMirror,
   type MirrorRunOptions,
 } from '../../../src/operations/mirror/index.js';
 import { S3 } from '../../../src/client/s3.js';
@@ -32,6 +33,7 @@ import { MTS, WITHOUT_ROOT_FILE_ACCESS } from '../../e2e/server-process.js';
 
 const MIB = 1024 * 1024;
 const HOUR_S = 3600;
+const WAIT = { timeout: 20_000 };
 
 let server: RunningServer;
 let s3: S3;
@@ -74,11 +76,19 @@ const remote = (name = bucket): Place => ({
   key: '',
 });
 
-/** What a run did and said. */
-async function mirror(source: Place, target: Place, own: Partial<MirrorRunOptions> = {}) {
-  const { signal } = new AbortController();
+type Report = Record<'copied' | 'removed' | 'failed' | 'passed', string[]>;
+const emptyReport = (): Report => ({ copied: [], removed: [], failed: [], passed: [] });
+
+/** What a run did and reported. */
+async function mirror(
+  source: Place,
+  target: Place,
+  own: Partial<MirrorRunOptions> = {},
+  told = emptyReport(),
+  run: typeof watchMirror | typeof runMirror = runMirror,
+): Promise<Report> {
+  const { signal = new AbortController().signal } = own;
   setMaxListeners(0, signal);
-  const told = { copied: [] as string[], removed: [] as string[], failed: [] as string[], passed: [] as string[] };
   const options: MirrorRunOptions = {
     transfer: { metadata: {}, isPreserving: false, isMove: false },
     isOverwriting: true,
@@ -93,7 +103,7 @@ async function mirror(source: Place, target: Place, own: Partial<MirrorRunOption
     ...own,
   };
   const nameOf = (place: Place): string => (place.kind === 'local' ? place.text : place.key);
-  await runMirror(source, target, options, transferContext(path('config'), signal), {
+  await run(source, target, options, transferContext(path('config'), signal), {
     onStart: (item) => told.copied.push(nameOf(item.source)),
     onBytes: () => {},
     onFailed: (_item, error) => told.failed.push(String(error)),
@@ -247,6 +257,30 @@ describe('there and back', () => {
     const { failed } = await mirror(remote(), folder('down'));
     expect(failed).toHaveLength(3);
     expect([readFileSync(path('outside/f'), 'utf8'), readdirSync(path('outside'))]).toEqual(['old', ['f']]);
+  });
+
+  it('a watched change is not written or removed through a link that leads out of the target', async () => {
+    await s3.put(bucket, 'first', Buffer.from('1'));
+    file('outside/f', 'old');
+    const [stop, report] = [new AbortController(), emptyReport()];
+    const watching = mirror(remote(), folder('down'), { isRemoving: true, signal: stop.signal }, report, watchMirror);
+    // This key arrives as an event, after the initial run.
+    await expect.poll(() => report.copied, WAIT).toContain('first');
+    await s3.put(bucket, 'second', Buffer.from('1'));
+    await expect.poll(() => report.copied, WAIT).toContain('second');
+    symlinkSync(path('outside'), path('down/dir'));
+    symlinkSync(path('outside/f'), path('down/file'));
+    symlinkSync(path('outside/none'), path('down/broken'));
+    for (const key of ['dir/f', 'dir/g', 'file', 'broken']) await s3.put(bucket, key, Buffer.from('new'));
+    await s3.delete(bucket, 'dir/f');
+    await s3.put(bucket, 'last', Buffer.from('1'));
+    await expect.poll(() => report.copied, WAIT).toContain('last');
+    stop.abort();
+    await watching.catch(() => undefined);
+    expect([readdirSync(path('outside')), readFileSync(path('outside/f'), 'utf8')]).toEqual([['f'], 'old']);
+    expect([...report.passed, ...report.failed]).toContainEqual(
+      expect.stringContaining('outside the target directory'),
+    );
   });
 
   it('pipes and dead links in a folder are told and passed over', async () => {
