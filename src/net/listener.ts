@@ -219,7 +219,7 @@ class HttpListener implements Listener {
     }
     // Java's client offers an HTTP/2 upgrade to every HTTP server. Parse the request again without it.
     socket.unshift(Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
-    this.#server.emit('connection', socket);
+    this.#server.emit(this.scheme === 'https' ? 'secureConnection' : 'connection', socket);
   }
 
   /** Handles an idle socket. It is closed only if the server is waiting for the client; its own work may take long. */

@@ -285,6 +285,22 @@ describe('certificates', () => {
     expect(await peer(listener.port)).toBe('localhost-two');
   });
 
+  it('serve a request that asks for an unknown protocol upgrade', async () => {
+    const listener = await listen({
+      address: { host: '127.0.0.1', port: 0 },
+      handler: ok,
+      certificate: { cert: Buffer.from(one.cert), key: Buffer.from(one.key) },
+      upgrades: { isForPeers: () => false, upgrade: () => expect.fail('not an internode connection') },
+    });
+    cleanups.push(() => listener.close(0));
+    const headers = { Connection: 'Upgrade', Upgrade: 'websocket' };
+    const request = { port: listener.port, host: '127.0.0.1', rejectUnauthorized: false, agent: false, headers };
+    const response = await new Promise<IncomingMessage>((resolve, reject) =>
+      httpsGet(request, resolve).on('error', reject),
+    );
+    expect([response.statusCode, String(await response.toArray())]).toEqual([200, 'ok']);
+  });
+
   it('are none in an empty folder, or where the folder is missing', async () => {
     expect(await loadCertificate(folder())).toBeUndefined();
     expect(await loadCertificate('/nowhere/at/all')).toBeUndefined();
