@@ -44,7 +44,7 @@ const BACKOFF_FIRST_MS = 100;
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
 /** Health checks need no signature, and metrics use a bearer token. */
-const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics)\//;
+const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
 const RETRIED_STATUS = new Set([408, 429, 500, 502, 503, 504]);
 const RETRIED_NETWORK = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'HPE_INVALID_CONSTANT']);
 /** Hosts that use virtual-hosted-style requests if the alias's `path` is `auto`. */

@@ -43,15 +43,18 @@ describe('an admin call', () => {
     });
   });
 
-  it('for metrics brings a token and no signature', async () => {
-    await withServer([answer(200, 'a 1\n')], async (s3, asked) => {
-      expect(await new Admin(s3).metrics('cluster')).toBe('a 1\n');
-      const [head = '', claims = ''] = (asked[0]?.headers.authorization ?? '').replace('Bearer ', '').split('.');
-      expect(JSON.parse(Buffer.from(head, 'base64url').toString())).toEqual({ alg: 'HS512', typ: 'JWT' });
-      expect(JSON.parse(Buffer.from(claims, 'base64url').toString())).toMatchObject({ sub: 'ak', iss: 'prometheus' });
-      expect(asked[0]?.headers['x-amz-date']).toBeUndefined();
-    });
-  });
+  it.each(['cluster', { v3: '' }, { v3: '/system/drive' }] as const)(
+    'for the metrics %j has a token and no signature',
+    async (endpoint) => {
+      await withServer([answer(200, 'a 1\n')], async (s3, asked) => {
+        expect(await new Admin(s3).metrics(endpoint)).toBe('a 1\n');
+        const [head = '', claims = ''] = (asked[0]?.headers.authorization ?? '').replace('Bearer ', '').split('.');
+        expect(JSON.parse(Buffer.from(head, 'base64url').toString())).toEqual({ alg: 'HS512', typ: 'JWT' });
+        expect(JSON.parse(Buffer.from(claims, 'base64url').toString())).toMatchObject({ sub: 'ak', iss: 'prometheus' });
+        expect(asked[0]?.headers['x-amz-date']).toBeUndefined();
+      });
+    },
+  );
 });
 
 describe('a stream of JSON', () => {
