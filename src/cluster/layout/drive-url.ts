@@ -39,14 +39,17 @@ export function pathOf(drive: string): string {
 
 /** Throws a UsageError that describes what is wrong with the URL and never shows a password. */
 export function parseDriveUrl(drive: string): DriveUrl {
-  if (/^[a-z]+:\/\/[^/]*@/.test(drive) || /[?#]/.test(drive)) {
+  const port = /:\/\/(?:\[[^\]]*\]|[^/:]*):([^/]*)/.exec(drive)?.[1];
+  const isPortInvalid = port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535);
+  // The start of a password that contains a slash looks like a port.
+  const hasUser = /:\/\/[^/]*@/.test(drive) || (isPortInvalid && drive.includes('@'));
+  if (hasUser || /[?#]/.test(drive)) {
     throw new UsageError(
       'invalid URL endpoint format: a drive URL must not contain a user name, query or fragment',
       'use only a scheme, host, port and path, for example http://host:9000/mnt/drive1',
     );
   }
-  const port = /^[a-z]+:\/\/(?:\[[^\]]*\]|[^/:]*):([^/]*)/.exec(drive)?.[1];
-  if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535)) {
+  if (isPortInvalid) {
     throw new UsageError(
       `"${drive}": invalid URL endpoint format: the port "${port}" is not a number from 1 to 65535`,
       EXAMPLE,

@@ -199,5 +199,5 @@ function checkOverlap(drives: readonly DriveEndpoint[]): void {
 
 /** A password must not get into a message. */
 function withoutUser(text: string): string {
-  return text.replace(/:\/\/[^/]*@/g, '://');
+  return text.replace(/:\/\/\S*@/g, '://');
 }

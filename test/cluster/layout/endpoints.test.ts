@@ -307,6 +307,9 @@ describe('drive arguments that are refused with the reason and a hint', () => {
       ['http://me:topsecret@localhost/a', 'http://localhost/b'],
       ['http://me:topsecret@localhost/a'],
       ['/a', 'http://me:topsecret@localhost/b'],
+      ['HTTP://me:topsecret@localhost/a'],
+      ['s3://me:topsecret@localhost/a'],
+      ['http://me:topsecret/1@localhost/a'],
     ]) {
       expect((await refusal(args)).message).not.toContain('topsecret');
     }
