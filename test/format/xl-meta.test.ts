@@ -567,3 +567,11 @@ describe('damage', () => {
     expect(entryShardIndex(kept)).toBe(2);
   });
 });
+
+it('serializes in the old header format without changing the entries', () => {
+  const encoded = encodeVersion(MARKER, { shardIndex: 1 });
+  // The slice of a Buffer is a view.
+  const entry = { ...encoded, headerBytes: Buffer.from(encoded.headerBytes) };
+  serializeXlMeta({ ...EMPTY, versions: [entry] });
+  expect(hex(entry.headerBytes)).toBe(hex(encoded.headerBytes));
+});

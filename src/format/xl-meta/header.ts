@@ -116,7 +116,7 @@ function fillShards(header: Buffer, record: Uint8Array): boolean {
 
 /** A header of version 3 as one of version 2. */
 export function shortened(header: Uint8Array): Uint8Array {
-  const short = header.slice(0, -2);
+  const short = new Uint8Array(header.subarray(0, -2));
   short[0] = 0x95;
   return short;
 }
