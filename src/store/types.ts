@@ -82,6 +82,8 @@ export interface PutOptions {
   readonly signal?: AbortSignal;
 }
 
+type MetadataChange = Pick<ObjectVersion, 'metaUser' | 'metaSys'> & { readonly modTimeNs?: bigint };
+
 export interface OpenOptions {
   readonly versionId?: string;
   readonly signal?: AbortSignal;
@@ -274,7 +276,7 @@ export interface ObjectStore {
     bucket: string,
     key: string,
     options: { readonly versionId?: string },
-    change: (current: ObjectInfo) => Pick<ObjectVersion, 'metaUser' | 'metaSys'> & { readonly modTimeNs?: bigint },
+    change: (current: ObjectInfo) => MetadataChange | Promise<MetadataChange>,
   ): Promise<ObjectInfo>;
   /**
    * Replaces a version's retention or legal hold, whichever is given; undefined removes a retention. Throws as `stat`

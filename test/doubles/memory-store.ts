@@ -166,24 +166,15 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
-  updateMetadata(
-    bucket: string,
-    key: string,
-    options: { versionId?: string },
-    change: (current: ObjectInfo) => {
-      metaUser: ReadonlyMap<string, string>;
-      metaSys: ReadonlyMap<string, Uint8Array>;
-      modTimeNs?: bigint;
-    },
+  async updateMetadata(
+    ...[bucket, key, options, change]: Parameters<store.ObjectStore['updateMetadata']>
   ): Promise<ObjectInfo> {
-    return attempt(() => {
-      const kept = this.#find(bucket, key, options.versionId);
-      const current = kept.info as ObjectInfo;
-      const changed = change(current);
-      const info = { ...current, ...changed, metaUser: withLock(changed.metaUser, lockOf(current.metaUser)) };
-      kept.info = info;
-      return info;
-    });
+    const kept = this.#find(bucket, key, options.versionId);
+    const current = kept.info as ObjectInfo;
+    const changed = await change(current);
+    const info = { ...current, ...changed, metaUser: withLock(changed.metaUser, lockOf(current.metaUser)) };
+    kept.info = info;
+    return info;
   }
 
   setLock(

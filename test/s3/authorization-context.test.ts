@@ -5,10 +5,11 @@ import {
   PutObjectCommand,
   PutObjectLegalHoldCommand,
 } from '@aws-sdk/client-s3';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { originOfKey, type Requester } from '../../src/iam/index.js';
 import { CONDITION_KEYS, keyName } from '../../src/iam/policy/condition-keys.js';
+import { Access } from '../../src/s3/access/access.js';
 import { AuthorizationContext } from '../../src/s3/access/context.js';
 import { parseTarget } from '../../src/s3/request/query.js';
 import type { RawRequest } from '../../src/s3/request/request.js';
@@ -86,6 +87,41 @@ describe('conditions on objects', () => {
     const Objects = [secret, open].map((VersionId) => ({ Key: 'opened', VersionId }));
     const { Errors } = await server.s3(ada).send(new DeleteObjectsCommand({ Bucket, Delete: { Objects } }));
     expect(Errors).toMatchObject([{ VersionId: secret, Code: 'AccessDenied' }]);
+  });
+
+  it('apply to an object that replaced the authorized one during the request', async () => {
+    const server = await AccessServer.start();
+    await server.s3().send(new CreateBucketCommand({ Bucket: 'files' }));
+    const put = (Tagging: string): Promise<unknown> =>
+      server.s3().send(new PutObjectCommand({ Bucket: 'files', Key: 'a', Body: 'x', Tagging }));
+    const ada = await server.addUser('ada', allow('s3:*', { StringEquals: { 's3:ExistingObjectTag/public': 'yes' } }));
+    let replacement = '';
+    const { value: permissionOf } = Object.getOwnPropertyDescriptor(Access.prototype, 'of') as { value: Access['of'] };
+    const spy = vi.spyOn(Access.prototype, 'of').mockImplementation(function (this: Access, request, operation, who) {
+      const permission = permissionOf.call(this, request, operation, who);
+      const may: typeof permission.may = async (...args) => {
+        await put('public=yes');
+        return permission.may(...args).finally(() => put(replacement));
+      };
+      return who?.isOwner === true ? permission : { ...permission, may };
+    });
+    onTestFinished(() => spy.mockRestore());
+    const headers = { 'x-amz-object-attributes': 'ETag' };
+    const body = '<Tagging><TagSet><Tag><Key>public</Key><Value>yes</Value></Tag></TagSet></Tagging>';
+    for (const [method, query] of [
+      ['GET', ''],
+      ['GET', 'tagging='],
+      ['GET', 'attributes='],
+      ['PUT', 'tagging='],
+      ['DELETE', 'tagging='],
+    ] as const) {
+      const status = (): Promise<number> =>
+        server.status(ada, method, `/files/a?${query}`, method === 'PUT' ? { body } : { headers });
+      replacement = 'public=yes';
+      expect(await status(), `${method} ${query}`).toBeLessThan(300);
+      replacement = 'team=a';
+      expect(await status(), `${method} ${query}`).toBe(403);
+    }
   });
 
   it('ignore headers and parameters that the operation ignores', async () => {

@@ -31,10 +31,10 @@ export interface Permission {
   /** True only for an explicit Deny: some actions are implied by others unless a policy denies them. */
   readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
   /**
-   * Throws AccessDenied unless the version that was opened may be read. The object may have been replaced since its tags
-   * were read for the decision.
+   * Throws AccessDenied unless the action (default GetObject) is allowed on the version that was found. The object may
+   * have been replaced since its tags were read for the decision.
    */
-  readonly confirmRead: (bucket: string, opened: ObjectInfo, details?: RequestDetails) => Promise<void>;
+  readonly confirm: (bucket: string, opened: ObjectInfo, details?: RequestDetails, action?: string) => Promise<void>;
   /** True once a decision has consulted the tags of an existing object. */
   readonly dependsOnTags: () => boolean;
 }
@@ -42,7 +42,7 @@ export interface Permission {
 export const OWNER: Permission = {
   may: () => Promise.resolve(true),
   isDenied: () => Promise.resolve(false),
-  confirmRead: () => Promise.resolve(),
+  confirm: () => Promise.resolve(),
   dependsOnTags: () => false,
 };
 
@@ -93,8 +93,8 @@ export class Access {
       },
       isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
       dependsOnTags: () => dependsOnTags,
-      confirmRead: async (bucket, opened, details) => {
-        if (dependsOnTags && (await decide('GetObject', bucket, opened.key, details, opened)) !== 'allowed')
+      confirm: async (bucket, opened, details, action = 'GetObject') => {
+        if (dependsOnTags && (await decide(action, bucket, opened.key, details, opened)) !== 'allowed')
           throw new S3Error('AccessDenied');
       },
     };

@@ -41,7 +41,7 @@ async function findFile(
   if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
   const place = { bucket, key, versionId, customer: customer?.key };
   const archive = await openArchive(context, place).catch(asMethodNotAllowed(versionId));
-  await permission.confirmRead(bucket, archive.info);
+  await permission.confirm(bucket, archive.info);
   const file = archive.files.find((one) => one.name === name);
   if (file === undefined) throw new S3Error('NoSuchKey');
   const verdict = judgeRead(conditions, archive.info);
@@ -69,7 +69,7 @@ export async function listArchive(
     await context.store.bucketSettings(bucket);
     return undefined;
   });
-  if (archive !== undefined) await permission.confirmRead(bucket, archive.info);
+  if (archive !== undefined) await permission.confirm(bucket, archive.info);
   /** By key; undefined for a common prefix. */
   const found = new Map<string, ZipFile | undefined>();
   for (const file of archive?.files ?? []) {

@@ -22,6 +22,8 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
   const stored = await context.store
     .stat(bucket, key, versionId === undefined ? {} : { versionId })
     .catch(asMethodNotAllowed(versionId));
+  for (const action of ['GetObjectAttributes', 'GetObject'])
+    await request.permission.confirm(bucket, stored, {}, action);
   const info = await visible(context, bucket, stored, customer?.key);
   if (judgeRead(parameters.conditions, info) !== 'proceed') throw failed('If-Match or If-Unmodified-Since');
   await request.tell('s3:ObjectAccessed:Attributes', stored);

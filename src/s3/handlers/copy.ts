@@ -50,7 +50,7 @@ async function openSource(
   if (!(await permission.may('GetObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
   const object = await context.store.open(bucket, key, { ...(versionId === undefined ? {} : { versionId }), signal });
   try {
-    await permission.confirmRead(bucket, object.info, { versionId });
+    await permission.confirm(bucket, object.info, { versionId });
     const { info, content } = await readable(context, bucket, object.info, customer?.key);
     if (judgeRead(parameters.sourceConditions, info) !== 'proceed') throw failed('x-amz-copy-source-if');
     return { bucket, key, versionId, object, info, content };

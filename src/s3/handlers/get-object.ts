@@ -29,7 +29,7 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
     .open(bucket, key, { readsAll: readsAll(parameters), ...(versionId !== undefined && { versionId }) })
     .catch(asMethodNotAllowed(versionId));
   try {
-    await permission.confirmRead(bucket, object.info);
+    await permission.confirm(bucket, object.info);
     const { info, content } = await readable(context, bucket, object.info, customer?.key);
     const answer = describe(parameters, info);
     if (answer.status !== 304) Object.assign(answer.headers, await expirationHeader(context, bucket, info));
@@ -69,7 +69,7 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
       if (!parameters.checksReadiness) throw error;
       return withReadiness(context, request, error);
     });
-  await permission.confirmRead(bucket, info);
+  await permission.confirm(bucket, info);
   const { status, headers } = describe(parameters, await visible(context, bucket, info, customer?.key));
   if (status !== 304) Object.assign(headers, await expirationHeader(context, bucket, info));
   if (parameters.wantsTags) Object.assign(headers, await tagsHeader(request, info));

@@ -40,7 +40,11 @@ export const applyObjectLockConfiguration: ApplyDocument = async ({ store, isImp
   await store.updateBucket(bucket, new Map([['ObjectLockConfigXML', document]]));
 };
 
-function shownLock(event: EventName, show: (lock: VersionLock) => string | undefined): Handler<VersionParameters> {
+function shownLock(
+  action: string,
+  event: EventName,
+  show: (lock: VersionLock) => string | undefined,
+): Handler<VersionParameters> {
   return async (context, request, { versionId }) => {
     const { bucket, key } = request;
     const { objectLockEnabled } = await context.store.bucketSettings(bucket);
@@ -48,6 +52,7 @@ function shownLock(event: EventName, show: (lock: VersionLock) => string | undef
     const info = await context.store
       .stat(bucket, key, versionId === undefined ? {} : { versionId })
       .catch(asMethodNotAllowed(versionId));
+    await request.permission.confirm(bucket, info, {}, action);
     const body = show(lockOf(info.metaUser));
     if (body === undefined) throw new S3Error('NoSuchObjectLockConfiguration');
     await request.tell(event, info);
@@ -56,10 +61,12 @@ function shownLock(event: EventName, show: (lock: VersionLock) => string | undef
 }
 
 export const getObjectRetention = shownLock(
+  'GetObjectRetention',
   's3:ObjectAccessed:GetRetention',
   ({ retention }) => retention && retentionDocument(retention),
 );
 export const getObjectLegalHold = shownLock(
+  'GetObjectLegalHold',
   's3:ObjectAccessed:GetLegalHold',
   ({ legalHold }) => legalHold && legalHoldDocument(legalHold),
 );

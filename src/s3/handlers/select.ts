@@ -33,7 +33,7 @@ async function openSource(
 ): Promise<Source> {
   const version = versionId === undefined ? {} : { versionId };
   const info = await context.store.stat(bucket, key, version).catch(asMethodNotAllowed(versionId));
-  await permission.confirmRead(bucket, info);
+  await permission.confirm(bucket, info);
   return {
     size: clientSize((await readable(context, bucket, info, customer?.key)).info),
     async *read(start, length) {

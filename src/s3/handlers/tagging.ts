@@ -22,6 +22,7 @@ export const getObjectTagging: Handler<VersionParameters> = async (context, requ
   const info = await context.store
     .stat(request.bucket, request.key, versionId === undefined ? {} : { versionId })
     .catch(asMethodNotAllowed(versionId));
+  await request.permission.confirm(request.bucket, info, {}, 'GetObjectTagging');
   return {
     status: 200,
     headers: { ...XML, ...versionHeader(info.versionId) },
@@ -52,7 +53,7 @@ async function changeTags(
 ): Promise<S3Response> {
   let changed: ObjectInfo;
   try {
-    changed = await setTags(context, request, versionId, tags === undefined ? '' : formatTags(tags));
+    changed = await setTags(context, request, versionId, tags);
   } catch (error) {
     if (!mayBeProxied || !isMissing(error)) throw error;
     const response = await proxyTagChange(context, request, versionId, tags && taggingDocument(tags));
@@ -67,14 +68,17 @@ async function setTags(
   context: S3Context,
   request: S3Request,
   versionId: string | undefined,
-  tags: string,
+  tags: ReturnType<typeof parseTagging> | undefined,
 ): Promise<ObjectInfo> {
+  const text = tags === undefined ? '' : formatTags(tags);
+  const action = tags === undefined ? 'DeleteObjectTagging' : 'PutObjectTagging';
   return context.store
-    .updateMetadata(request.bucket, request.key, versionId === undefined ? {} : { versionId }, (current) => {
+    .updateMetadata(request.bucket, request.key, versionId === undefined ? {} : { versionId }, async (current) => {
+      await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map<string, string>();
       for (const [name, value] of current.metaUser)
         if (name.toLowerCase() !== 'x-amz-tagging') metaUser.set(name, value);
-      if (tags !== '') metaUser.set(TAGGING_KEY, tags);
+      if (text !== '') metaUser.set(TAGGING_KEY, text);
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now())) };
     })
     .catch(asMethodNotAllowed(versionId));

@@ -118,8 +118,8 @@ export class Admission {
 
   readonly updateMetadata: ObjectStore['updateMetadata'] = (bucket, key, version, change) =>
     this.#recording(bucket, key, (recorder) =>
-      updateMetadata(this.context, bucket, key, { ...version, recorder }, (current) =>
-        keepingLock(current, change(current)),
+      updateMetadata(this.context, bucket, key, { ...version, recorder }, async (current) =>
+        keepingLock(current, await change(current)),
       ),
     );
 

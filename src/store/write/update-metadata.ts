@@ -30,7 +30,7 @@ export async function updateMetadata(
   return withLock(context, lockName(ref), async (lock) => {
     const found = await requireLocated(context, ref, { inline: true, isForChange: true });
     const current = objectInfo(ref, found);
-    const { metaUser, metaSys, modTimeNs } = change(current);
+    const { metaUser, metaSys, modTimeNs } = await change(current);
     const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
     const version = (await options.recorder?.updated(current, changed)) ?? changed;
     await rewriteVersion(context, { ref, found, lock }, current, version);
