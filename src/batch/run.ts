@@ -1,6 +1,7 @@
 /** One task of a running batch job: its walk, retries and counts. */
 import { isStorageError, pause } from '../base/index.js';
 import { clientSize } from '../content/index.js';
+import { encodeObjectPath } from '../format/index.js';
 import type { Task } from '../jobs/index.js';
 import { walkSet, type VersionInfo } from '../store/index.js';
 import type { Definition } from './definition/definition.js';
@@ -42,7 +43,15 @@ export class Run<D extends Definition> {
   walkLocal(visit: (key: KeyVersions<VersionInfo>) => Promise<void>): Promise<void> {
     const { tools, task, definition, isBySet } = this.options;
     const { bucket, prefixes } = definition;
-    if (!isBySet) return walkListing(task, { bucket, prefixes, list: localLister(tools.store, bucket) }, visit);
+    const listing = { bucket, prefixes, list: localLister(tools.store, bucket) };
+    if (!isBySet) return walkListing(task, listing, visit);
+    const { pools } = tools.deployment;
+    // A pool was added since the start, and keys may have moved there. Each task keeps the keys that hash to its set.
+    if (pools.length > 1)
+      return walkListing(task, listing, async (listed) => {
+        const { poolIndex, setIndex } = task.set;
+        if (pools[poolIndex]?.setIndexOf(encodeObjectPath(listed.key)) === setIndex) await visit(listed);
+      });
     return walkSet(task, {
       ranges: prefixes.map((prefix) => ({ bucket, prefix })),
       concurrency: KEYS_AT_ONCE,

@@ -2,7 +2,7 @@
  * Moves the stored bytes of a version to a tier. The upload runs without the object's lock, so clients are not
  * delayed. The journal names the remote object beforehand, so a crash leaves no orphan.
  */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { isStorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, tierOf, transitioned, type PlaceOnTier } from '../../format/index.js';
 import { createCrc, type Crc } from '../../hash/index.js';
@@ -46,41 +46,42 @@ export async function transition(tools: TierContext, work: Transition): Promise<
   } finally {
     opened.close();
   }
-  const moved = await commit(tools, work, { info, place, crc32: Buffer.from(crc.finish()).toString('hex') }).catch(
-    (error: unknown) => {
-      if (isStorageError(error, 'precondition-failed', 'bucket-not-found')) return undefined;
-      // The outcome is open. The journal entry stays, and is resolved from what the drives hold.
-      throw error;
-    },
-  );
+  // After an error the outcome is unknown. The journal entry stays, and is resolved from what the drives hold.
+  const moved = await commit(tools, work, { info, place, crc32: Buffer.from(crc.finish()).toString('hex') });
   if (moved === undefined) await target.remove(place, signal);
   // An entry that stays is resolved later.
   await journal.remove(entry).catch(() => undefined);
   return moved;
 }
 
-/** Decides again, while the tier, the bucket and its rules, and the object cannot change. */
+/**
+ * Decides again, while the tier, the bucket and its rules, and the object cannot change. Returns undefined only if
+ * nothing was written.
+ */
 function commit(
   { context, settings }: TierContext,
   { ref, tier, target, workLock, signal }: Transition,
   { info, place, crc32 }: { readonly info: ObjectInfo; readonly place: PlaceOnTier; readonly crc32: string },
-): Promise<ObjectInfo> {
+): Promise<ObjectInfo | undefined> {
   const shared = <T>(name: string, work: () => Promise<T>): Promise<T> => withLock(context, name, work, signal, 'read');
-  const change = async (lock: LockHandle): Promise<ObjectInfo> => {
-    const [found, versions, current, isConfigured] = await Promise.all([
+  const change = async (lock: LockHandle): Promise<ObjectInfo | undefined> => {
+    const state = await Promise.all([
       locate(context, ref, { inline: false, isForChange: true }),
       keyVersions(context, ref),
       settings.read(ref.bucket),
       target.isConfigured(),
-    ]);
+    ]).catch((error: unknown) => {
+      if (!isStorageError(error, 'bucket-not-found')) throw error;
+    });
+    if (state === undefined) return undefined;
+    const [found, versions, current, isConfigured] = state;
     const isDue = dueActions(context, tierRules(current), ref.key, versions).some(
       (action) => action.kind === 'transition' && action.versionId === ref.versionId && action.tier === tier,
     );
     const version = found?.version;
     const isSame =
       version?.kind === 'object' && version.modTimeNs === info.modTimeNs && version.dataDir === info.dataDir;
-    if (found === undefined || !isSame || !isDue || !isConfigured)
-      throw new StorageError('precondition-failed', `${ref.bucket}/${ref.key} is no longer due for a transition`);
+    if (found === undefined || !isSame || !isDue || !isConfigured) return undefined;
     await workLock.check();
     const next = transitioned(version, place, crc32);
     await keepRecordOnly(context, { ref, found, lock }, next);

@@ -1,0 +1,66 @@
+/** Transitions and batch jobs while pools are added or closed. */
+import { buffer } from 'node:stream/consumers';
+import { expect, it } from 'vitest';
+import type { ExpireDefinition } from '../../../src/batch/definition/definition.js';
+import { Run } from '../../../src/batch/run.js';
+import type { LockHandle } from '../../../src/cluster/index.js';
+import { tierAloneOf } from '../../../src/format/index.js';
+import { objectRef, type LeavingState } from '../../../src/store/context.js';
+import type { TierTarget } from '../../../src/store/index.js';
+import { TierJournal } from '../../../src/store/tier/journal.js';
+import { transition } from '../../../src/store/tier/transition.js';
+import { content, contextOver } from '../life.js';
+import { BUCKET, TwoPools, put } from './two-pools.js';
+
+it('a transition keeps the remote object if an error follows its commit', async () => {
+  await using pools = new TwoPools([1, 1]);
+  // The new pool has no directory for the bucket yet, so the version cannot follow the decommission at once.
+  const old = pools.only(0);
+  await old.makeBucket(BUCKET, {});
+  await put(old, 'key', content(100));
+  const rule =
+    '<Rule><ID>r</ID><Status>Enabled</Status><Filter/>' +
+    '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition></Rule>';
+  const lifecycle = Buffer.from(`<LifecycleConfiguration>${rule}</LifecycleConfiguration>`);
+  await old.updateBucket(BUCKET, new Map([['LifecycleConfigXML', lifecycle]]));
+  const remote = new Map<string, Buffer>();
+  const target: TierTarget = {
+    write: async ({ object, stream }) => buffer(stream).then((bytes) => remote.set(object, bytes) && ''),
+    remove: ({ object }) => Promise.resolve(void remote.delete(object)),
+    ping: () => Promise.resolve(),
+    isConfigured: () => Promise.resolve(true),
+  };
+  const leaving = new Map<number, LeavingState>();
+  const context = { ...contextOver(pools.undisturbed), leavingPools: () => Promise.resolve(leaving) };
+  // The decommission begins just before the commit.
+  const workLock = { check: () => Promise.resolve(void leaving.set(0, 'emptying')) } as LockHandle;
+  const tools = { context, journal: new TierJournal(context), settings: { read: () => old.bucketSettings(BUCKET) } };
+  const ref = { ...objectRef(BUCKET, 'key'), versionId: 'null' };
+  const { signal } = new AbortController();
+  await transition(tools, { ref, tier: 'COLD', target, workLock, signal }).catch(() => undefined);
+  expect(tierAloneOf(await old.stat(BUCKET, 'key', {}))).toBe('COLD');
+  expect([...remote.values()]).toEqual([content(100)]);
+});
+
+it('a batch job that began with one pool visits each key once after another pool was added', async () => {
+  await using pools = new TwoPools([2, 1]);
+  const { store, deployment } = pools;
+  await store.makeBucket(BUCKET, {});
+  const keys = ['a', 'b', 'c', 'd', 'e/', 'f'];
+  const stores = [pools.only(0), pools.only(1)];
+  await Promise.all(keys.map((key, i) => put(stores[i % 2]!, key, content(1))));
+  const visited: string[] = [];
+  const definition = { bucket: BUCKET, prefixes: [''] };
+  store.jobs.register('walk', () =>
+    Promise.resolve({
+      run(task) {
+        const options = { tools: { store, deployment }, task, definition, isBySet: true };
+        const run = new Run(options as unknown as Run<ExpireDefinition>['options']);
+        return run.walkLocal(({ key }) => Promise.resolve(void visited.push(key)));
+      },
+    }),
+  );
+  await store.jobs.start({ kind: 'walk', params: {}, description: '', sets: deployment.pools[0]!.sets });
+  expect(await pools.ended()).toMatchObject({ state: 'completed' });
+  expect(visited.sort()).toEqual(keys);
+});
