@@ -51,7 +51,10 @@ export class Starter {
   /** As for a request that names the version. Throws ItemDenied, BatchError. */
   async require(definition: Definition, key: string, version: Version): Promise<void> {
     const delegate = await this.current();
-    const versionId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
+    const isUnversioned =
+      version.versionId === NULL_VERSION_ID &&
+      (await this.tools.store.bucketSettings(definition.bucket)).versioning === 'unversioned';
+    const versionId = isUnversioned ? undefined : version.versionId;
     const wanted = { bucket: definition.bucket, key, versionId, tags: datedVersion(version).tags };
     const denied = actionsOf(definition).find((action) => delegate.decide(action, wanted) !== 'allowed');
     const deletesVersion = definition.type === 'expire' && versionId !== undefined;

@@ -30,8 +30,12 @@ export function push(run: Run<ReplicateDefinition>, remote: RemoteBucket): Promi
   });
 }
 
-async function send(run: Run<ReplicateDefinition>, destination: Destination, listed: VersionInfo): Promise<'done'> {
-  const { tools, definition, starter, task } = run.options;
+async function send(
+  run: Run<ReplicateDefinition>,
+  destination: Destination,
+  listed: VersionInfo,
+): Promise<'done' | 'skipped'> {
+  const { tools, definition, starter, task, startedMs } = run.options;
   const { bucket } = definition;
   const { key, versionId } = listed;
   const { openOutgoing, sendDeleteMarker, sendObject } = await loadTransfer();
@@ -42,6 +46,7 @@ async function send(run: Run<ReplicateDefinition>, destination: Destination, lis
   }
   for (let isRepeated = false; ; isRepeated = true) {
     const info = await tools.store.stat(bucket, key, { versionId });
+    if (!passesFilter(definition.filter, info, startedMs)) return 'skipped';
     await starter.require(definition, key, info);
     const object = await openOutgoing(exportVersion(tools.store, bucket, info, task.signal), tools.kms);
     try {

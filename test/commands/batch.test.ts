@@ -170,6 +170,21 @@ describe('expire', () => {
       await expect(call()).rejects.toMatchObject({ code: 'AccessDenied' });
     user.transport.close();
   });
+
+  it('applies a denial of s3:DeleteObjectVersion to the null version once the bucket is versioned', async () => {
+    for (const bucket of ['history', 'history-none']) {
+      await s3.createBucket(bucket);
+      await s3.put(bucket, 'old', content(1));
+    }
+    await s3.setVersioning('history', 'Enabled');
+    const denial = on('Deny', 's3:DeleteObjectVersion', 'history*');
+    const user = await userWith('pruner', on('Allow', 's3:*', 'history*'), denial);
+    await expect(user.delete('history', 'old', { versionId: 'null' })).rejects.toMatchObject({ code: 'AccessDenied' });
+    for (const bucket of ['history', 'history-none'])
+      await run(job('expire', { bucket, rules: [{ type: 'object' }] }), new BatchCalls(user));
+    expect([await keysIn(s3, 'history'), await keysIn(s3, 'history-none')]).toEqual([['old'], []]);
+    user.transport.close();
+  });
 });
 
 it('keyrotate seals the keys again and changes nothing else', async () => {
@@ -240,6 +255,19 @@ describe('replicate', () => {
       sizeBytes: 700_000,
       headers: { 'x-amz-server-side-encryption': 'AES256' },
     });
+  });
+
+  it('does not push an object that no longer passes the filter after an overwrite', async () => {
+    await Promise.all([s3.createBucket('filtered'), remote.createBucket('filtered')]);
+    await s3.put('filtered', 'a', content(1), { headers: { 'x-amz-tagging': 'public=yes' } });
+    const hold = link.hold(({ method }) => method === 'HEAD');
+    const flags = { filter: { tags: [{ key: 'public', value: 'yes' }] } };
+    const { id } = await batch.start(job('replicate', { source: here('filtered'), target: there('filtered'), flags }));
+    await expect.poll(hold.count, SOON).toBe(1);
+    await s3.put('filtered', 'a', content(2));
+    hold.release();
+    expect(await ended(id)).toMatchObject({ state: 'completed' });
+    expect(await keysIn(remote, 'filtered')).toEqual([]);
   });
 
   it('fails when the other server goes offline or its starter is disabled, and can be canceled', async () => {
