@@ -11,6 +11,7 @@ export interface JobEntry extends JobHeader {
   /** How often the job was resumed. */
   readonly attempt: number;
   readonly exclusive: string | undefined;
+  readonly restartsOnResume?: boolean | undefined;
   /** The drive arguments of all pools when the job started. */
   readonly pools: readonly string[];
   readonly sets: readonly (readonly [poolIndex: number, setIndex: number])[];

@@ -77,6 +77,7 @@ export class JobManager implements Jobs {
       run,
       attempt: 0,
       exclusive,
+      restartsOnResume: request.restartsOnResume,
       pools: deployment.pools.map(({ commandLine }) => commandLine),
       sets: sets.map(({ poolIndex, setIndex }) => [poolIndex, setIndex]),
     };
@@ -183,6 +184,7 @@ export class JobManager implements Jobs {
       name: run,
       run,
       attempt,
+      restartsOnResume: entry.restartsOnResume,
       sets: setsOf(context.deployment, entry),
       throttle,
       isCurrent: async () =>

@@ -21,6 +21,7 @@ interface TaskGroupOptions<State> {
   readonly name: string;
   readonly run: string;
   readonly attempt: number;
+  readonly restartsOnResume?: boolean | undefined;
   readonly sets: readonly GroupSet[];
   readonly throttle: Throttle;
   /** Checked under a task's lease, because this node may have missed the end of the run. */
@@ -120,7 +121,7 @@ export class TaskGroup<State = unknown> {
     const [latest = newRecord<State>(run, attempt)] = [this.#last.get(one), stored]
       .filter((record): record is TaskRecord<State> => record?.run === run)
       .sort((a, b) => b.updatedMs - a.updatedMs);
-    let record = latest.attempt < attempt ? resumed(latest, attempt) : latest;
+    let record = latest.attempt < attempt ? resumed(latest, this.options) : latest;
     if (one.set === undefined && record.phase !== 'ended')
       record = { ...record, phase: 'ended', error: `Pool ${one.poolIndex + 1} is no longer part of the deployment` };
     // A task of this node is complete only after its last save.
@@ -177,9 +178,13 @@ export class TaskGroup<State = unknown> {
 }
 
 /** The record that a task continues from after its job was resumed. */
-function resumed<State>(record: TaskRecord<State>, attempt: number): TaskRecord<State> {
+function resumed<State>(
+  record: TaskRecord<State>,
+  { attempt, restartsOnResume }: TaskGroupOptions<State>,
+): TaskRecord<State> {
   // Only the last failed items are known, so retrying them takes another walk.
   if (record.failed.objects > 0) return newRecord(record.run, attempt);
+  if (restartsOnResume === true) return { ...record, attempt, phase: 'interrupted', position: undefined, error: '' };
   const isComplete = record.phase === 'ended' && record.error === '';
   return { ...record, attempt, phase: isComplete ? 'ended' : 'interrupted', error: '' };
 }

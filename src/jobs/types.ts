@@ -81,6 +81,8 @@ export interface JobRequest<Params = unknown> {
   readonly sets?: readonly ErasureSet[] | undefined;
   /** At most one job with this value is active at a time. */
   readonly exclusive?: string | undefined;
+  /** `resume` walks every set from its first key, because work can arise behind a checkpoint in the meantime. */
+  readonly restartsOnResume?: boolean | undefined;
   readonly startedBy?: string | undefined;
   /** An estimate, for the percentage and the ETA. */
   readonly total?: Partial<Amount> | undefined;

@@ -18,6 +18,8 @@ export interface TierOptions {
 
 /** Other processes change the configuration. It is also read again when a tier is unknown or rejects its keys. */
 const CACHE_MS = 60_000;
+/** How services reject a deletion because of object lock or a policy. */
+const REFUSAL_STATUSES = [400, 403, 405, 409];
 
 /** Why this server cannot use a tier that MinIO configured; undefined if it can. */
 export function unsupportedReason({ type, place }: Tier): string | undefined {
@@ -83,7 +85,11 @@ export class RemoteTiers implements Tiers {
       });
     return {
       write: (upload, signal) => guarded(bucket.write(upload, signal), signal),
-      remove: (object, signal) => guarded(bucket.remove(object, signal), signal),
+      remove: (object, signal) =>
+        guarded(
+          bucket.remove(object, signal).catch((error: unknown) => ifRefused(name, bucket, error, signal)),
+          signal,
+        ),
       ping: async (signal) => void (await guarded(bucket.isEmpty(signal), signal)),
       isConfigured: async () => {
         const now = (await this.current()).get(name)?.place;
@@ -132,6 +138,14 @@ export class RemoteTiers implements Tiers {
     for (const bucket of this.#open.values()) bucket.close();
     this.#open.clear();
   }
+}
+
+/** A tier that rejects one deletion but can be listed is not offline, so its other deletions must not wait. */
+async function ifRefused(name: string, bucket: TierBucket, cause: unknown, signal: AbortSignal): Promise<never> {
+  const { status = 0, message } = cause as Error & { status?: number };
+  if (!REFUSAL_STATUSES.includes(status)) throw cause;
+  await bucket.isEmpty(signal);
+  throw new StorageError('object-locked', `The tier ${name} refused to delete an object: ${message}`, { cause });
 }
 
 /** Clients do not see the tier's address; the log has the cause. */

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
+import { JobsClient } from '../../src/client/admin/jobs.js';
 import type { S3 } from '../../src/client/index.js';
 import { Identities } from '../../src/client/identities/index.js';
 import { TierCalls } from '../../src/client/tiers/index.js';
@@ -297,6 +298,46 @@ describe('a restore', () => {
     expect(await restore('rotten', 'a')).toBe(202);
     await expect.poll(() => restoreOf('rotten', 'a'), SOON).toBeUndefined();
   });
+});
+
+it('deletes the data of a deleted bucket although the tier refuses to delete one object', async () => {
+  await remote.createBucket('holding', { withLock: true });
+  await addTier('HELD', { Bucket: 'holding' });
+  await s3.createBucket('held');
+  await setRule('held', AT_ONCE);
+  for (const size of [1, 2]) await s3.put('held', String(size), content(size));
+  await expect.poll(() => classes('held'), SOON).toEqual(['HELD', 'HELD']);
+  const { key } = (await versionsIn(remote, 'holding')).find(({ sizeBytes }) => sizeBytes === 1)!;
+  const body = Buffer.from('<LegalHold><Status>ON</Status></LegalHold>');
+  const headers = { 'content-md5': Buffer.from(md5(body), 'hex').toString('base64') };
+  (
+    await remote.request({ method: 'PUT', bucket: 'holding', key, query: { 'legal-hold': '' }, headers, body })
+  ).body.resume();
+  await s3.deleteBucket('held', { force: true });
+  await expect.poll(() => versionsIn(remote, 'holding'), SOON).toMatchObject([{ key }]);
+});
+
+it('a recall that is resumed also brings back what was transitioned in between', async () => {
+  await tieredBucket('resumed');
+  for (const size of [1, 2]) await s3.put('resumed', size === 1 ? 'a' : 'b', content(size));
+  await expect.poll(() => classes('resumed'), SOON).toEqual(['RESUMED', 'RESUMED']);
+  await removeRules('resumed');
+  const { key: second } = (await onTier('resumed')).find(({ sizeBytes }) => sizeBytes === 2)!;
+  const hold = link.hold(({ url = '' }) => url.includes(second));
+  onTestFinished(hold.release);
+  const jobs = new JobsClient(s3);
+  const id = await tiers.recall('RESUMED');
+  await expect.poll(async () => (await jobs.status(id)).tasks, SOON).toMatchObject([{ bucket: 'resumed', key: 'a' }]);
+  await jobs.cancel(id);
+  await expect.poll(async () => (await jobs.status(id)).state, SOON).toBe('canceled');
+  hold.release();
+  await setRule('resumed', AT_ONCE);
+  await s3.put('resumed', 'a', content(3));
+  await expect.poll(async () => (await classes('resumed'))[0], SOON).toBe('RESUMED');
+  await removeRules('resumed');
+  await jobs.resume(id);
+  await expect.poll(async () => (await jobs.status(id)).state, SOON).toBe('completed');
+  expect(await classes('resumed')).toEqual(['STANDARD', 'STANDARD']);
 });
 
 it('transitions an object only once if the tier is its own bucket', async () => {

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { silentLog, StorageError, systemRandom } from '../../src/base/index.js';
 import { LocalLocker } from '../../src/cluster/index.js';
+import { restoreState } from '../../src/format/index.js';
 import { createStore, type Store, type TierTarget } from '../../src/store/index.js';
 import type { StoreTiering } from '../../src/store/tier/tiering.js';
 import { HandClock } from '../doubles/hand-clock.js';
@@ -63,7 +64,10 @@ beforeEach(async () => {
       return () => clearTimeout(timer);
     },
     tiers: {
-      read: () => expect.unreachable(),
+      async *read({ tier }) {
+        await target(tier).ping(new AbortController().signal);
+        yield content(1);
+      },
       configured: () => Promise.resolve(new Map(['A', 'B'].map((tier) => [tier, undefined]))),
       target: (tier) => Promise.resolve(target(tier)),
     },
@@ -128,4 +132,21 @@ it('a sweep waits for a stalled tier once, and deletes the data of a deleted buc
   clock.pass(60_000);
   store.tiering.notify(BUCKET, '');
   await expect.poll(() => remote.size, SOON).toBe(0);
+});
+
+it('an expired restored copy is kept until the tier shows that it has the data', async () => {
+  const state = async (): Promise<unknown> => restoreState(await store.stat(BUCKET, 'A1', {}))?.kind;
+  await scan();
+  await store.requestRestore(BUCKET, 'A1', { days: 1 });
+  await scan();
+  clock.pass(3 * 86_400_000);
+  isStalled = true;
+  await scan();
+  expect(await state()).toBe('restored');
+
+  isStalled = false;
+  clock.pass(60_000);
+  store.tiering.start();
+  store.tiering.notify(BUCKET, 'A1');
+  await expect.poll(state, SOON).toBeUndefined();
 });

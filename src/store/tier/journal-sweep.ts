@@ -79,7 +79,7 @@ export class JournalSweep {
     { key, place, size }: RemoteObject & { readonly size?: number },
     signal: AbortSignal,
   ): Promise<'deleted' | 'kept' | 'undecided'> {
-    const { context, health } = this.tools;
+    const { context, health, onFailure } = this.tools;
     if (this.#failedTiers.has(place.tier)) return 'undecided';
     const references = await RemoteReferences.read(context, objectRef(bucket, key), signal);
     const usage = references.usage(place, size === undefined ? 'quorum' : 'all');
@@ -92,6 +92,10 @@ export class JournalSweep {
     } catch (error) {
       if (isStorageError(error, 'tier-away')) {
         this.#failedTiers.add(place.tier);
+        return 'undecided';
+      }
+      if (isStorageError(error, 'object-locked')) {
+        onFailure({ bucket, key }, error);
         return 'undecided';
       }
       if (!isStorageError(error, 'object-on-tier')) throw error;

@@ -159,20 +159,15 @@ class KeyWork {
         // Clients wait for as long as the request is marked as ongoing.
         if (!isStorageError(error, 'tier-away', 'timed-out')) await dropRestore(context, ref, 'ongoing');
       });
-    } else await this.#expireCopy(ref, tier).catch((error: unknown) => this.#failed(error));
+    } else await this.#attempt('restore', tier, () => this.#expireCopy(ref));
   }
 
-  /** A restored copy is kept if it is the only one that can be read: the tier lost the data, or mts cannot use it. */
-  async #expireCopy(ref: ObjectRef & { readonly versionId: string }, tier: string): Promise<void> {
-    const { context, health, totals } = this.tools;
+  /** A restored copy may be the only one, so it is kept until a read from the tier succeeds. */
+  async #expireCopy(ref: ObjectRef & { readonly versionId: string }): Promise<void> {
+    const { context, totals } = this.tools;
     const info = await statObject(context, ref.bucket, ref.key, { versionId: ref.versionId });
-    const readLastByte = async (): Promise<void> => {
-      const range = { start: Math.max(info.size - 1, 0), length: Math.min(info.size, 1) };
-      for await (const _ of context.tiers?.read(placeOnTier(info), range, this.signal) ?? []);
-    };
-    await health.using('restore', tier, this.signal, readLastByte).catch((error: unknown) => {
-      if (!isStorageError(error, 'tier-away')) throw error;
-    });
+    const lastByte = { start: Math.max(info.size - 1, 0), length: Math.min(info.size, 1) };
+    for await (const _ of context.tiers?.read(placeOnTier(info), lastByte, this.signal) ?? []);
     await dropRestore(context, ref, 'restored');
     totals[info.isLatest ? 'expiredCopiesCurrent' : 'expiredCopiesNoncurrent']++;
   }
