@@ -189,4 +189,25 @@ describe('cp, mv, put and get', () => {
     expect((await h.run('mv', 'loc/bkt/moved2', 'loc/nosuchbucket/x')).code).toBe(1);
     expect(await h.keys('bkt', 'moved')).toEqual(['moved2']);
   });
+
+  it.each([
+    ['self/file', 'self/'],
+    ['loc/bkt/self', 'loc/bkt/'],
+    ['loc/bkt/self', 'far/bkt/self'],
+    ['loc/bkt/self', 'named/bkt/self'],
+  ])('does not move %s onto itself as %s', async (source, target) => {
+    h.file('self/file', 'only copy');
+    await h.put('self', 'only copy');
+    const { url, accessKey, secretKey } = h.server;
+    if (target.startsWith('named'))
+      await h.run('alias', 'set', 'named', url.replace('127.0.0.1', 'localhost'), accessKey, secretKey);
+    expect(await h.run('mv', source, target)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('are the same') as string,
+    });
+    expect([readFileSync(h.path('self/file'), 'utf8'), String(await h.bytes('self'))]).toEqual([
+      'only copy',
+      'only copy',
+    ]);
+  });
 });

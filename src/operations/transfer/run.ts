@@ -3,12 +3,13 @@
  */
 import { join } from 'node:path';
 import type { CopyItem } from './copy-plan.js';
+import { moveItem } from './move.js';
 import { forEachParallel, readAhead, Slots } from './parallel.js';
 import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize } from './parts.js';
 import { RETRY_DEFAULT } from './retry.js';
 import type { TransferContext } from './send.js';
 import { SessionStore } from './sessions.js';
-import { removeSource, transferItem, type TransferOptions } from './transfer.js';
+import { transferItem, type TransferOptions } from './transfer.js';
 
 /** Concurrent files and objects, unless `--max-workers` is set. */
 const ITEM_PARALLEL_DEFAULT = 8;
@@ -74,8 +75,8 @@ export async function runTransfers(
     context.signal.throwIfAborted();
     if (item.refusal === undefined) listener.onStart(item, totals);
     try {
-      const state = await transferItem(item, options, shared);
-      if (options.isMove) await removeSource(item, shared);
+      const copy = (): Promise<string> => transferItem(item, options, shared);
+      const state = await (options.isMove ? moveItem(item, context.signal, copy) : copy());
       totals.doneCount += 1;
       listener.onDone?.(item, state);
     } catch (error) {

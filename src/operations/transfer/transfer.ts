@@ -1,8 +1,8 @@
 /**
  * Executes one planned copy: upload, download, server to server, server-side, or file to file.
  */
-import { mkdir, open, rm, stat, utimes } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { mkdir, stat, utimes } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { contentTypeOf, UsageError } from '../../base/index.js';
 import { isS3Error, type ObjectHead } from '../../client/index.js';
 import { FileChanged, fileSource, objectSource, stateOf, type ObjectPlace } from './byte-source.js';
@@ -180,21 +180,4 @@ async function copyFile(from: string, to: string, options: TransferOptions, cont
   await receiveObject(fileSource(source, stats), path, undefined, whole, async (temporaryPath) => {
     if (options.isPreserving) await applyFileAttributes(temporaryPath, fileAttributes(stats));
   });
-}
-
-/** Removes the source of a move, after its copy is safe. */
-export async function removeSource(item: CopyItem, context: TransferContext): Promise<void> {
-  const { source, target } = item;
-  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
-  if (source.kind === 'local') await rm(resolve(source.text));
-  else await source.s3.delete(source.bucket, source.key, { versionId: item.versionId, signal: context.signal });
-}
-
-/** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
-async function syncParentDirectory(path: string): Promise<void> {
-  const copy = await stat(path);
-  if (!copy.isFile() && !copy.isDirectory())
-    throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
 }

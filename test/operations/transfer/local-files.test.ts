@@ -19,6 +19,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { fileSource, type ByteSource } from '../../../src/operations/transfer/byte-source.js';
+import { moveItem } from '../../../src/operations/transfer/move.js';
 import { receiveObject } from '../../../src/operations/transfer/receive.js';
 import { transferContext } from '../../../src/operations/transfer/run.js';
 
@@ -102,4 +103,20 @@ describe('a file that changes while it is read', () => {
     expect(await readWhile(() => linkSync(path('source'), path('other')))).toHaveLength(2 * 1024 * 1024);
     expect(existsSync(path('other'))).toBe(true);
   });
+});
+
+it('a move keeps a source that grew after it was read', async () => {
+  writeFileSync(path('log'), 'old');
+  const [from, to] = [
+    { kind: 'local', text: path('log') },
+    { kind: 'local', text: path('copy') },
+  ] as const;
+  const item = { source: from, target: to, sizeBytes: 3, modifiedMs: 0, etag: '' };
+  const move = moveItem(item, context().signal, () => {
+    writeFileSync(to.text, 'old');
+    appendFileSync(from.text, ' and new');
+    return Promise.resolve('');
+  });
+  await expect(move).rejects.toThrow('changed while it was copied');
+  expect(readFileSync(from.text, 'utf8')).toBe('old and new');
 });

@@ -1,0 +1,60 @@
+/** A move: the source is removed only if the copy is a different file or object, is durable, and has all of its data. */
+import { open, rm, stat } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { UsageError } from '../../base/index.js';
+import type { CopyItem } from './copy-plan.js';
+import { placeName, type LocalPlace, type RemotePlace } from './place.js';
+
+/** Runs `copy`, then removes the source. Resolves to the result of `copy`. */
+export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => Promise<string>): Promise<string> {
+  const { source, target, versionId, refusal } = item;
+  if (refusal !== undefined) throw refusal;
+  if (source.kind === 'local') return moveFile(source, item, copy);
+  const hasSameName = target.kind === 'remote' && target.bucket === source.bucket && target.key === source.key;
+  if (hasSameName && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
+  const state = await copy();
+  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
+  // Different URLs can lead to the same server.
+  if (hasSameName && (await listedState(source, signal)) === (await listedState(target, signal)))
+    throw ontoItself(item);
+  await source.s3.delete(source.bucket, source.key, { versionId, signal });
+  return state;
+}
+
+async function moveFile(source: LocalPlace, item: CopyItem, copy: () => Promise<string>): Promise<string> {
+  const { target } = item;
+  const path = resolve(source.text);
+  const before = await stat(path, { bigint: true });
+  const existing =
+    target.kind === 'local' ? await stat(target.text, { bigint: true }).catch(() => undefined) : undefined;
+  if (existing?.ino === before.ino && existing.dev === before.dev) throw ontoItself(item);
+  const state = await copy();
+  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
+  // The ctime is not compared, because moving another hard link to the file changes it.
+  const after = await stat(path, { bigint: true });
+  if (after.ino !== before.ino || after.size !== before.size || after.mtimeNs !== before.mtimeNs)
+    throw new Error(`\`${path}\` changed while it was copied, so it was not removed. Move it when it is complete.`);
+  await rm(path);
+  return state;
+}
+
+const ontoItself = ({ source, target }: CopyItem): UsageError =>
+  new UsageError(
+    `\`${placeName(source)}\` and \`${placeName(target)}\` are the same ${source.kind === 'local' ? 'file' : 'object'}.`,
+    'Nothing was removed.',
+  );
+
+/** From a listing, whose times are more precise than those of HEAD. */
+async function listedState({ s3, bucket, key }: RemotePlace, signal: AbortSignal): Promise<string> {
+  const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
+  return `${entry?.etag} ${entry?.modifiedAt.getTime()}`;
+}
+
+/** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
+async function syncParentDirectory(path: string): Promise<void> {
+  const copy = await stat(path);
+  if (!copy.isFile() && !copy.isDirectory())
+    throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
+  const folder = await open(dirname(path));
+  await folder.sync().finally(() => folder.close());
+}
