@@ -1,5 +1,5 @@
 // @module-tag long
-import { existsSync } from 'node:fs';
+import { existsSync, symlinkSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ended, Harness } from './cp-harness.js';
 
@@ -117,6 +117,33 @@ describe('rm', () => {
       'Removed `loc/bkt/unfinished/x`.\n',
     );
     expect((await h.s3.listUploads('bkt')).entries).toEqual([]);
+  });
+
+  it('removes only the unfinished uploads of an entire server', async () => {
+    await h.s3.createUpload('bkt', 'unfinished/y');
+    const before = await h.keys();
+    expect((await h.run('rm', '-I', '-r', '--force', '--dangerous', 'loc')).stdout).toBe(
+      'Removed `loc/bkt/unfinished/y`.\n',
+    );
+    expect(await h.keys()).toEqual(before);
+  });
+
+  it('keeps an object whose age it cannot read', async () => {
+    await h.s3.put('versioned', 'marked', Buffer.from('1'));
+    const { deleteMarkerVersionId = '' } = await h.s3.delete('versioned', 'marked');
+    expect(
+      (await h.run('rm', '--older-than', '30d', '--vid', deleteMarkerVersionId, 'loc/versioned/marked')).code,
+    ).toBe(1);
+    expect((await h.s3.listVersions('versioned', { prefix: 'marked' })).entries).toHaveLength(2);
+  });
+
+  it('keeps local files if a flag selects uploads or versions, and behind a link', async () => {
+    h.file('kept/f', 'x');
+    for (const flags of [['-I'], ['--versions', '--non-current']])
+      expect((await h.run('rm', '-r', '--force', ...flags, 'kept')).stderr).toContain('local path');
+    symlinkSync('kept', h.path('link'));
+    expect((await h.run('rm', '-r', '--force', 'link')).stdout).toBe('Removed `link`.\n');
+    expect([existsSync(h.path('link')), existsSync(h.path('kept/f'))]).toEqual([false, true]);
   });
 
   it('removes local files, folders only when told to', async () => {

@@ -2,7 +2,7 @@
  * Implements `rm` for objects, prefixes, versions, incomplete uploads and local files. Listing and deletion form one
  * stream of results, so a million keys need no more memory than one page.
  */
-import { rm, stat } from 'node:fs/promises';
+import { lstat, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
 import { isS3Error, type DeleteItem, type S3, type VersionEntry } from '../../client/index.js';
@@ -60,7 +60,7 @@ export async function* removePlace(place: Place, options: RemovalOptions): Async
   if (place.kind === 'local') yield* removeLocal(place, options);
   else if (place.bucket === '') {
     for (const bucket of await place.s3.listBuckets(options.signal))
-      yield* removeMany(remoteAt(place, bucket.name, ''), options);
+      yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(place, bucket.name, ''), options);
   } else if (options.isIncomplete) yield* removeUploads(place, options);
   else if (options.isRecursive || options.isVersions || options.rewindMs !== undefined)
     yield* removeMany(place, options);
@@ -102,6 +102,11 @@ async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGen
     // HEAD returns 405 for a delete marker and 400 for an SSE-C object. Both exist and can be removed.
     const isThere = isS3Error(error) && (error.status === 405 || (error.status === 400 && versionId === undefined));
     if (!isThere) throw error;
+    if (options.beforeMs !== undefined || options.afterMs !== undefined)
+      throw new UsageError(
+        `The age of \`${placeName(place)}\` is unknown, because it is a delete marker or encrypted with SSE-C.`,
+        'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
+      );
   }
   yield* removeBatch(place, [{ key, versionId }], options);
 }
@@ -198,8 +203,10 @@ async function* removeUploads(place: RemotePlace, options: RemovalOptions): Asyn
 }
 
 async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+  if (options.isIncomplete || options.isNonCurrent || options.versionId !== undefined || options.rewindMs !== undefined)
+    throw new UsageError('--incomplete, --non-current, --version-id and --rewind do not apply to a local path.');
   const path = resolve(place.text);
-  const stats = await stat(path).catch(() => undefined);
+  const stats = await lstat(path).catch(() => undefined);
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
   const remove = async (file: string, name: string, modifiedMs: number): Promise<RemovalResult | undefined> => {
     if (!passesAge(modifiedMs, options)) return undefined;
