@@ -180,6 +180,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const { placeName, sourceName } = await loadTransfers();
     const tell = (source: string, target: string, size: number, line: string): void => {
       if (!this.flags.summary) this.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
+      if (this.flags.watch) this.flushOutput();
     };
     return {
       ...listener,
@@ -259,7 +260,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       ...(await this.#otherWords(true)),
     };
     try {
-      await this.untilDone(watchMirror(source, target, { ...options, isSkippingErrors: true }, context, listener));
+      const shown = options.isDryRun ? await this.#pretending(listener) : listener;
+      await this.untilDone(watchMirror(source, target, { ...options, isSkippingErrors: true }, context, shown));
     } catch (error) {
       throw new Failure('Failed to perform mirroring.', error);
     }

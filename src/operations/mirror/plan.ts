@@ -56,9 +56,12 @@ export class MirrorFilter {
   }
 }
 
-/** The bucket that an entry of a listing of `folder` lies in: part of the name when the folder is a whole alias. */
-export function bucketOf(folder: Place, name: string): string {
-  if (folder.kind === 'local') return '';
+/**
+ * The bucket of an entry of `folder`: part of the name if the folder is an entire alias. A local entry belongs to the
+ * bucket that it has on the other side.
+ */
+export function bucketOf(folder: Place, other: Place, name: string): string {
+  if (folder.kind === 'local') return other.kind === 'local' ? '' : bucketOf(other, folder, name);
   return folder.bucket === '' ? name.slice(0, Math.max(0, name.indexOf('/'))) : folder.bucket;
 }
 
@@ -78,7 +81,8 @@ function nameWithin(outer: Place, inner: Place): string | undefined {
 function refuseNesting(source: Place, target: Place, options: MirrorOptions): void {
   const filter = new MirrorFilter(options);
   const isReached = (outer: Place, name: string | undefined): boolean =>
-    name !== undefined && filter.admits({ name, storageClass: '' }, bucketOf(outer, name));
+    name !== undefined &&
+    filter.admits({ name, storageClass: '' }, bucketOf(outer, outer === source ? target : source, name));
   if (
     !isReached(source, nameWithin(source, target)) &&
     !(options.isRemoving && isReached(target, nameWithin(target, source)))
@@ -101,7 +105,7 @@ export async function* planMirror(
   const { signal } = options;
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, place: Place): boolean =>
-    entry === undefined || filter.admits(entry, bucketOf(place, entry.name));
+    entry === undefined || filter.admits(entry, bucketOf(place, place === source ? target : source, entry.name));
   const judge = async (pair: Pair): Promise<MirrorAction | undefined> => {
     if (!isAdmitted(pair.source, source)) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))

@@ -138,7 +138,7 @@ function isForAll(error: unknown): boolean {
 }
 
 /** The totals of a dry run are those that the real one would have. */
-function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
+export function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
   totals.itemCount += 1;
   if (item.refusal !== undefined) {
     totals.failedCount += 1;

@@ -16,7 +16,7 @@ import { KnownPairs } from './known-pairs.js';
 import { entryInTheWay, listFolder, type MirrorEntry } from './listing.js';
 import { bucketOf, copyItemFor, MirrorFilter, overwriteError } from './plan.js';
 import { isThere, removePlaces } from './removals.js';
-import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
+import { pretend, runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
 import { ContentComparison } from './same-content.js';
 import { FolderWatch } from './watch-local.js';
 
@@ -118,7 +118,7 @@ async function entryAt(folder: Place, name: string, signal: AbortSignal): Promis
 async function copyEntry(entry: MirrorEntry, watched: Watched): Promise<void> {
   const { source, target, options, context, listener } = watched;
   const filter = new MirrorFilter(options);
-  if (!filter.admits(entry, bucketOf(source, entry.name)) || !passesAge(entry.modifiedMs, options)) return;
+  if (!filter.admits(entry, bucketOf(source, target, entry.name)) || !passesAge(entry.modifiedMs, options)) return;
   const inTheWay = await entryInTheWay(target, entry.name);
   const refusal = inTheWay && (await overwriteError(target, inTheWay));
   if (refusal !== undefined) throw refusal;
@@ -137,7 +137,9 @@ async function copyEntry(entry: MirrorEntry, watched: Watched): Promise<void> {
       return;
     }
   }
-  await runTransfers(only(copyItemFor(source, target, entry)), options.transfer, context, listener);
+  const item = copyItemFor(source, target, entry);
+  if (options.isDryRun) pretend(item, emptyTotals(), listener);
+  else await runTransfers(only(item), options.transfer, context, listener);
 }
 
 // eslint-disable-next-line @typescript-eslint/require-await
@@ -161,14 +163,16 @@ async function removeName(name: string, watched: Watched): Promise<void> {
       if (entry.obstacle === undefined) gone.push(`${name}/${entry.name}`);
   const places: Place[] = [];
   for (const each of gone.reverse()) {
-    if (!filter.admits({ name: each, storageClass: '' }, bucketOf(target, each))) continue;
+    if (!filter.admits({ name: each, storageClass: '' }, bucketOf(target, source, each))) continue;
     if (!(await isThere(source, each, signal))) places.push(placeInside(target, each));
   }
   // As in the initial run, a symbolic link to a directory is not followed.
   const obstacle = places.length === 0 ? undefined : (await entryInTheWay(target, name))?.obstacle;
   if (obstacle !== undefined) throw obstacle;
+  const onRemove = (place: Place): void => listener.onRemove(place, { ...emptyTotals(), itemCount: 1, doneCount: 1 });
+  if (options.isDryRun) return places.forEach(onRemove);
   await removePlaces(places, signal, {
-    onRemove: (place) => listener.onRemove(place, { ...emptyTotals(), itemCount: 1, doneCount: 1 }),
+    onRemove,
     onRemoveFailed: (place, error) => listener.onRemoveFailed(place, error),
   });
 }

@@ -283,6 +283,38 @@ describe('there and back', () => {
     );
   });
 
+  it('a watching dry run reports changes and makes none', async () => {
+    await s3.put(bucket, 'first', Buffer.from('1'));
+    file('down/last', 'other');
+    const [stop, report] = [new AbortController(), emptyReport()];
+    const options = { isDryRun: true, isRemoving: true, signal: stop.signal };
+    const watching = mirror(remote(), folder('down'), options, report, watchMirror);
+    await expect.poll(() => report.removed, WAIT).toHaveLength(1);
+    await s3.put(bucket, 'last', Buffer.from('1'));
+    await expect.poll(() => report.copied, WAIT).toContain('last');
+    await s3.delete(bucket, 'last');
+    await expect.poll(() => report.removed, WAIT).toHaveLength(2);
+    stop.abort();
+    await watching.catch(() => undefined);
+    expect([readdirSync(path('down')), readFileSync(path('down/last'), 'utf8')]).toEqual([['last'], 'other']);
+  });
+
+  it('the directory of an excluded bucket is neither emptied nor uploaded', async () => {
+    await s3.put(bucket, 'f', Buffer.from('remote'));
+    await s3.createBucket(`included-${count}`);
+    await s3.put(`included-${count}`, 'f', Buffer.from('1'));
+    file(`backup/${bucket}/f`, 'local');
+    file(`backup/${bucket}/g`, 'local');
+    const excludeBuckets = ['bucket-*', 'fresh-*'];
+    await mirror(remote(''), folder('backup'), { excludeBuckets, isRemoving: true });
+    await mirror(folder('backup'), remote(''), { excludeBuckets });
+    expect([readdirSync(path(`backup/${bucket}`)).sort(), await keys(), await text('f')]).toEqual([
+      ['f', 'g'],
+      ['f'],
+      'remote',
+    ]);
+  });
+
   it('pipes and dead links in a folder are told and passed over', async () => {
     file('src/f', '1');
     execFileSync('mkfifo', [path('src/pipe')]);
