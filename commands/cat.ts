@@ -25,8 +25,8 @@ export default class Cat extends MtsCommand<typeof Cat> {
     },
   ];
 
-  protected override encryption() {
-    return encryptionFrom(this.flags);
+  protected override encryption(paths: readonly string[]) {
+    return encryptionFrom(this.flags, paths);
   }
 
   async run(): Promise<void> {

@@ -22,8 +22,8 @@ export default class Head extends MtsCommand<typeof Head> {
     },
   ];
 
-  protected override encryption() {
-    return encryptionFrom(this.flags);
+  protected override encryption(paths: readonly string[]) {
+    return encryptionFrom(this.flags, paths);
   }
 
   async run(): Promise<void> {

@@ -47,8 +47,8 @@ export default class Stat extends MtsCommand<typeof Stat> {
     { description: 'Show a bucket as JSON.', command: '<%= config.bin %> stat --json local/photos' },
   ];
 
-  protected override encryption() {
-    return encryptionFrom(this.flags);
+  protected override encryption(paths: readonly string[]) {
+    return encryptionFrom(this.flags, paths);
   }
 
   async run(): Promise<void> {

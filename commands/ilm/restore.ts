@@ -33,8 +33,8 @@ export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
     },
   ];
 
-  protected override encryption(): Encryption | undefined {
-    return encryptionFrom(this.flags);
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return encryptionFrom(this.flags, paths);
   }
 
   async run(): Promise<void> {

@@ -48,11 +48,17 @@ export class Encryption {
       ...s3.map((prefix): Rule => ({ prefix, write: { [SSE]: 'AES256' } })),
       ...kms.map(parseKms),
       ...customer.map((text): Rule => {
-        const { prefix, bytes } = parseCustomerKey(text);
+        const { prefix, bytes } = parseCustomerKey(text, 'ALIAS/BUCKET/PREFIX');
         const key = customerValues(bytes);
         return { prefix, write: withPrefix(SSE, key), key };
       }),
     ].sort((a, b) => b.prefix.length - a.prefix.length);
+  }
+
+  /** The prefixes that cover no part of any of these paths. */
+  unmatched(paths: readonly string[]): string[] {
+    const prefixes = this.#rules.map(({ prefix }) => prefix);
+    return prefixes.filter((prefix) => !paths.some((path) => path.startsWith(prefix) || prefix.startsWith(path)));
   }
 
   /** Returns the request's encryption headers. Throws UsageError if a key would be sent without TLS. */
@@ -99,7 +105,10 @@ function parseKms(text: string): Rule {
 }
 
 /** `PREFIX=KEY`, the key in base64 or as 64 hexadecimal digits. Throws a UsageError. */
-export function parseCustomerKey(text: string): { readonly prefix: string; readonly bytes: Uint8Array } {
+export function parseCustomerKey(
+  text: string,
+  prefixForm: string,
+): { readonly prefix: string; readonly bytes: Uint8Array } {
   // Base64 may end with equals signs itself.
   const mark = /=(?=[^=])/g;
   let at = -1;
@@ -109,7 +118,7 @@ export function parseCustomerKey(text: string): { readonly prefix: string; reado
   if (at < 0 || bytes.length !== KEY_BYTES)
     throw new UsageError(
       'invalid SSE-C key',
-      'use the format BUCKET/PREFIX=KEY, where KEY is 32 bytes in base64 or as 64 hexadecimal digits',
+      `use the format ${prefixForm}=KEY, where KEY is 32 bytes in base64 or as 64 hexadecimal digits`,
     );
   return { prefix: text.slice(0, at).replace(/^\/+/, ''), bytes };
 }

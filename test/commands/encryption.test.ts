@@ -44,6 +44,7 @@ it('a copy is encrypted where its flags say so', async () => {
   expect((await run('cp', '--enc-s3', 'loc/photos', file, target)).code).toBe(0);
   const [stat] = (await run('stat', '--json', target)).objects;
   expect(stat).toMatchObject({ size: 5, metadata: { 'X-Amz-Server-Side-Encryption': 'AES256' } });
+  expect((await run('cp', '--enc-s3', 'photos', file, target)).stderr).toContain('matches no argument');
   const key = `loc/photos=${Buffer.alloc(32, 1).toString('base64')}`;
   expect((await run('cat', '--enc-c', key, target)).stderr).toContain('secure connection');
 });

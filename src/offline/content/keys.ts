@@ -35,7 +35,9 @@ export async function contentKeysFrom(
 }
 
 function keysFor(kms: Kms | undefined, customer: readonly string[]): KeysFor {
-  const keys = customer.map(parseCustomerKey).sort((a, b) => b.prefix.length - a.prefix.length);
+  const keys = customer
+    .map((text) => parseCustomerKey(text, 'BUCKET/PREFIX'))
+    .sort((a, b) => b.prefix.length - a.prefix.length);
   return ({ metaSys }, { bucket, key }) => {
     if (encryptionKind(metaSys) !== 'SSE-C') return { kms };
     return { customer: keys.find(({ prefix }) => `${bucket}/${key}`.startsWith(prefix))?.bytes };

@@ -240,7 +240,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** The server-side encryption options, for commands that have encryption flags. */
-  protected encryption(): Encryption | undefined {
+  protected encryption(_paths: readonly string[]): Encryption | undefined {
     return undefined;
   }
 
@@ -249,7 +249,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return {
       configDir: configDir ?? defaultConfigDir(),
       insecure,
-      encryption: this.encryption(),
+      encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
       customHeaders: Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
       ...(debug

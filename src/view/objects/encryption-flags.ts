@@ -1,5 +1,6 @@
 /** The server-side encryption flags. */
 import { Flags } from '@oclif/core';
+import { UsageError } from '../../base/index.js';
 import { Encryption } from '../../client/index.js';
 
 /** For commands that read objects. */
@@ -28,19 +29,26 @@ export const encryptionFlags = {
   }),
 };
 
-/** The encryption options from the flags and the environment; undefined if there are none. Throws a UsageError. */
+/**
+ * The encryption options from the flags and the environment; undefined if there are none. Throws a UsageError, also for
+ * a flag that would have no effect on the command's `paths`. The environment is shared by commands, and may cover others.
+ */
 export function encryptionFrom(
   flags: Partial<Record<keyof typeof encryptionFlags, readonly string[] | undefined>>,
-  environment: Readonly<Record<string, string | undefined>> = process.env,
+  paths: readonly string[],
 ): Encryption | undefined {
-  const textsOf = (flag: keyof typeof encryptionFlags, variable: string): string[] => [
-    ...(flags[flag] ?? []),
-    ...(environment[variable] ?? '').split(',').filter((text) => text !== ''),
-  ];
+  const { 'enc-s3': s3 = [], 'enc-kms': kms = [], 'enc-c': customer = [] } = flags;
+  const [unmatched] = new Encryption({ s3, kms, customer }).unmatched(paths);
+  if (unmatched !== undefined)
+    throw new UsageError(
+      `The encryption prefix \`${unmatched}\` matches no argument.`,
+      'Specify it as ALIAS/BUCKET/PREFIX, like the source or target.',
+    );
+  const listIn = (variable: string): string[] => (process.env[variable] ?? '').split(',').filter((text) => text !== '');
   const texts = {
-    s3: textsOf('enc-s3', 'MC_ENC_S3'),
-    kms: textsOf('enc-kms', 'MC_ENC_KMS'),
-    customer: textsOf('enc-c', 'MC_ENC_C'),
+    s3: [...s3, ...listIn('MC_ENC_S3')],
+    kms: [...kms, ...listIn('MC_ENC_KMS')],
+    customer: [...customer, ...listIn('MC_ENC_C')],
   };
   return Object.values(texts).some((list) => list.length > 0) ? new Encryption(texts) : undefined;
 }

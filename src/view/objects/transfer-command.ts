@@ -83,8 +83,8 @@ export interface RunView {
 }
 
 export abstract class TransferCommand<T extends typeof Command> extends MtsCommand<T> {
-  protected override encryption(): Encryption | undefined {
-    return encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0]);
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0], paths);
   }
 
   /** `--older-than` and `--newer-than` as points in time. */
