@@ -32,7 +32,7 @@ export async function checkMetricsToken(message: IncomingMessage, authority: Aut
   const decision = new AuthorizationContext(request, who, clock).decide((facts) =>
     authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', facts }),
   );
-  if (decision !== 'allowed') throw refused();
+  if (decision !== 'allowed') throw new S3Error('AccessDenied', 'Metrics require the permission admin:Prometheus.');
 }
 
 function refused(): S3Error {
