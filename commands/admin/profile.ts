@@ -22,10 +22,11 @@ export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
     const unwritable = failWith(`Unable to write \`${output}\`.`);
     await checkArchivePath(output).catch(unwritable);
     const diagnostics = await this.diagnostics(target);
-    const archive = await diagnostics
+    const { archive, failures } = await diagnostics
       .cpuProfile(this.durationMs(duration))
       .catch(failWith('Unable to record a profile.'));
     await saveArchive(output, archive).catch(unwritable);
+    for (const failure of failures) this.itemFailed(`The profile lacks ${failure}`);
     this.say({ status: 'success', file: output }, `Saved the profile as \`${output}\`.`);
   }
 }

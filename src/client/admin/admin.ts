@@ -2,12 +2,13 @@
  * The admin calls of one server. Failures are S3Errors (with MinIO's admin codes) and ConnectionErrors, as for S3.
  */
 import { createHmac } from 'node:crypto';
+import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-connection.js';
 import { encodeStrict } from '../sign.js';
-import { responseBytes } from './answer.js';
+import { rejectWebPage, responseBytes } from './answer.js';
 import { jsonObjects } from './json-stream.js';
 import type {
   BackgroundHeal,
@@ -74,6 +75,8 @@ export interface TraceOptions {
   readonly onlyErrors?: boolean;
   /** Requests that took at least this long. */
   readonly thresholdMs?: number;
+  /** Ends the stream this long after the server has accepted it. It is then an error if the server ends it earlier. */
+  readonly durationMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -139,12 +142,19 @@ export class Admin {
   }
 
   /** Events until the signal aborts or the server ends the stream. */
-  async *trace({ types, onlyErrors = false, thresholdMs = 0, signal }: TraceOptions): AsyncGenerator<TraceLine, void> {
+  async *trace({
+    types,
+    onlyErrors = false,
+    thresholdMs = 0,
+    durationMs,
+    signal,
+  }: TraceOptions): AsyncGenerator<TraceLine, void> {
     const flags = Object.fromEntries(TRACE_TYPES.map((type) => [type, String(types.includes(type))]));
     yield* this.#stream(
       'trace',
       { ...flags, err: String(onlyErrors), threshold: `${Math.round(thresholdMs * 1e6)}ns` },
       signal,
+      durationMs,
     ) as AsyncGenerator<TraceLine, void>;
   }
 
@@ -153,17 +163,22 @@ export class Admin {
     node,
     limit,
     kind,
+    durationMs,
     signal,
   }: {
     readonly node?: string | undefined;
     readonly limit: number;
     readonly kind: string;
+    /** As for `trace`. */
+    readonly durationMs?: number;
     readonly signal?: AbortSignal;
   }): AsyncGenerator<LogLine, void> {
-    yield* this.#stream('log', { node: node ?? '', limit: String(limit), logType: kind }, signal) as AsyncGenerator<
-      LogLine,
-      void
-    >;
+    yield* this.#stream(
+      'log',
+      { node: node ?? '', limit: String(limit), logType: kind },
+      signal,
+      durationMs,
+    ) as AsyncGenerator<LogLine, void>;
   }
 
   /** The scanner status of a MinIO server, or undefined if it reports none. mts includes it in `info`. */
@@ -299,12 +314,17 @@ export class Admin {
     path: string,
     query: Readonly<Record<string, string>>,
     signal: AbortSignal | undefined,
+    durationMs?: number,
   ): AsyncGenerator<unknown, void> {
-    const answer = await this.#call('GET', path, { query, signal });
+    const { body } = await this.#call('GET', path, { query, signal });
+    const end = durationMs === undefined ? undefined : AbortSignal.timeout(durationMs);
     try {
-      yield* jsonObjects(answer.body);
+      yield* jsonObjects(end === undefined ? body : addAbortSignal(end, body));
+      if (end !== undefined) throw new Error(`the server closed the ${path} stream`);
+    } catch (error) {
+      if (end?.aborted !== true) throw error;
     } finally {
-      answer.body.destroy();
+      body.destroy();
     }
   }
 
@@ -316,9 +336,9 @@ export class Admin {
     return this.#text(await this.#send(method, `/minio/kms/v1/key/${call}`, { query }, {}));
   }
 
-  #send(method: Method, plainPath: string, options: CallOptions, headers: Readonly<Record<string, string>>) {
+  async #send(method: Method, plainPath: string, options: CallOptions, headers: Readonly<Record<string, string>>) {
     const { query, body, signal, attempts } = options;
-    return this.s3.request({
+    const response = await this.s3.request({
       method,
       plainPath,
       query,
@@ -327,6 +347,7 @@ export class Admin {
       ...(body !== undefined && { body: Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body)) }),
       ...(attempts !== undefined && { attempts }),
     });
+    return rejectWebPage(response, this.s3.alias.url);
   }
 
   async #text(answer: S3ClientResponse): Promise<string> {

@@ -2,7 +2,18 @@
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { UsageError } from '../../base/index.js';
 import type { S3ClientResponse } from '../s3-connection.js';
+
+/** A console or a proxy's login page answers every path with 200. */
+export function rejectWebPage(response: S3ClientResponse, url: string): S3ClientResponse {
+  if (response.headers['content-type']?.startsWith('text/html') !== true) return response;
+  response.body.destroy();
+  throw new UsageError(
+    `${url} responded with a web page instead of the admin API.`,
+    "Check that the alias is the server's S3 endpoint, not its console or a login page.",
+  );
+}
 
 export async function responseBytes({ headers, body }: S3ClientResponse): Promise<Buffer> {
   const bytes = await buffer(body);

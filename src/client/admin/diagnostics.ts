@@ -1,8 +1,11 @@
 /**
  * The admin calls that list locks, measure speed and take profiles. They are never retried, because they cause load.
  */
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
-import { responseBytes } from './answer.js';
+import { rejectWebPage, responseBytes } from './answer.js';
 import { jsonObjects } from './json-stream.js';
 
 export interface LockEntry {
@@ -61,22 +64,43 @@ export class Diagnostics {
 
   async networkSpeed(durationMs: number): Promise<readonly NetworkSpeedRow[]> {
     const query = { duration: `${durationMs}ms` };
-    return (
-      (await this.#json<{ nodeResults: NetworkSpeedRow[] | null }>('POST', 'speedtest/net', query)).nodeResults ?? []
-    );
+    try {
+      return (
+        (await this.#json<{ nodeResults: NetworkSpeedRow[] | null }>('POST', 'speedtest/net', query)).nodeResults ?? []
+      );
+    } catch (error) {
+      // MinIO's message is about an unsupported header.
+      if (isS3Error(error, 'NotImplemented'))
+        throw new Error('The network test requires a cluster of several nodes.', { cause: error });
+      throw error;
+    }
   }
 
-  /** A zip archive with the profiles of all nodes. */
-  async cpuProfile(durationMs: number): Promise<Buffer> {
-    return responseBytes(await this.#call('POST', 'profile', { profilerType: 'cpu', duration: `${durationMs}ms` }));
+  /** A zip archive with the profiles of all nodes, and the nodes that mts could not profile, each with the reason. */
+  async cpuProfile(durationMs: number): Promise<{ archive: Buffer; failures: string[] }> {
+    const query = { profilerType: 'cpu', duration: `${durationMs}ms` };
+    const archive = await responseBytes(await this.#call('POST', 'profile', query));
+    return { archive, failures: await failuresIn(archive) };
   }
 
   async #json<T>(method: 'GET' | 'POST', path: string, query: Readonly<Record<string, string>>): Promise<T> {
     return JSON.parse((await responseBytes(await this.#call(method, path, query))).toString('utf8')) as T;
   }
 
-  #call(method: 'GET' | 'POST', path: string, query: Readonly<Record<string, string>>) {
+  async #call(method: 'GET' | 'POST', path: string, query: Readonly<Record<string, string>>) {
     const { signal } = this;
-    return this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, signal, attempts: 1, isSlow: true });
+    const request = { method, plainPath: `/minio/admin/v3/${path}`, query, signal, attempts: 1, isSlow: true };
+    return rejectWebPage(await this.s3.request(request), this.s3.alias.url);
   }
+}
+
+/** Extracts only `errors.txt`, because the profiles can be large. Throws a ZipError for an invalid archive. */
+async function failuresIn(archive: Buffer): Promise<string[]> {
+  const { extractFile, listZipFiles, rangeOf } = await import('../../zip/index.js');
+  const files = await listZipFiles((at, length) => Promise.resolve(archive.subarray(at, at + length)), archive.length);
+  const file = files.find(({ name }) => name === 'errors.txt');
+  if (file === undefined) return [];
+  const { start, length } = rangeOf(file, archive.length);
+  const lines = await text(extractFile(Readable.from([archive.subarray(start, start + length)]), file));
+  return lines.trimEnd().split('\n');
 }

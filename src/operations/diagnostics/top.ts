@@ -14,30 +14,21 @@ export interface ApiUse {
 
 /** Traces S3 requests for a while. Most frequent first. */
 export async function topApis(admin: Admin, durationMs: number, signal: AbortSignal): Promise<ApiUse[]> {
-  const end = AbortSignal.timeout(durationMs);
   const uses = new Map<string, ApiUse>();
-  try {
-    for await (const { funcname, dur, http } of admin.trace({
-      types: ['s3'],
-      signal: AbortSignal.any([signal, end]),
-    })) {
-      const before = uses.get(funcname);
-      const calls = (before?.calls ?? 0) + 1;
-      const meanMs = before?.meanMs ?? 0;
-      uses.set(funcname, {
-        api: funcname,
-        calls,
-        errors: (before?.errors ?? 0) + Number((http?.response.statuscode ?? 0) >= 400),
-        meanMs: meanMs + (dur / 1e6 - meanMs) / calls,
-        maxMs: Math.max(before?.maxMs ?? 0, dur / 1e6),
-        receivedBytes: (before?.receivedBytes ?? 0) + (http?.stats.inputbytes ?? 0),
-        sentBytes: (before?.sentBytes ?? 0) + (http?.stats.outputbytes ?? 0),
-      });
-    }
-  } catch (error) {
-    if (!end.aborted) throw error;
+  for await (const { funcname, dur, http } of admin.trace({ types: ['s3'], durationMs, signal })) {
+    const before = uses.get(funcname);
+    const calls = (before?.calls ?? 0) + 1;
+    const meanMs = before?.meanMs ?? 0;
+    uses.set(funcname, {
+      api: funcname,
+      calls,
+      errors: (before?.errors ?? 0) + Number((http?.response.statuscode ?? 0) >= 400),
+      meanMs: meanMs + (dur / 1e6 - meanMs) / calls,
+      maxMs: Math.max(before?.maxMs ?? 0, dur / 1e6),
+      receivedBytes: (before?.receivedBytes ?? 0) + (http?.stats.inputbytes ?? 0),
+      sentBytes: (before?.sentBytes ?? 0) + (http?.stats.outputbytes ?? 0),
+    });
   }
-  if (!end.aborted) throw new Error('the server closed the trace stream');
   return [...uses.values()].sort((a, b) => b.calls - a.calls);
 }
 
