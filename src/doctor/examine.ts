@@ -8,7 +8,7 @@ import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
 import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
 import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
-import { probe } from './requests.js';
+import { IncompleteCheck, probe } from './requests.js';
 
 export interface ExamineOptions {
   readonly timeoutMs: number;
@@ -111,7 +111,8 @@ class Examination {
       admin.backgroundHeal(signal).catch(() => undefined),
       this.#nodeTimes().catch(() => []),
     ]);
-    if ('check' in info) return [info];
+    // Ignoring `nodes` must not hide that none of the checks below ran.
+    if ('check' in info) return [this.options.ignored.includes('nodes') ? { ...info, severity: 'unknown' } : info];
     const state = clusterState({ info, storage, background, nowMs: Date.now() });
     const drives = [...(info.servers ?? []).flatMap((server) => server.drives ?? []), ...(storage?.Disks ?? [])];
     const measured = state.nodes.flatMap(({ endpoint, clockOffsetMs }) =>
@@ -169,11 +170,14 @@ class Examination {
 
   async #attempt(check: Check, work: () => Promise<Finding[]>): Promise<Finding[]> {
     if (this.options.ignored.includes(check)) return [];
-    return work().catch((error: unknown) => [this.#unknown(check, error)]);
+    return work().catch((error: unknown) => [
+      ...(error instanceof IncompleteCheck ? error.findings : []),
+      this.#unknown(check, error),
+    ]);
   }
 
   #unknown(check: Check, error: unknown): Finding {
-    const isLate = this.deadline.aborted && !isS3Error(error);
+    const isLate = this.deadline.aborted && !isS3Error(error instanceof IncompleteCheck ? error.cause : error);
     return {
       check,
       severity: 'unknown',

@@ -1,6 +1,7 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
 import type { S3 } from '../client/index.js';
+import { messageOf, type Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
 
@@ -16,6 +17,43 @@ export async function mapLimited<T, R>(
     results.push(...(await Promise.all(items.slice(start, start + REQUESTS_AT_ONCE).map(work))));
   }
   return results;
+}
+
+/** A check that failed for some of its subjects, with the findings for the others. */
+export class IncompleteCheck extends Error {
+  constructor(
+    message: string,
+    readonly findings: readonly Finding[],
+    cause: unknown,
+  ) {
+    super(message, { cause });
+  }
+}
+
+/** Checks every subject, so that one that fails or hangs hides no finding. Throws an IncompleteCheck. */
+export async function checkEach(
+  subjects: readonly string[],
+  signal: AbortSignal,
+  check: (subject: string) => Promise<Finding[]>,
+): Promise<Finding[]> {
+  const results = subjects.map((): Finding[] => []);
+  const failures: { subject: string; error: unknown }[] = [];
+  const pending = subjects.entries();
+  const work = async (): Promise<void> => {
+    for (const [index, subject] of pending) {
+      try {
+        signal.throwIfAborted();
+        results[index] = await check(subject);
+      } catch (error) {
+        failures.push({ subject, error });
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
+  const [first] = failures;
+  if (first === undefined) return results.flat();
+  const more = failures.length > 1 ? ` and ${failures.length - 1} more` : '';
+  throw new IncompleteCheck(`${first.subject}${more}: ${messageOf(first.error)}`, results.flat(), first.error);
 }
 
 export interface Probe {

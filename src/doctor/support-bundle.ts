@@ -1,6 +1,7 @@
 /**
  * A zip archive of a cluster's state that can be shared. A setting's value is included only if its type cannot hold a
- * secret, and the values that were withheld are also removed from every other file. So are the paths of URLs.
+ * secret, and the values that were withheld are also removed from every other file. So are the credentials and paths
+ * of URLs.
  */
 import { sanitize } from '../base/index.js';
 import { loadConfiguration, type Admin, type ServerInfo } from '../client/index.js';
@@ -23,6 +24,9 @@ const SECRET_LENGTH_MIN = 6;
 
 /** The origin, then the path and query. Servers rewrite URLs, so the value of a setting does not always match. */
 const URL_WITH_PATH = /(:\/\/[^\s/?#"']+)[/?#][^\s"']+/g;
+
+/** A user name can be a token. */
+const URL_CREDENTIALS = /:\/\/[^\s/?#"]+@/g;
 
 export interface SupportBundle {
   readonly archive: Buffer;
@@ -47,7 +51,7 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
     'info.json': async () => withoutVariables(await info, withhold),
     'storage.json': () => admin.storageInfo(signal),
     'usage.json': () => admin.dataUsage(signal),
-    'settings.json': () => settingsOf(admin, withhold),
+    'settings.json': () => settingsOf(admin, withhold, signal),
     'log.json': () => logOf(admin, signal),
     'metrics-cluster.txt': () => admin.metrics('cluster', signal),
     'metrics-node.txt': () => admin.metrics('node', signal),
@@ -68,11 +72,14 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
     ({ servers }) => new Set(servers?.map(({ endpoint }) => `://${endpoint}`)),
     () => new Set<string>(),
   );
-  const clean = (text: string, name = ''): string =>
-    known
-      .reduce((rest, secret) => rest.replaceAll(secret, REDACTED), sanitize(text, { name, isJsonValue: true }))
+  const clean = (text: string, name = ''): string => {
+    // URLs come first: once a known value has replaced the start of one, the rest is no longer recognizable.
+    const withoutUrls = sanitize(text, { name, isJsonValue: true })
+      .replace(URL_CREDENTIALS, `://${REDACTED}@`)
       // The URLs of the nodes name their drives.
       .replace(URL_WITH_PATH, (url, origin: string) => (nodes.has(origin) ? url : `${origin}/${REDACTED}`));
+    return known.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), withoutUrls);
+  };
   const entries = [...files.flat(), ['omissions.txt', omissions.join('\n')] as const].map(([name, content]) => ({
     name,
     bytes: Buffer.from(
@@ -97,9 +104,13 @@ function withoutVariables(info: ServerInfo, withhold: Withhold): ServerInfo {
   return { ...info, servers };
 }
 
-async function settingsOf({ s3 }: Admin, withhold: Withhold): Promise<Record<string, Record<string, string>>> {
+async function settingsOf(
+  { s3 }: Admin,
+  withhold: Withhold,
+  signal: AbortSignal,
+): Promise<Record<string, Record<string, string>>> {
   const { Configuration, readShown } = await loadConfiguration();
-  const targets = readShown(await new Configuration(s3).export()).map(({ subSystem, target, kv }) => {
+  const targets = readShown(await new Configuration(s3).export(signal)).map(({ subSystem, target, kv }) => {
     const subsystem = subsystemNamed(subSystem);
     const values = kv.map(({ key, value, envOverride }) => {
       const setting = subsystem && settingNamed(subsystem, key);
@@ -113,13 +124,8 @@ async function settingsOf({ s3 }: Admin, withhold: Withhold): Promise<Record<str
 }
 
 async function logOf(admin: Admin, signal: AbortSignal): Promise<unknown[]> {
-  const end = AbortSignal.timeout(LOG_WAIT_MS);
   const lines = [];
-  try {
-    for await (const line of admin.logs({ limit: LOG_LINES, kind: 'all', signal: AbortSignal.any([signal, end]) }))
-      lines.push(line);
-  } catch (error) {
-    if (!end.aborted) throw error;
-  }
+  for await (const line of admin.logs({ limit: LOG_LINES, kind: 'all', durationMs: LOG_WAIT_MS, signal }))
+    lines.push(line);
   return lines;
 }

@@ -50,6 +50,8 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
     expect([words, code, objects.length]).toEqual([words, 0, 4]);
   }
 
+  expect((await mtsOn(minio, ['perf', '--network', 'srv'])).stderr).toContain('requires a cluster of several nodes');
+
   const stored = [
     'supported erasure-coded drives',
     'supported versioning: locked',
@@ -70,7 +72,7 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   expect(running.code).toBe(2);
   expect(running.stdout).not.toContain('a-secret-token');
 
-  const onDrives = await runMts(['doctor', '--migration', '--json', drives], {});
+  const onDrives = await runMts(['doctor', '--migration', '--json', drives], { MINIO_UPDATE: 'off' });
   expect(featureRows(onDrives)).toEqual(expect.arrayContaining([...stored, 'unknown environment variables']));
   expect(onDrives.code).toBe(3);
   const mistyped = await runMts(['doctor', '--migration', join(root, 'missing')], {});

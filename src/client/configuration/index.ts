@@ -69,8 +69,8 @@ export class Configuration {
   }
 
   /** Exports all settings, including secrets. */
-  export(): Promise<string> {
-    return this.#calls.sealedText('GET', 'config');
+  export(signal?: AbortSignal): Promise<string> {
+    return this.#calls.sealedText('GET', 'config', { ...(signal && { signal }) });
   }
 
   /** Replaces all settings. */

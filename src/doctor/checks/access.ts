@@ -9,7 +9,7 @@ import {
   type BucketPolicy,
 } from '../../operations/index.js';
 import { shell, type Finding } from '../finding.js';
-import { mapLimited } from '../requests.js';
+import { checkEach } from '../requests.js';
 
 const DAY_MS = 86_400_000;
 /** ACME clients renew 30 days ahead, so this much less means that renewal has failed. */
@@ -75,7 +75,8 @@ export async function checkCredentials({ alias, transport }: S3, signal: AbortSi
 }
 
 export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<Finding[]> {
-  const findings = await mapLimited(await s3.listBuckets(signal), signal, async ({ name }): Promise<Finding[]> => {
+  const names = (await s3.listBuckets(signal)).map(({ name }) => name);
+  return checkEach(names, signal, async (name): Promise<Finding[]> => {
     const policy = await getBucketPolicy(s3, name, signal).catch((error: unknown) => {
       if (isS3Error(error, 'NoSuchBucket')) return undefined;
       throw error;
@@ -97,7 +98,6 @@ export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<F
       },
     ];
   });
-  return findings.flat();
 }
 
 /** `anonymous set` removes only statements of the kind that it writes. */

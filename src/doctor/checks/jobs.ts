@@ -1,7 +1,7 @@
 /** Checks of background jobs. */
 import type { JobDetails, JobsClient } from '../../client/index.js';
 import { shell, type Finding } from '../finding.js';
-import { mapLimited } from '../requests.js';
+import { checkEach } from '../requests.js';
 
 /** Long enough for a large object. */
 const STALLED_MS = 15 * 60_000;
@@ -15,8 +15,9 @@ export async function checkJobs(jobs: JobsClient, alias: string, signal: AbortSi
       ? ended === undefined || nowMs - Date.parse(ended) < FAILURE_REPORTED_MS
       : state === 'running' && (rate.objects === 0 || idleMs(progressed, nowMs) >= STALLED_MS),
   );
-  const details = await mapLimited(suspects, signal, ({ id }) => jobs.status(id, signal));
-  return details.flatMap((job): Finding[] => {
+  const ids = suspects.map(({ id }) => id);
+  return checkEach(ids, signal, async (id): Promise<Finding[]> => {
+    const job = await jobs.status(id, signal);
     const problem = problemOf(job, nowMs);
     if (problem === undefined) return [];
     const status = shell`mts admin jobs status ${alias} ${job.id}`;

@@ -49,7 +49,7 @@ export function assess(inventory: Inventory): FeatureUse[] {
     ...(users > 0 ? [use('supported', `IAM users (${users})`)] : []),
     ...(groups > 0 ? [use('supported', `IAM groups (${groups})`)] : []),
     ...(inventory.hasSiteReplication === true ? [use('supported', 'site replication')] : []),
-    ...inventory.gaps.map(({ feature, reason }) => use('unknown', feature, [], reason)),
+    ...inventory.gaps.map(({ feature, usedBy, reason }) => use('unknown', feature, usedBy, reason)),
   ];
   const merged = groupBy(uses, ({ support, feature, note }) => JSON.stringify([support, feature, note]));
   return [...merged.values()]
@@ -82,7 +82,9 @@ function flagUses(commandLine: string): FeatureUse[] {
 
 function variableUses(environment: Environment): FeatureUse[] {
   const feature = 'environment variable';
-  return givenVariables(environment).map(({ name, known, isFulfilled }) => {
+  return givenVariables(environment).map(({ name, known, isFulfilled, isRemote }) => {
+    if (isRemote)
+      return use('blocking', feature, [name], 'mts cannot fetch its value from another server: set the value itself');
     if (known === undefined) return use('ignored', feature, [name], 'it is not a known setting');
     if (isFulfilled || known.treatment === 'honoured') return use('supported', feature, [name]);
     if (known.treatment === 'refused')

@@ -43,13 +43,13 @@ async function inventoryOf(source: OpenedSource, environment: Environment, signa
   };
   const has = async (path: string): Promise<boolean> =>
     (await list(path.slice(0, path.lastIndexOf('/') + 1))).includes(path);
-  const hasVariables = Object.keys(environment).some((name) => name.startsWith('MINIO_'));
   const notOnDrives = 'they are not stored on the drives: check the alias of the running server';
-  if (!hasVariables) gaps.all.push({ feature: 'environment variables', reason: notOnDrives });
+  // The variables of this command are assessed too, but they need not be all of the server's.
+  gaps.all.push({ feature: 'environment variables', reason: notOnDrives });
   gaps.all.push({ feature: 'server flags', reason: notOnDrives });
   return {
     backend: source.isErasureCoded ? 'erasure' : 'fs',
-    environment: hasVariables ? environment : undefined,
+    environment,
     commandLine: undefined,
     settings: await gaps.read('stored settings', async () => {
       if (!(await has('config/config.json'))) return {};
@@ -57,14 +57,13 @@ async function inventoryOf(source: OpenedSource, environment: Environment, signa
       if (stored === undefined) throw new Error('config/config.json is not valid');
       return stored;
     }),
-    buckets: await gaps.read('bucket configuration', async () =>
-      mapLimited(await store.listBuckets(), signal, async ({ name }) => {
+    buckets: await gaps.readBuckets(
+      () => store.listBuckets(),
+      async (name) => {
         const { documents } = await store.bucketSettings(name);
-        return {
-          name,
-          documents: new Map([...documents].map(([kind, bytes]) => [kind, Buffer.from(bytes).toString()])),
-        };
-      }),
+        return new Map([...documents].map(([kind, bytes]) => [kind, Buffer.from(bytes).toString()]));
+      },
+      signal,
     ),
     tiers: await gaps.read('tiers', async () => {
       if (!(await has('config/tier-config.bin'))) return new Map<string, string>();

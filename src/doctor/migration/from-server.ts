@@ -2,7 +2,6 @@
 import { isS3Error, loadConfiguration, loadIdentities, readText, type Admin } from '../../client/index.js';
 import { MAIN_TARGET, settingNamed, subsystemNamed, withValues, type StoredSettings } from '../../config/index.js';
 import { readZip } from '../../zip/index.js';
-import { mapLimited } from '../requests.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';
 
 /** The files of a bucket metadata export. */
@@ -35,7 +34,7 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
   const isMts = servers.some(({ mts }) => mts !== undefined);
   const [environment, commandLine, settings, buckets, tiers, policies, users, groups, sites] = await Promise.all([
     gaps.read('environment variables', async () => {
-      const silent = servers.find((server) => server.minio_env_vars === undefined);
+      const silent = servers.find((server) => server.state === 'offline' || server.minio_env_vars === undefined);
       if (silent !== undefined) throw new Error(`node ${silent.endpoint} is offline or too old to report them`);
       return Promise.resolve(
         Object.fromEntries(servers.flatMap((server) => Object.entries(server.minio_env_vars ?? {}))),
@@ -43,7 +42,11 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
     }),
     isMts ? '' : gaps.read('server flags', () => admin.commandLines(signal).then((lines) => lines.join(' '))),
     gaps.read('stored settings', () => settingsOf(admin)),
-    gaps.read('bucket configuration', () => bucketsOf(admin, signal)),
+    gaps.readBuckets(
+      () => s3.listBuckets(signal),
+      (name) => documentsOf(admin, name),
+      signal,
+    ),
     gaps.read('tiers', () => orNone(get<{ Name: string; Type: string }[]>('tier'))),
     gaps.read('policies', () => get<Record<string, unknown>>('list-canned-policies')),
     gaps.read('users', async () => Object.keys(await identities.users.list()).length),
@@ -94,13 +97,12 @@ function enabled(name: string): (readonly [key: string, value: string])[] {
   return subsystem !== undefined && settingNamed(subsystem, 'enable') !== undefined ? [['enable', 'on']] : [];
 }
 
-async function bucketsOf(admin: Admin, signal: AbortSignal): Promise<BucketInventory[]> {
-  return mapLimited(await admin.s3.listBuckets(signal), signal, async ({ name }) => {
-    const entries = await readZip(await admin.exportBuckets(name));
-    const documents = entries.map(({ name: path, bytes }) => {
-      const file = path.slice(name.length + 1);
-      return [DOCUMENTS[file] ?? file, Buffer.from(bytes).toString()] as const;
-    });
-    return { name, documents: new Map(documents) };
-  });
+async function documentsOf(admin: Admin, bucket: string): Promise<BucketInventory['documents']> {
+  const entries = await readZip(await admin.exportBuckets(bucket));
+  return new Map(
+    entries.map(({ name: path, bytes }) => {
+      const file = path.slice(bucket.length + 1);
+      return [DOCUMENTS[file] ?? file, Buffer.from(bytes).toString()];
+    }),
+  );
 }

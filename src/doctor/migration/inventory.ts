@@ -1,6 +1,7 @@
 /** What a deployment uses, whether read from a running server or from its drives. */
 import type { Environment, StoredSettings } from '../../config/index.js';
 import { messageOf } from '../finding.js';
+import { mapLimited } from '../requests.js';
 
 export interface BucketInventory {
   readonly name: string;
@@ -27,6 +28,8 @@ export interface Inventory {
 
 export interface Gap {
   readonly feature: string;
+  /** The bucket, if only its part is missing. */
+  readonly usedBy?: readonly string[];
   readonly reason: string;
 }
 
@@ -41,5 +44,31 @@ export class Gaps {
       this.all.push({ feature, reason: messageOf(error) });
       return undefined;
     }
+  }
+
+  /** A bucket that cannot be read does not hide the others. One that is deleted meanwhile is left out. */
+  readBuckets(
+    list: () => Promise<readonly { readonly name: string }[]>,
+    documentsOf: (bucket: string) => Promise<BucketInventory['documents']>,
+    signal: AbortSignal,
+  ): Promise<BucketInventory[] | undefined> {
+    const feature = 'bucket configuration';
+    return this.read(feature, async () => {
+      const failures = new Map<string, string>();
+      const buckets = await mapLimited(await list(), signal, ({ name }) =>
+        documentsOf(name).then(
+          (documents) => [{ name, documents }],
+          (error: unknown) => {
+            failures.set(name, messageOf(error));
+            return [];
+          },
+        ),
+      );
+      for (const { name } of failures.size > 0 ? await list() : []) {
+        const reason = failures.get(name);
+        if (reason !== undefined) this.all.push({ feature, usedBy: [name], reason });
+      }
+      return buckets.flat();
+    });
   }
 }

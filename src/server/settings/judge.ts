@@ -29,6 +29,8 @@ interface Given {
   readonly known: KnownSetting | undefined;
   /** The value asks for what mts does anyway. */
   readonly isFulfilled: boolean;
+  /** MinIO fetches the value from another server. */
+  readonly isRemote: boolean;
 }
 
 /** The variables that an operator has set for MinIO, each with its treatment. */
@@ -37,14 +39,14 @@ export function givenVariables(environment: Environment): Given[] {
     const value = text.trim();
     if (!/^_?MINIO_/i.test(name) || value === '' || OF_ORCHESTRATOR.test(name)) return [];
     const known = knownSetting(name);
-    return [{ name, value, known, isFulfilled: isFulfilled(known, value) }];
+    return [{ name, value, known, isFulfilled: isFulfilled(known, value), isRemote: /^env(\+tls)?:\/\//.test(value) }];
   });
 }
 
 /** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
 export function validateEnvironment(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
   const given = givenVariables(environment);
-  for (const { name, value } of given) refuseAskedValue(name, value);
+  for (const { name, isRemote } of given) if (isRemote) refuseRemoteValue(name);
   const wanted = given.filter((one) => !one.isFulfilled);
   refuse(wanted.filter(({ known }) => known?.treatment === 'refused' && (changes || known.isAboutChanges !== true)));
   const mistyped = wanted.flatMap(({ name, known }) => {
@@ -114,9 +116,7 @@ function refuse(refused: readonly Given[]): void {
   );
 }
 
-/** MinIO can fetch a value from another server. */
-function refuseAskedValue(name: string, value: string): void {
-  if (!/^env(\+tls)?:\/\//.test(value)) return;
+function refuseRemoteValue(name: string): never {
   throw new UsageError(
     `${name} refers to a remote server for its value, which mts does not support`,
     `set ${name} to the value itself`,
