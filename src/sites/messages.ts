@@ -80,6 +80,8 @@ export const removeSchema = defineSchema((v) =>
 
 export const stateEditSchema = defineSchema((v) => wireObject(v, { peers: sitesField(v), updatedAt: timeField(v) }));
 
+export const userInfoSchema = defineSchema((v) => wireObject(v, { memberOf: names(v) }));
+
 const IDENTITY_TYPES = [
   'policy',
   'iam-user',

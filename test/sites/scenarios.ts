@@ -132,9 +132,15 @@ export async function revocationsSurviveOutage(here: TestSite, there: TestSite, 
   const revoked = [removed, disabled, detached, key];
   // MinIO leaves no trace of these two changes that a peer could find.
   if (isMts) revoked.push(await here.temporaryKey(owner), owner);
+  // The removal of a user also changes their group on the peer, which must not pass for a later change of that group.
+  const [team, member] = [named('team'), await here.addUser(named('member'))];
+  await here.iam.groups.add(team, [removed.accessKey, member.accessKey]);
+  await here.iam.policies.attach(['listers'], { group: team });
+  revoked.push(member);
   for (const one of revoked) await expectRights(there, one, ['list']);
   await there.server.end();
 
+  await here.iam.groups.remove(team, [member.accessKey]);
   await here.iam.users.remove(removed.accessKey);
   await here.iam.users.setStatus(disabled.accessKey, 'disabled');
   await here.iam.policies.detach(['listers'], { user: detached.accessKey });

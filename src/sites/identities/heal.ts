@@ -4,7 +4,7 @@
  */
 import { isS3Error } from '../../client/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
-import { namesIn } from '../../iam/index.js';
+import { namesIn, tokenClaims } from '../../iam/index.js';
 import { canonicalJson } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import { reasonOf } from '../errors.js';
@@ -12,7 +12,7 @@ import type { SiteInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { keyOf } from './known.js';
-import { applyIdentity, groupChange, mappingChange, policyChange, removal } from './receive.js';
+import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
 import type { IdentityChange, IdentitySubject } from './receive.js';
 
 interface OwnIdentity extends IdentitySubject {
@@ -53,9 +53,11 @@ export function* ownIdentities(directory: Directory, root: string, nowMs: number
     for (const [name, { policies, updatedAt }] of all)
       if (policies.length > 0 && (kind !== 'attachedToUser' || directory.users.has(name)))
         yield one(kind, name, updatedAt, canonicalJson(policies));
-  for (const [name, { parent, updatedAt, isEnabled, expiresMs = Infinity }] of directory.accessKeys)
-    if (name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs)
+  for (const [name, { parent, updatedAt, isEnabled, sessionToken, expiresMs = Infinity }] of directory.accessKeys) {
+    if (name === SITE_ACCESS_KEY || parent === root || expiresMs <= nowMs) continue;
+    if (directory.users.has(parent) || !isOrphan(directory, parent, tokenClaims(sessionToken)))
       yield one('accessKey', name, updatedAt, String(isEnabled));
+  }
 }
 
 function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIdentity | undefined {

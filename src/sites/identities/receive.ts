@@ -18,6 +18,8 @@ import {
   tokenClaims,
   userOf,
   validatePolicy,
+  type Claims,
+  type Directory,
   type Draft,
   type IdentityKind,
 } from '../../iam/index.js';
@@ -105,7 +107,13 @@ function changeIn(context: SiteContext, item: IdentityItem): IdentityChange | Pr
 export function removal({ kind, name }: IdentitySubject): IdentityChange {
   const apply = async (draft: Draft): Promise<void> => {
     const { directory } = draft;
-    if (kind === 'user') return directory.users.has(name) ? removeUser(draft, name) : undefined;
+    if (kind === 'user') {
+      if (!directory.users.has(name)) return;
+      // The groups keep their times, because the peer's own changes of them are older than the removal and follow it.
+      const write: Draft['write'] = async (path, document) =>
+        draft.write(path, { ...document, updatedAt: (await draft.read(path))?.['updatedAt'] });
+      return removeUser({ ...draft, write }, name);
+    }
     if (kind === 'accessKey') refuseLocalKey(draft, name, directory.accessKeys.get(name)?.parent);
     if (kind === 'group') await draft.remove(pathOf.attachedToGroup(name));
     await draft.remove(pathOf[kind](name));
@@ -117,6 +125,18 @@ export function removal({ kind, name }: IdentitySubject): IdentityChange {
 function refuseLocalKey({ root }: Draft, accessKey: string, parent: string | undefined): void {
   if (accessKey === SITE_ACCESS_KEY || accessKey === root || parent === root)
     throw new SiteError(`The access key ${accessKey} belongs to this site's root user or to site replication`);
+}
+
+/** True for credentials of a built-in user who does not exist. Users of identity providers have no documents. */
+export function isOrphan(directory: Directory, user: string, claims: Claims): boolean {
+  if (directory.users.has(user) || directory.outsiderAttachments.has(user) || isExternalGroup(user)) return false;
+  return !['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
+}
+
+/** They may have been issued before the peer learned of the user's removal, and would serve the next user of that name. */
+function refuseOrphan({ directory }: Draft, accessKey: string, user: string, claims: Claims): void {
+  if (directory.account(accessKey) === undefined && isOrphan(directory, user, claims))
+    throw new SiteError(`The user ${JSON.stringify(user)} of ${JSON.stringify(accessKey)} does not exist`);
 }
 
 export function policyChange(name: string, policy: unknown): IdentityChange {
@@ -184,6 +204,7 @@ function accessKeyChange(change: NonNullable<IdentityItem['serviceAccountChange'
     refuseLocalKey(draft, accessKey, user);
     const sentClaims = created ? Object.fromEntries(created.claims) : tokenClaims(before?.sessionToken ?? '');
     const { 'sessionPolicy-extracted': _, sessionPolicy: sealed, ...claims } = sentClaims;
+    refuseOrphan(draft, accessKey, user, claims);
     const ownPolicy = sealed === undefined ? undefined : sessionPolicyIn(sealed);
     return importAccessKey(draft, {
       accessKey,
@@ -239,6 +260,7 @@ async function temporaryChange(
     if (directory.users.has(accessKey) || directory.accessKeys.has(accessKey))
       throw new SiteError(`${JSON.stringify(accessKey)} is a user or an access key on this site`);
     if (expiresMs <= draft.nowMs) return;
+    refuseOrphan(draft, accessKey, user, claims);
     // MinIO's healing also sends the policies of its own users here, which would outlive their detachment.
     if (parentPolicyMapping !== '' && !directory.users.has(user))
       await mappingChange({ userOrGroup: user, userType: 1, isGroup: false, policy: parentPolicyMapping }).apply(draft);

@@ -16,6 +16,7 @@ import {
   type IdentityKind,
 } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
+import { readMessage, userInfoSchema } from '../messages.js';
 import type { Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
@@ -56,11 +57,7 @@ function ignoreMissing(error: unknown): void {
 const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>>> = {
   policy: ({ entry: { name }, document, send }) =>
     send({ type: 'policy', name, policy: document === undefined ? null : policyDocumentOf(document) }),
-  user: ({ entry: { name }, document, send }) => {
-    const user = document && accountOf(document, name);
-    const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
-    return send({ type: 'iam-user', iamUser: { accessKey: name, isDeleteReq: user === undefined, userReq } });
-  },
+  user: sendUser,
   group: sendGroup,
   attachedToUser: (sending) => sendMapping(sending, USER_TYPES.user, false),
   attachedToOutsider: (sending) => sendMapping(sending, USER_TYPES.external, false),
@@ -70,12 +67,47 @@ const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>
   temporary: sendTemporary,
 };
 
+async function sendUser(sending: Sending): Promise<void> {
+  const { peer, entry, document, send } = sending;
+  const user = document && accountOf(document, entry.name);
+  const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
+  const groups = user === undefined && !peer.isMts ? await outdatedGroups(sending) : [];
+  try {
+    await send({ type: 'iam-user', iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq } });
+  } finally {
+    for (const name of groups) await renewGroup(sending, name);
+  }
+}
+
+/** The groups of a user on a MinIO peer for which a later change is pending here. */
+async function outdatedGroups({ context, peer: { client, site }, entry }: Sending): Promise<string[]> {
+  const user = await client.call('GET', 'user-info', { query: { accessKey: entry.name } }).catch((error: unknown) => {
+    if (!isS3Error(error) || error.status >= 500) throw error;
+    return '{}';
+  });
+  const names: string[] = [];
+  for (const name of readMessage(userInfoSchema, user).memberOf) {
+    const pending = await context.outbox.pending(site, { kind: 'group', name });
+    if (pending === undefined) continue;
+    const { GroupDescMap: groups } = await client.info(site, { entity: 'group', entityvalue: name });
+    if (timeMs(groups.get(name)?.updatedAt) <= pending.atMs) names.push(name);
+  }
+  return names;
+}
+
+/** MinIO dates a group by the last call that changed it. A call from here must not make a pending change look older. */
+function renewGroup({ context: { outbox, clock }, peer }: Sending, name: string): Promise<void> {
+  return outbox.queue([peer.site], { kind: 'group', name, atMs: clock.now() + 1 });
+}
+
 function sendMapping({ entry, document, send }: Sending, userType: number, isGroup: boolean): Promise<void> {
   const policy = attachmentOf(document ?? {}).policies.join(',');
   return send({ type: 'policy-mapping', policyMapping: { userOrGroup: entry.name, userType, isGroup, policy } });
 }
 
-async function sendGroup({ peer, entry: { name, atMs }, document, send }: Sending): Promise<void> {
+async function sendGroup(sending: Sending): Promise<void> {
+  const { peer, entry, document, send } = sending;
+  const { name, atMs } = entry;
   const group = document && groupOf(document);
   const members = group?.members ?? [];
   const groupStatus = group?.isEnabled === false ? 'disabled' : 'enabled';
@@ -90,11 +122,22 @@ async function sendGroup({ peer, entry: { name, atMs }, document, send }: Sendin
   const kept = new Set(members);
   const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
   if (timeMs(remote?.updatedAt) > atMs) return;
-  if (extra.length > 0) await send(item({ members: extra, isRemove: true }), true);
-  if (group === undefined) return send(item({ isRemove: true }), true);
-  // With a status and no members, MinIO would not create the group.
-  if (remote === undefined) await send(item({}), true);
-  await send(item({ members, groupStatus }), true);
+  const updates = [
+    ...(extra.length > 0 ? [{ members: extra, isRemove: true }] : []),
+    // With a status and no members, MinIO would not create the group.
+    ...(group !== undefined && remote === undefined ? [{}] : []),
+    group === undefined ? { isRemove: true } : { members, groupStatus },
+  ];
+  let isBegun = false;
+  try {
+    for (const update of updates) {
+      await send(item(update), true);
+      isBegun = true;
+    }
+  } catch (error) {
+    if (isBegun) await renewGroup(sending, name);
+    throw error;
+  }
 }
 
 async function sendAccessKey({ context, peer, entry, document, send }: Sending): Promise<void> {
