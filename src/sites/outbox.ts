@@ -20,7 +20,10 @@ export interface Subject {
 
 export interface Change extends Subject {
   readonly atMs: number;
-  /** Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. */
+  /**
+   * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. Of the
+   * deletion of a bucket: `forwarded` if another site made it.
+   */
   readonly detail?: string | undefined;
 }
 

@@ -170,9 +170,9 @@ export function createStore(options: StoreOptions): Store {
       await checked.check(bucket);
       return settings.read(bucket);
     },
-    async updateBucket(bucket, documents) {
+    async updateBucket(bucket, documents, updatedMs) {
       await buckets.check(bucket);
-      await settings.update(bucket, documents);
+      await settings.update(bucket, documents, updatedMs);
       if (documents.has('LifecycleConfigXML')) activity.change();
     },
     deleteBucket: activity.changing(async (bucket, remove) => {

@@ -262,8 +262,11 @@ export interface ObjectStore {
   capacity(bucket: string): Promise<BucketCapacity>;
   /** Throws bucket-not-found. */
   bucketSettings(bucket: string): Promise<BucketSettings>;
-  /** Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked if object lock forbids it. */
-  updateBucket(bucket: string, documents: BucketSettings['documents']): Promise<void>;
+  /**
+   * Replaces documents of `.metadata.bin` (an empty one unsets it). Throws bucket-locked if object lock forbids it.
+   * @param updatedMs the time of a change that another site made
+   */
+  updateBucket(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void>;
   /** Throws bucket-not-empty, and bucket-locked for a forced delete of a bucket with object lock. */
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 

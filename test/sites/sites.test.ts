@@ -136,6 +136,41 @@ describe('calls of peers', () => {
     await peerCall(a.root, 'iam-item', userItem('former', '2020-01-01T00:00:00Z'));
     expect(await a.iam.users.list()).not.toHaveProperty('former');
   });
+
+  it('do not leave credentials of a removed user to the next user with that name', async () => {
+    const temporary = await a.temporaryKey(await a.addUser('leaver'));
+    await a.iam.users.remove('leaver');
+    const updatedAt = new Date(Date.now() + 60_000).toISOString();
+    const key = { ...keyOf('key-of-leaver'), parent: 'leaver' };
+    const items = [
+      { type: 'service-account', serviceAccountChange: { crSvcAccCreate: key } },
+      { type: 'sts-account', stsCredential: { ...temporary, parentUser: 'leaver', parentPolicyMapping: 'listers' } },
+    ];
+    for (const item of items) await peerCall(a.root, 'iam-item', { ...item, updatedAt }).catch(() => undefined);
+    expect.soft(await a.rights(temporary)).toEqual([]);
+    await a.addUser('leaver', 'listers');
+    expect([await a.rights(key), await a.rights(temporary)]).toEqual([[], []]);
+  });
+
+  it('order the changes of a bucket setting by when they were made, not by when they arrived', async () => {
+    const bucket = 'ordered';
+    await a.s3.createBucket(bucket);
+    const { createdAt } = (await a.s3.listBuckets()).find(({ name }) => name === bucket)!;
+    const change = (afterMs: number, tags?: string): Promise<Buffer> =>
+      peerCall(a.root, 'bucket-meta', {
+        type: 'tags',
+        bucket,
+        tags,
+        updatedAt: new Date(createdAt.getTime() + afterMs),
+      });
+    const tags = btoa('<Tagging><TagSet><Tag><Key>state</Key><Value>old</Value></Tag></TagSet></Tagging>');
+    await change(1, tags);
+    await change(2);
+    expect(await a.setting('tagging', bucket)).toBe('');
+    await change(4);
+    await change(3, tags);
+    expect(await a.setting('tagging', bucket)).toBe('');
+  });
 });
 
 it('reports the transfers to each peer under the metric names of MinIO', async () => {
@@ -211,6 +246,17 @@ describe('over outages', { tags: ['long'] }, () => {
     await a.join(b, c);
     await expectSameVersions(a, c, 1, 'older');
     await expectRights(b, await c.addUser('user-of-c', 'listers'), ['list']);
+
+    // A site that missed a deletion returns while the deleting site is offline.
+    await a.s3.createBucket('dropped');
+    for (const site of [b, c]) await expect.poll(() => site.buckets(), WAIT).toContain('dropped');
+    await c.server.end('SIGKILL');
+    await a.s3.deleteBucket('dropped');
+    await expect.poll(() => b.buckets(), WAIT).not.toContain('dropped');
+    await a.server.end('SIGKILL');
+    await c.server.start();
+    await expect.poll(async () => [...(await b.buckets()), ...(await c.buckets())], WAIT).not.toContain('dropped');
+    await a.server.start();
 
     await b.server.end('SIGKILL');
     const user = await a.addUser('after-b', 'listers');

@@ -83,32 +83,45 @@ export function applySetting(
   name: string,
   { setting, bytes, sentMs }: ReceivedSetting,
 ): Promise<void> {
-  const { store, outbox } = context;
+  const { store, outbox, clock } = context;
   const subject = { kind: setting.type, name };
   return outbox.locked(subject, async () => {
     const settings = await store.bucketSettings(name);
     const ownMs = settings.updatedMs.get(setting.document) ?? 0;
     const own = sharedDocument(setting, settings);
     const isSame = canonicalSetting(setting, own) === canonicalSetting(setting, bytes);
-    if (isSame && (setting.type === 'lc-config' || Buffer.from(own ?? []).equals(bytes ?? Buffer.alloc(0)))) return;
+    const isStored =
+      isSame && (setting.type === 'lc-config' || Buffer.from(own ?? []).equals(bytes ?? Buffer.alloc(0)));
+    if (isStored && sentMs <= Math.max(ownMs, settings.createdMs)) return;
     if (sentMs > 0 && ownMs > settings.createdMs && ownMs > sentMs) return;
     if (await outbox.overrides(peers, subject, sentMs)) return;
-    await storeSetting(context, name, settings, { setting, bytes, sentMs });
+    // The time of the change, not of its arrival: otherwise it would override a later change that is still on its way.
+    // A setting as old as its bucket counts as a default.
+    const atMs = Math.max(Math.min(sentMs || Infinity, clock.now()), settings.createdMs + 1);
+    const write = (content: Uint8Array | undefined): Promise<void> =>
+      store.updateBucket(name, new Map([[setting.document, content ?? new Uint8Array()]]), atMs);
+    if (!isStored) return storeSetting(context, name, settings, { setting, bytes, write });
+    const document = settings.documents.get(setting.document);
+    if (document !== undefined || isRemovable(setting.type)) await write(document);
   });
+}
+
+/** MinIO sends the removal of the other two when its own site lacks them. */
+const isRemovable = (type: Setting['type']): boolean => type !== 'version-config' && type !== 'object-lock-config';
+
+interface SettingWrite extends Omit<ReceivedSetting, 'sentMs'> {
+  readonly write: (content: Uint8Array | undefined) => Promise<void>;
 }
 
 async function storeSetting(
   { store, kms, region }: SiteContext,
   bucket: string,
   settings: BucketSettings,
-  { setting: { type, document }, bytes }: ReceivedSetting,
+  { setting: { type, document }, bytes, write }: SettingWrite,
 ): Promise<void> {
-  const write = (content: Uint8Array | undefined): Promise<void> =>
-    store.updateBucket(bucket, new Map([[document, content ?? new Uint8Array()]]));
   if (document === 'LifecycleConfigXML') bytes = mergedLifecycle(settings, bytes);
   if (bytes === undefined) {
-    // Neither can be removed. MinIO sends this when its own site lacks them.
-    if (type !== 'version-config' && type !== 'object-lock-config') await write(undefined);
+    if (isRemovable(type)) await write(undefined);
     return;
   }
   if (document === 'QuotaConfigJSON') return write(checkedQuota(bytes));

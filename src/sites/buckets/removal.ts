@@ -9,6 +9,7 @@ import { findBucket } from './receive.js';
 import { siteArn, withoutReplication } from './rules.js';
 
 const CONCURRENT_DELETES = 32;
+const FORWARDED = 'forwarded';
 
 /** Throws bucket-not-empty if the bucket stays. */
 export async function receiveRemoval(
@@ -19,23 +20,31 @@ export async function receiveRemoval(
 ): Promise<void> {
   const { store, outbox } = context;
   await outbox.exclusively(`removal/${name}`, async () => {
-    if ((await findBucket(store, name)) === undefined) return;
+    const settings = await findBucket(store, name);
+    if (settings === undefined) return;
     if (await isNewerThanPeers(context, state, name))
       throw new SiteError(`The bucket ${name} was created again on this site, and the other sites do not have it yet`);
-    if (!isForced) return store.deleteBucket(name, { force: false });
     try {
-      await forceDelete(context, name);
+      await (isForced ? forceDelete(context, name) : store.deleteBucket(name, { force: false }));
     } catch (error) {
-      if (!isStorageError(error, 'bucket-not-empty', 'object-locked')) throw error;
+      if (!isForced || !isStorageError(error, 'bucket-not-empty', 'object-locked')) throw error;
       await restoreOnPeers(context, state, name, error.message);
       throw new StorageError('bucket-not-empty', error.message, { bucket: name });
     }
+    // A third site that is offline now would otherwise send the bucket back. The time spares a later one of this name.
+    if (state.peers.length > 1)
+      await outbox.queue(state.peers, { kind: 'bucket-removal', name, atMs: settings.createdMs, detail: FORWARDED });
   });
 }
 
 async function isNewerThanPeers({ outbox }: SiteContext, { peers }: SiteState, name: string): Promise<boolean> {
   const pending = (kind: 'bucket' | 'bucket-removal'): Promise<boolean[]> =>
-    Promise.all(peers.map(async (peer) => (await outbox.pending(peer, { kind, name })) !== undefined));
+    Promise.all(
+      peers.map(async (peer) => {
+        const entry = await outbox.pending(peer, { kind, name });
+        return entry !== undefined && entry.detail !== FORWARDED;
+      }),
+    );
   return (await pending('bucket')).every(Boolean) || (await pending('bucket-removal')).some(Boolean);
 }
 

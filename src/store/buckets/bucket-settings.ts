@@ -96,8 +96,8 @@ export class BucketSettingsFile {
   }
 
   /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
-  async update(bucket: string, documents: BucketSettings['documents']): Promise<void> {
-    await this.options.exclusively(bucket, () => this.#replaceDocuments(bucket, documents));
+  async update(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
+    await this.options.exclusively(bucket, () => this.#replaceDocuments(bucket, documents, updatedMs));
   }
 
   /** Invalidates a deleted bucket's settings, here and on the other servers. */
@@ -112,7 +112,7 @@ export class BucketSettingsFile {
     this.#known.delete(bucket);
   }
 
-  async #replaceDocuments(bucket: string, documents: BucketSettings['documents']): Promise<void> {
+  async #replaceDocuments(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
     if (this.options.announce !== undefined) this.forget(bucket);
     const { metadata, settings } = await this.#loaded(bucket);
     checkObjectLock(bucket, settings, documents);
@@ -123,7 +123,7 @@ export class BucketSettingsFile {
       documents: new Map(),
     };
     const merged = new Map<BucketDocumentName, BucketDocument>(before.documents);
-    const updatedNs = msToNs(this.options.clock.now());
+    const updatedNs = msToNs(updatedMs ?? this.options.clock.now());
     for (const [name, bytes] of documents) merged.set(name, { bytes, updatedNs });
     await this.#write(bucket, { ...before, documents: merged });
   }
