@@ -95,6 +95,7 @@ export {
   decidingRules,
   isExistingFor,
   isPendingFor,
+  notForwarded,
   owedSinceMs,
   tagsOf,
 } from './replication-work.js';

@@ -10,6 +10,7 @@
  * | `purgestatus`                  | source | as `replication-status`, for a deletion that some target still lacks  |
  * | `tagging-timestamp`, `objectlock-retention-timestamp`, `objectlock-legalhold-timestamp` | both | last change |
  * | `replication-remote-versions`  | source | `ARN=VERSION;` for plain S3 targets, which assign IDs; not MinIO's     |
+ * | `replication-exempt`           | both   | `ARN;` for targets to which it is no existing object; not MinIO's     |
  */
 import { findName, NS_PER_SECOND, nsToRfc3339, rfc3339ToNs, type DeleteMarker, type Version } from '../format/index.js';
 import type { BucketSettings } from './settings.js';
@@ -35,6 +36,7 @@ const REPLICA_STATUS = 'x-minio-internal-replica-status';
 const REPLICA_TIME = 'x-minio-internal-replica-timestamp';
 const PURGE_STATUS = 'x-minio-internal-purgestatus';
 const REMOTE_VERSIONS = 'x-minio-internal-replication-remote-versions';
+const EXEMPT = 'x-minio-internal-replication-exempt';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
   retention: 'x-minio-internal-objectlock-retention-timestamp',
@@ -172,6 +174,14 @@ export function remoteVersionOf(version: StoredVersion, arn: string): string | u
 export function withRemoteVersion<V extends Version>(version: V, arn: string, id: string): V {
   const text = formatEntries(remoteVersions(version).set(arn, encodeURIComponent(id)));
   return { ...version, metaSys: withText(version.metaSys, REMOTE_VERSIONS, text) };
+}
+
+export function withExemption<V extends Version>(version: V, arns: readonly string[]): V {
+  return { ...version, metaSys: withText(version.metaSys, EXEMPT, arns.map((arn) => `${arn};`).join('')) };
+}
+
+export function isExempt({ metaSys }: StoredVersion, arn: string): boolean {
+  return textOf(metaSys, EXEMPT)?.split(';').includes(arn) === true;
 }
 
 function remoteVersions({ metaSys }: StoredVersion): Map<string, string> {

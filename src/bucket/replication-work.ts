@@ -3,6 +3,7 @@ import { findName, isPurged, nsToMs, type DeleteMarker, type ObjectVersion, type
 import { replicationRules, type ReplicationRule } from './replication.js';
 import {
   changeTimeNs,
+  isExempt,
   isReplica,
   purgeStatusOf,
   receivedTimeNs,
@@ -11,6 +12,7 @@ import {
   statusOf,
   tombstoneOf,
   withChangeTime,
+  withExemption,
   withStatus,
   type ReplicatedProperty,
 } from './replication-state.js';
@@ -51,7 +53,15 @@ export function afterCreation(
   version: ObjectVersion,
   nowNs: bigint,
 ): ObjectVersion {
-  return isReplica(version) ? version : pendingFor(decidingRules(settings, key, tagsOf(version)), version, nowNs);
+  if (isReplica(version)) return notForwarded(settings, key, version);
+  return pendingFor(decidingRules(settings, key, tagsOf(version)), version, nowNs);
+}
+
+/** A new replica or lifecycle delete marker, which must not pass for an existing object when the rules change. */
+export function notForwarded<V extends Version>(settings: BucketSettings, key: string, version: V): V {
+  const arns = [...new Set(replicationRules(settings).map(({ arn }) => arn))];
+  const covered = arns.filter((arn) => isExistingFor(settings, key, version, arn));
+  return covered.length === 0 ? version : withExemption(version, covered);
 }
 
 /** A new delete marker. @param tags of the version that it hides */
@@ -134,7 +144,7 @@ export function owedSinceMs(settings: BucketSettings, key: string, version: Vers
   const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
   // Replicas and lifecycle's delete markers have no status either, but are sent only if they predate the rules.
   const isLocalObject = version.kind === 'object' && !isReplica(version);
-  return isLocalObject || arrivedMs <= rulesMs ? Math.max(rulesMs, arrivedMs) : undefined;
+  return isLocalObject || (arrivedMs <= rulesMs && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
 }
 
 /** True if a rule for existing objects covers the version. */

@@ -16,12 +16,15 @@ export function owedVersions(
   { key, versions }: { readonly key: string; readonly versions: readonly XlVersionEntry[] },
   arn: string,
 ): OwedVersion[] {
-  const completed = `${arn}=COMPLETED;`;
+  const [completed, pending, failed] = [`${arn}=COMPLETED;`, `${arn}=PENDING;`, `${arn}=FAILED;`];
   const owed: OwedVersion[] = [];
   for (const entry of versions) {
     const { buffer, byteOffset, byteLength } = entry.record;
     if (entry.header.isFreeVersion) continue;
-    if (Buffer.from(buffer, byteOffset, byteLength).includes(completed) && !isHidden(entry)) continue;
+    const record = Buffer.from(buffer, byteOffset, byteLength);
+    // User metadata can contain the same text.
+    if (record.includes(completed) && !record.includes(pending) && !record.includes(failed) && !isHidden(entry))
+      continue;
     const version = decodeVersion(entry);
     const sinceMs = owedSinceMs(settings, key, version, arn);
     if (sinceMs !== undefined) owed.push({ version, sinceMs });

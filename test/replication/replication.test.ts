@@ -2,8 +2,9 @@
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { legalHoldDocument } from '../../src/bucket/index.js';
-import { loadAdmin } from '../../src/client/index.js';
+import { legalHoldDocument, retentionDocument } from '../../src/bucket/index.js';
+import { loadAdmin, md5Header } from '../../src/client/index.js';
+import { inspectVersion } from '../../src/replication/transfer/inspect.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { Link, Site, WAIT, type Fate } from './site.js';
@@ -203,6 +204,27 @@ describe('the backlog', () => {
     await converged();
   });
 
+  it('does not take the text of user metadata for the status of a version', async () => {
+    const arn = await a.replicate(bucket, link.address);
+    await a.put(bucket, 'note', 'text', { 'x-amz-meta-audit': `${arn}=COMPLETED;` });
+    await converged();
+  });
+
+  it('does not take a refusal of all HEAD requests for a version that the target has', async () => {
+    await a.replicate(bucket, link.address, { replicationSync: true });
+    const versionId = await a.put(bucket, 'note');
+    link.fate = ({ method }) => (method === 'HEAD' ? 400 : 'pass');
+    const { signal } = new AbortController();
+    const through = new Site(link.address);
+    onTestFinished(() => through.close());
+    const destination = { s3: through.s3, bucket, protocol: 'replica', signal } as const;
+    await expect.soft(inspectVersion(destination, 'note', versionId)).rejects.toMatchObject({ status: 400 });
+    link.fate = ({ method }) => (method === 'HEAD' ? 405 : 'pass');
+    await a.mark(bucket, 'note');
+    link.isDown = false;
+    await converged();
+  });
+
   it('holds no lock while a transfer stalls, and keeps the order of the key', async () => {
     await a.replicate(bucket, link.address);
     let release = (): void => undefined;
@@ -321,6 +343,39 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
   expect(await a.admin('POST', 'mts/replication/verify', { bucket, bytes: 'true' })).toContain(
     '"versions":3,"differences":0',
   );
+});
+
+it('a plain S3 service gets a governance retention that was shortened', async () => {
+  const locked = `${bucket}-locked`;
+  await Promise.all([a.makeBucket(locked, true), b.makeBucket(locked, true)]);
+  link.fate = ({ url = '' }) => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
+  await a.replicate(locked, link.address, { replicationSync: true });
+  onTestFinished(async () => void (await a.call({ method: 'DELETE', bucket: locked, query: { replication: '' } })));
+  const untilMs = (Math.floor(Date.now() / 1000) + 3600) * 1000;
+  const until = 'x-amz-object-lock-retain-until-date';
+  await a.put(locked, 'note', 'text', {
+    ...md5Header(Buffer.from('text')),
+    'x-amz-object-lock-mode': 'GOVERNANCE',
+    [until]: new Date(2 * untilMs).toISOString(),
+  });
+  const body = Buffer.from(retentionDocument({ mode: 'GOVERNANCE', untilMs }));
+  const headers = { ...md5Header(body), 'x-amz-bypass-governance-retention': 'true' };
+  await a.call({ method: 'PUT', bucket: locked, key: 'note', query: { retention: '' }, body, headers });
+  await expect
+    .poll(async () => Date.parse(String((await b.s3.head(locked, 'note')).headers[until])), WAIT)
+    .toBe(untilMs);
+});
+
+it('a change of the rules does not send replicas back to a source that has deleted them', async () => {
+  const ab = await a.addTarget(bucket, b.address, { replicationSync: true });
+  await a.setRules(bucket, { arn: ab, deletes: false });
+  const ba = await b.addTarget(bucket, a.address);
+  await b.setRules(bucket, { arn: ba, deletes: false });
+  const versionId = await a.put(bucket, 'note');
+  for (const id of [await a.mark(bucket, 'note'), versionId]) await a.s3.delete(bucket, 'note', { versionId: id });
+  await b.setRules(bucket, { arn: ba, deletes: false, priority: 7 });
+  await expect.poll(() => b.isDrained(bucket), WAIT).toBe(true);
+  expect(await a.contents(bucket)).toEqual([]);
 });
 
 it('verifies many versions at once without a warning about abort listeners', async () => {

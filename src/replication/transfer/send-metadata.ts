@@ -107,7 +107,9 @@ export async function updateByS3Requests(
   if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));
   if (!changed.includes('retention') || (retention !== undefined && retention.untilMs <= Date.now())) return;
   // Only a client that bypassed governance can have shortened it here.
-  const untilMs = retentionTime(head?.headers['x-amz-object-lock-retain-until-date']?.toString() ?? '') ?? 0;
+  const found = head ?? (await inspectVersion(destination, key, versionId));
+  const until = typeof found === 'object' ? found.headers['x-amz-object-lock-retain-until-date'] : undefined;
+  const untilMs = retentionTime(until?.toString() ?? '') ?? 0;
   const isShortened = retention === undefined || retention.untilMs < untilMs;
   const document = retention === undefined ? '<Retention></Retention>' : retentionDocument(retention);
   await put('retention', document, isShortened ? { 'x-amz-bypass-governance-retention': 'true' } : {});

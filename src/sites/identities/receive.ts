@@ -133,7 +133,7 @@ export function isOrphan(directory: Directory, user: string, claims: Claims): bo
   return !['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
 }
 
-/** They may have been issued before the peer learned of the user's removal, and would serve the next user of that name. */
+/** Credentials that a peer issued before it learned of the user's removal would serve the next user of that name. */
 function refuseOrphan({ directory }: Draft, accessKey: string, user: string, claims: Claims): void {
   if (directory.account(accessKey) === undefined && isOrphan(directory, user, claims))
     throw new SiteError(`The user ${JSON.stringify(user)} of ${JSON.stringify(accessKey)} does not exist`);

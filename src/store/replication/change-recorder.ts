@@ -8,6 +8,7 @@ import {
   awaitsDeletion,
   isPendingFor,
   isReplica,
+  notForwarded,
   replicationRules,
   tagsOf,
   type BucketSettings,
@@ -55,10 +56,8 @@ export class ChangeRecorder {
   }
 
   async created(version: ObjectVersion): Promise<ObjectVersion> {
-    if (isReplica(version)) {
+    if (isReplica(version))
       this.#change = { bucket: this.bucket, key: this.key, targets: [], receivedBytes: version.size };
-      return version;
-    }
     const settings = await this.#settings();
     if (settings === undefined) return version;
     return this.#noted(settings, undefined, afterCreation(settings, this.key, version, this.#nowNs));
@@ -72,6 +71,12 @@ export class ChangeRecorder {
     const hidden = hasTags ? await latest() : undefined;
     const place = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
     return this.#noted(settings, undefined, afterMarking(settings, place, marker, this.#nowNs));
+  }
+
+  /** A delete marker that is not replicated. */
+  async markedLocally(marker: DeleteMarker): Promise<DeleteMarker> {
+    const settings = await this.#settings();
+    return settings === undefined ? marker : notForwarded(settings, this.key, marker);
   }
 
   async updated(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {

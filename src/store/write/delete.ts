@@ -143,7 +143,8 @@ async function putMarker(
     isFree: false,
   };
   const latest = async (): Promise<Version | undefined> => (await locate(context, ref, { inline: false }))?.version;
-  if (recorder !== undefined && isLocal !== true) marker = await recorder.marked(marker, latest);
+  if (recorder !== undefined)
+    marker = await (isLocal === true ? recorder.markedLocally(marker) : recorder.marked(marker, latest));
   const change = (newestModTimeNs: bigint | undefined): VersionChange => {
     if (newestModTimeNs !== undefined && sourceNs === undefined)
       marker = { ...marker, modTimeNs: newestModTimeNs + 1n };
