@@ -4,7 +4,14 @@ import { S3Error } from '../errors.js';
 import { decodeHeaderText, headerValue } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { signaturesEqual } from './sigv4/signing-key.js';
-import { CLOCK_SKEW_MAX_MS, knownIdentity, skewed, type AuthContext, type Verified } from './sigv4/verify.js';
+import {
+  CLOCK_SKEW_MAX_MS,
+  knownIdentity,
+  refuseUnsignedExtensions,
+  skewed,
+  type AuthContext,
+  type Verified,
+} from './sigv4/verify.js';
 
 /** Query parameters that are part of what is signed, sorted. */
 const SIGNED_PARAMETERS = [
@@ -46,6 +53,7 @@ export function verifyPresignedV2(request: RawRequest, context: AuthContext): Ve
   const identity = knownIdentity(context, accessKey);
   if (!/^\d{1,12}$/.test(expires)) throw new S3Error('AccessDenied', 'Invalid date (should be seconds since epoch).');
   if (context.nowMs > Number(expires) * 1000) throw new S3Error('AccessDenied', 'Request has expired.');
+  refuseUnsignedExtensions(request, []);
   return check(request, expires, signature, identity);
 }
 

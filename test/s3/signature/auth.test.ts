@@ -269,6 +269,23 @@ describe('a presigned URL', () => {
     });
   });
 
+  it.each(['/forced/dir', '/forced'])('force-deletes %s only if that header is signed', async (path) => {
+    await request(door.port, { method: 'PUT', target: '/forced' });
+    await request(door.port, { method: 'PUT', target: '/forced/dir/a', body: 'x' });
+    const force = { 'x-minio-force-delete': 'true' };
+    expect((await fetchUrl(presign({ method: 'DELETE', path }), 'DELETE', force)).code).toBe('AccessDenied');
+    expect((await get({ target: '/forced/dir/a' })).status).toBe(200);
+    const signed = presign({ method: 'DELETE', path, signedHeaders: force });
+    expect((await fetchUrl(signed, 'DELETE', force)).status).toBe(204);
+    expect((await get({ target: '/forced/dir/a' })).status).toBe(404);
+  });
+
+  it('accepts x-minio-extract unsigned, but no replication header', async () => {
+    const url = presign({ method: 'GET', path: '/photos/cat' });
+    expect((await fetchUrl(url, 'GET', { 'x-minio-extract': 'true' })).status).toBe(200);
+    expect((await fetchUrl(url, 'GET', { 'x-minio-source-replication-request': 'true' })).code).toBe('AccessDenied');
+  });
+
   it('may override headers of the answer', async () => {
     const url = presign({ method: 'GET', path: '/photos/cat', query: 'response-content-type=text%2Fplain' });
     expect((await fetchUrl(url)).headers['content-type']).toBe('text/plain');
@@ -335,6 +352,20 @@ describe('signature version 2', () => {
     expect((await send('GET', url(NOW_MS / 1000 + 60), {})).status).toBe(200);
     expect(await send('GET', url(NOW_MS / 1000 - 1), {})).toMatchObject({ status: 403, code: 'AccessDenied' });
     expect((await send('GET', `/photos/cat?AWSAccessKeyId=${ACCESS_KEY}&Expires=99`, {})).code).toBe('AccessDenied');
+  });
+
+  const presignV2 = (method: string, path: string, amzHeaders = ''): string => {
+    const expires = NOW_MS / 1000 + 60;
+    const signature = encodeURIComponent(v2(`${method}\n\n\n${expires}\n${amzHeaders}${path}`));
+    return `${path}?AWSAccessKeyId=${ACCESS_KEY}&Expires=${expires}&Signature=${signature}`;
+  };
+
+  it('does not force-delete with a URL, which cannot sign that header', async () => {
+    await request(door.port, { method: 'PUT', target: '/photos/dir/a', body: 'x' });
+    const url = presignV2('DELETE', '/photos/dir');
+    expect((await send('DELETE', url, { 'x-minio-force-delete': 'true' })).code).toBe('AccessDenied');
+    expect((await send('DELETE', url, {})).status).toBe(204);
+    expect((await get({ target: '/photos/dir/a' })).status).toBe(200);
   });
 
   it('covers names of downloads in any script', async () => {

@@ -86,6 +86,7 @@ export function verifyPresigned(request: RawRequest, context: AuthContext): Veri
     });
   }
   refuseUnsignedHeaders(request, signedHeaders, 'x-amz-content-sha256');
+  refuseUnsignedExtensions(request, signedHeaders);
   const payloadHash =
     query.get('X-Amz-Content-Sha256') ?? header(request, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD';
   const parts = { signedHeaders, payloadHash, signatureParameter: 'X-Amz-Signature' };
@@ -204,14 +205,10 @@ const HARMLESS =
  * presigned PUT could add x-amz-copy-source and read with the signer's permissions.
  */
 function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[], exempt?: string): void {
-  const refused = (name: string) =>
-    new S3Error('AccessDenied', 'There were headers present in the request which were not signed.', {
-      fields: { HeadersNotSigned: name },
-    });
-  if (!signedHeaders.includes('host')) throw refused('host');
+  if (!signedHeaders.includes('host')) throw notSigned('host');
   for (const name in request.message.headers) {
     if (name.startsWith('x-amz-') && name !== exempt && !signedHeaders.includes(name) && !HARMLESS.test(name))
-      throw refused(name);
+      throw notSigned(name);
   }
   for (const name of signedHeaders) {
     if (headerValue(request, name) === undefined) {
@@ -220,4 +217,21 @@ function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly stri
       });
     }
   }
+}
+
+/**
+ * The holder of a presigned URL must not add MinIO's extension headers, which can turn one deletion into that of a whole
+ * prefix. `x-minio-extract` is exempt: it reads only the path that was signed.
+ */
+export function refuseUnsignedExtensions(request: RawRequest, signedHeaders: readonly string[]): void {
+  for (const name in request.message.headers) {
+    if (name.startsWith('x-minio-') && name !== 'x-minio-extract' && !signedHeaders.includes(name))
+      throw notSigned(name);
+  }
+}
+
+function notSigned(name: string): S3Error {
+  return new S3Error('AccessDenied', 'There were headers present in the request which were not signed.', {
+    fields: { HeadersNotSigned: name },
+  });
 }
