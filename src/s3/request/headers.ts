@@ -86,7 +86,8 @@ export function encodeHeaderText(value: string): string {
 const HOISTED = /^x-amz-(?:meta-.+|storage-class|tagging|website-redirect-location)$/;
 
 /**
- * Turns hoisted query parameters back into headers; a header that was sent wins. Call it after verifying the signature.
+ * Turns hoisted query parameters back into headers; a header that was sent wins. Call it after verifying a version 4
+ * signature, which covers the query, and before verifying a version 2 signature, which covers only headers.
  */
 export function restoreHoistedHeaders({ message, target }: HeaderCarrier & { readonly target: RequestTarget }): void {
   for (const [parameter, value] of target.query.pairs) {

@@ -1,7 +1,7 @@
 /** Signature version 2, in the Authorization header and in presigned URLs, for old clients. Specified in "Signing and authenticating REST requests". */
 import { createHmac } from 'node:crypto';
 import { S3Error } from '../errors.js';
-import { decodeHeaderText, headerValue } from '../request/headers.js';
+import { decodeHeaderText, headerValue, restoreHoistedHeaders } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { signaturesEqual } from './sigv4/signing-key.js';
 import {
@@ -58,6 +58,8 @@ export function verifyPresignedV2(request: RawRequest, context: AuthContext): Ve
 }
 
 function check(request: RawRequest, date: string, signature: string, identity: Verified['identity']): Verified {
+  // Version 2 does not sign the query, so hoisted parameters must be signed as the headers that they become.
+  restoreHoistedHeaders(request);
   const { hostBucket } = request.target;
   const rawPath = hostBucket === '' ? request.target.rawPath : `/${hostBucket}${request.target.rawPath}`;
   const head = [

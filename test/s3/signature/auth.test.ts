@@ -368,6 +368,20 @@ describe('signature version 2', () => {
     expect((await get({ target: '/photos/dir/a' })).status).toBe(200);
   });
 
+  it.each(['x-amz-meta-snowball-auto-extract=true', 'x-amz-tagging=a%3Db', 'X-Amz-Storage-Class=REDUCED_REDUNDANCY'])(
+    'is refused if %s was appended to the URL',
+    async (parameter) => {
+      const url = `${presignV2('PUT', '/photos/appended')}&${parameter}`;
+      expect((await send('PUT', url, { 'content-length': '0' })).code).toBe('SignatureDoesNotMatch');
+    },
+  );
+
+  it.each([{}, { 'x-amz-meta-by': 'ada' }])('covers signed headers in the URL, sent with %j', async (headers) => {
+    const url = `${presignV2('PUT', '/photos/boto', 'x-amz-meta-by:ada\n')}&x-amz-meta-by=ada`;
+    expect((await send('PUT', url, { 'content-length': '0', ...headers })).status).toBe(200);
+    expect((await get({ target: '/photos/boto' })).headers['x-amz-meta-by']).toBe('ada');
+  });
+
   it('covers names of downloads in any script', async () => {
     const expires = NOW_MS / 1000 + 60;
     const disposition = 'attachment; filename="Übersicht 日本.txt"';
