@@ -227,3 +227,14 @@ it('applies a condition on the copy source to every spelling of the object', asy
     expect(await copy('/bkt/public')).toBe(200);
   }
 });
+
+it('authorizes the copy source and the lock that a query names', async () => {
+  const server = await AccessServer.start();
+  await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
+  await server.status(ROOT, 'PUT', '/files/secret', { body: 'x' });
+  const writer = await server.addUser('writer', allow('s3:PutObject'));
+  const put = (query: string): Promise<number> => server.status(writer, 'PUT', `/files/a${query}`, { body: '' });
+  expect(await put('')).toBe(200);
+  expect(await put('?x-amz-copy-source=files%2Fsecret')).toBe(403);
+  expect(await put('?x-amz-object-lock-legal-hold=ON')).toBe(403);
+});

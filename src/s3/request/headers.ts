@@ -82,8 +82,16 @@ export function encodeHeaderText(value: string): string {
   return bytes.replace(UNSENDABLE, ' ');
 }
 
-/** Upload headers that presigners hoist into the query string, where they have the same effect. */
-const HOISTED = /^x-amz-(?:meta-.+|storage-class|tagging|website-redirect-location)$/;
+/**
+ * Headers that presigners hoist into the query string, where they have the same effect. Checksums are not among them:
+ * the AWS SDK for JavaScript hoists the checksum of an empty body into every presigned PUT.
+ */
+const HOISTED_NAMES = [
+  'bucket-object-lock-enabled', 'bypass-governance-retention', 'copy-source(?:-.+)?', 'if-match-.+', 'meta-.+',
+  'metadata-directive', 'object-lock-.+', 'server-side-encryption(?:-.+)?', 'storage-class', 'tagging',
+  'tagging-directive', 'website-redirect-location', 'write-offset-bytes',
+]; // prettier-ignore
+const HOISTED = new RegExp(`^x-amz-(?:${HOISTED_NAMES.join('|')})$`);
 
 /**
  * Turns hoisted query parameters back into headers; a header that was sent wins. Call it after verifying a version 4

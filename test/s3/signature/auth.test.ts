@@ -286,6 +286,28 @@ describe('a presigned URL', () => {
     expect((await fetchUrl(url, 'GET', { 'x-minio-source-replication-request': 'true' })).code).toBe('AccessDenied');
   });
 
+  it('copies if its signer moved the copy source into it, and ignores the checksum of no body', async () => {
+    const query = 'x-amz-copy-source=photos%2Fcat&x-amz-meta-a=1&x-amz-metadata-directive=REPLACE';
+    const put = await fetchUrl(presign({ method: 'PUT', path: '/photos/copy', query }), 'PUT', {
+      'content-length': '0',
+    });
+    expect(put.body).toContain('<CopyObjectResult');
+    expect(await get({ target: '/photos/copy' })).toMatchObject({ body: 'meow', headers: { 'x-amz-meta-a': '1' } });
+    // The AWS SDK for JavaScript adds this checksum to every presigned PUT.
+    const target = presign({ method: 'PUT', path: '/photos/copy', query: 'x-amz-checksum-crc32=AAAAAA%3D%3D' });
+    const headers = { host: '127.0.0.1', 'content-length': '1' };
+    expect((await rawRequest(door.port, { method: 'PUT', target, headers, body: 'x' })).status).toBe(200);
+  });
+
+  it('applies the lock and the delete conditions that its signer moved into it', async () => {
+    await door.store.makeBucket('locked', { objectLock: true, versioning: 'enabled' });
+    const hold = presign({ method: 'PUT', path: '/locked/a', query: 'x-amz-object-lock-legal-hold=ON' });
+    expect((await fetchUrl(hold, 'PUT', { 'content-length': '0' })).status).toBe(200);
+    expect((await get({ target: '/locked/a' })).headers['x-amz-object-lock-legal-hold']).toBe('ON');
+    const conditional = presign({ method: 'DELETE', path: '/locked/a', query: 'x-amz-if-match-size=7' });
+    expect((await fetchUrl(conditional, 'DELETE')).status).toBe(412);
+  });
+
   it('may override headers of the answer', async () => {
     const url = presign({ method: 'GET', path: '/photos/cat', query: 'response-content-type=text%2Fplain' });
     expect((await fetchUrl(url)).headers['content-type']).toBe('text/plain');
