@@ -13,8 +13,9 @@ import { Access } from '../../src/s3/access/access.js';
 import { AuthorizationContext } from '../../src/s3/access/context.js';
 import { parseTarget } from '../../src/s3/request/query.js';
 import type { RawRequest } from '../../src/s3/request/request.js';
-import { AccessServer, policyOf, ROOT } from '../server/access-fixture.js';
+import { AccessServer, policyOf, ROOT, type Keys } from '../server/access-fixture.js';
 import { Visitor } from '../web/visitor.js';
+import { request as send } from './requester.js';
 
 const allow = (Action: string | string[], Condition?: object): object => ({
   Effect: 'Allow',
@@ -237,4 +238,34 @@ it('authorizes the copy source and the lock that a query names', async () => {
   expect(await put('')).toBe(200);
   expect(await put('?x-amz-copy-source=files%2Fsecret')).toBe(403);
   expect(await put('?x-amz-object-lock-legal-hold=ON')).toBe(403);
+});
+
+it('lists metadata and tags only of the objects for which the user may get them', async () => {
+  const server = await AccessServer.start();
+  await server.status(ROOT, 'PUT', '/files');
+  for (const key of ['closed', 'denied', 'open', 'private']) {
+    const level = key === 'closed' ? 'closed' : 'open';
+    const headers = { 'x-amz-meta-a': `meta-${key}`, 'x-amz-tagging': `level=${level}&a=tag-${key}` };
+    await server.status(ROOT, 'PUT', `/files/${key}`, { headers, body: 'x' });
+  }
+  const lister = await server.addUser('lister', allow('s3:ListBucket'));
+  const reader = await server.addUser(
+    'reader',
+    allow('s3:ListBucket'),
+    allow(['s3:GetObject', 's3:GetObjectTagging'], { StringEquals: { 's3:ExistingObjectTag/level': 'open' } }),
+    { Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::files/denied' },
+    { Effect: 'Deny', Action: 's3:GetObjectTagging', Resource: 'arn:aws:s3:::files/private' },
+  );
+  const shown = async (keys: Keys, query: string): Promise<string[]> => {
+    const target = `/files?metadata=true${query}`;
+    const { status, body } = await send(server.port, { method: 'GET', target, ...keys, timeMs: Date.now() });
+    expect([status, body.includes('denied</Key>')]).toEqual([200, true]);
+    return body.match(/(?:meta|tag)-\w+(?=<|&)/g)?.filter((text) => text !== 'meta-a') ?? [];
+  };
+  for (const query of ['', '&list-type=2', '&versions']) {
+    expect(await shown(lister, query)).toEqual([]);
+    expect(await shown(reader, query)).toEqual(['tag-denied', 'meta-open', 'tag-open', 'meta-private']);
+    expect(await shown(ROOT, query)).toHaveLength(8);
+  }
+  expect(await shown(reader, '&prefix=%2Fdenied')).toEqual(['tag-denied']);
 });

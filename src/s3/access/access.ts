@@ -28,6 +28,8 @@ import { versionOf, type RequestDetails } from './request-keys.js';
 /** The requester's permissions. Bucket and key default to those of the request. */
 export interface Permission {
   readonly may: (action: string, bucket?: string, key?: string, details?: RequestDetails) => Promise<boolean>;
+  /** Like `may`, for a version that was already read: conditions use its tags. */
+  readonly mayOn: (action: string, bucket: string, found: ObjectInfo, details: RequestDetails) => Promise<boolean>;
   /** True only for an explicit Deny: some actions are implied by others unless a policy denies them. */
   readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
   /**
@@ -41,6 +43,7 @@ export interface Permission {
 
 export const OWNER: Permission = {
   may: () => Promise.resolve(true),
+  mayOn: () => Promise.resolve(true),
   isDenied: () => Promise.resolve(false),
   confirm: () => Promise.resolve(),
   dependsOnTags: () => false,
@@ -50,6 +53,9 @@ export const OWNER: Permission = {
 const IMPLIED: Readonly<Record<string, string>> = { HeadBucket: 'ListBucket', ListBucketVersions: 'ListBucket' };
 
 export class Access {
+  /** Parsed bucket policies by their stored document: one listing can take thousands of decisions. */
+  readonly #policies = new WeakMap<Uint8Array, Policy>();
+
   constructor(
     private readonly authority: Authority,
     private readonly store: Pick<ObjectStore, 'bucketSettings' | 'stat'>,
@@ -91,6 +97,8 @@ export class Access {
         if (decision === 'allowed' || other === undefined) return decision === 'allowed';
         return (await decide(other, bucket, key)) === 'allowed';
       },
+      mayOn: async (action, bucket, found, details) =>
+        (await decide(action, bucket, trimKey(found.key), details, found)) === 'allowed',
       isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
       dependsOnTags: () => dependsOnTags,
       confirm: async (bucket, opened, details, action = 'GetObject') => {
@@ -105,9 +113,11 @@ export class Access {
     try {
       const settings = await this.store.bucketSettings(bucket);
       const document = settings.documents.get('PolicyConfigJSON');
-      return document === undefined || publicAccessBlock(settings).has('RestrictPublicBuckets')
-        ? undefined
-        : parseBucketPolicy(JSON.parse(Buffer.from(document).toString('utf8')), bucket);
+      if (document === undefined || publicAccessBlock(settings).has('RestrictPublicBuckets')) return undefined;
+      const policy =
+        this.#policies.get(document) ?? parseBucketPolicy(JSON.parse(Buffer.from(document).toString('utf8')), bucket);
+      this.#policies.set(document, policy);
+      return policy;
     } catch (error) {
       if (
         error instanceof SyntaxError ||

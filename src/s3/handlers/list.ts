@@ -3,7 +3,7 @@ import { isTransformed } from '../../content/index.js';
 import type { ObjectInfo, ObjectSinks } from '../../store/index.js';
 import { element, TextBytes, xmlDocument, xmlDocumentAround } from '../../xml/index.js';
 import { listed } from '../response/presented.js';
-import type { Handler, S3Context, S3Response } from '../handler.js';
+import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
 import {
   type ObjectsParameters,
   type ObjectsV2Parameters,
@@ -13,7 +13,15 @@ import {
 } from '../parameters/list.js';
 import { trimKey } from '../parameters/values.js';
 import { listArchive } from './archive.js';
-import { briefEntry, objectEntry, prefixEntries, shownKey, versionEntry, type Listed } from './listing-entries.js';
+import {
+  briefEntry,
+  metadataElements,
+  objectEntry,
+  prefixEntries,
+  shownKey,
+  versionEntry,
+  type Listed,
+} from './listing-entries.js';
 
 const XML = { 'Content-Type': 'application/xml' };
 
@@ -32,7 +40,7 @@ function echo(bucket: string, page: PageParameters, isTruncated: boolean): strin
 
 export const listObjects: Handler<ObjectsParameters> = async (context, request, page) => {
   const { marker } = page;
-  const listing = await listPage(context, request.bucket, page, marker);
+  const listing = await listPage(context, request, page, marker);
   const next =
     listing.isTruncated && listing.next !== undefined
       ? element('NextMarker', shownKey(listing.next, page.entries))
@@ -46,7 +54,7 @@ export const listObjectsV2: Handler<ObjectsV2Parameters> = async (context, reque
   const { startAfter, token } = page;
   const listing = page.isInArchive
     ? await listArchive(context, request, page)
-    : await listPage(context, request.bucket, page, page.after);
+    : await listPage(context, request, page, page.after);
   const next = listing.isTruncated && listing.next !== undefined ? encodeToken(listing.next) : undefined;
   const body =
     echo(request.bucket, page, listing.isTruncated) +
@@ -60,14 +68,16 @@ export const listObjectsV2: Handler<ObjectsV2Parameters> = async (context, reque
 /**
  * Serializes each object as it arrives: objects held until the page ends would be copied by every garbage collection.
  */
-async function listPage(context: S3Context, bucket: string, page: PageParameters, after: string): Promise<Listed> {
+async function listPage(context: S3Context, request: S3Request, page: PageParameters, after: string): Promise<Listed> {
+  const { bucket } = request;
+  const { withMetadata } = page.entries;
   if (page.limit === 0) {
     await context.store.bucketSettings(bucket);
     return { count: 0, contents: new Uint8Array(0), prefixes: [], isTruncated: false };
   }
   const text = new TextBytes();
   let objectCount = 0;
-  /** Objects whose encryption key may have to be fetched, and all entries after the first of them. */
+  /** Objects that need an encryption key or a permission check, and all entries after the first of them. */
   const late: (ObjectInfo | string)[] = [];
   const addEntry = (entry: string): void => {
     if (late.length > 0) late.push(entry);
@@ -75,7 +85,7 @@ async function listPage(context: S3Context, bucket: string, page: PageParameters
   };
   const onObject = (info: ObjectInfo): void => {
     objectCount++;
-    if (isTransformed(info)) late.push(info);
+    if (withMetadata || isTransformed(info)) late.push(info);
     else addEntry(objectEntry(info, page.entries));
   };
   const onBrief: ObjectSinks['onBrief'] = (key, object) => {
@@ -83,9 +93,11 @@ async function listPage(context: S3Context, bucket: string, page: PageParameters
     addEntry(briefEntry(key, object, page.entries));
   };
   const addLate = async (): Promise<void> => {
-    const entries = late.map(async (one) =>
-      typeof one === 'string' ? one : objectEntry(await listed(context, bucket, one), page.entries),
-    );
+    const entries = late.map(async (one) => {
+      if (typeof one === 'string') return one;
+      const info = await listed(context, bucket, one);
+      return objectEntry(info, page.entries, withMetadata ? await metadataElements(request, info) : '');
+    });
     for (const entry of await Promise.all(entries)) text.add(entry);
   };
   const { prefix, delimiter, limit } = page;
@@ -100,7 +112,7 @@ async function listPage(context: S3Context, bucket: string, page: PageParameters
     after,
     limit,
     onObject,
-    ...(!page.entries.withMetadata && { onBrief }),
+    ...(!withMetadata && { onBrief }),
   });
   listing.objects.forEach(onObject);
   await addLate();
@@ -136,6 +148,11 @@ export const listObjectVersions: Handler<VersionsParameters> = async (context, r
           ...(versionMarker === '' ? {} : { afterVersionId: versionMarker }),
         });
   const versions = await Promise.all(listing.versions.map((version) => listed(context, request.bucket, version)));
+  const metadata = page.entries.withMetadata
+    ? await Promise.all(
+        versions.map(async (info) => (info.kind === 'object' ? metadataElements(request, info, info.versionId) : '')),
+      )
+    : [];
   const body =
     echo(request.bucket, page, listing.isTruncated) +
     element('KeyMarker', shownKey(keyMarker, page.entries)) +
@@ -146,7 +163,7 @@ export const listObjectVersions: Handler<VersionsParameters> = async (context, r
     ('nextVersionId' in listing && listing.nextVersionId !== undefined
       ? element('NextVersionIdMarker', listing.nextVersionId)
       : '') +
-    versions.map((info) => versionEntry(info, page.entries)).join('') +
+    versions.map((info, index) => versionEntry(info, page.entries, metadata[index])).join('') +
     prefixEntries(listing.prefixes, page.entries);
   return { status: 200, headers: XML, body: xmlDocument('ListVersionsResult', body) };
 };

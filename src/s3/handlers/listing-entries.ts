@@ -3,6 +3,7 @@ import { clientSize } from '../../content/index.js';
 import type { BriefObject } from '../../format/index.js';
 import type { ObjectInfo, ObjectListing, VersionInfo } from '../../store/index.js';
 import { element, escapeXml, etagElement, wrap } from '../../xml/index.js';
+import type { S3Request } from '../handler.js';
 import { checksumOf, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import type { EntryOptions } from '../parameters/list.js';
 import { etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY, USER_METADATA } from '../parameters/metadata.js';
@@ -43,13 +44,11 @@ export function shownKey(key: string, options: Pick<EntryOptions, 'isUrlEncoded'
   return options.isUrlEncoded ? encodePath(key) : key;
 }
 
-export function objectEntry(info: ObjectInfo, options: EntryOptions): string {
+/** @param metadata from `metadataElements` */
+export function objectEntry(info: ObjectInfo, options: EntryOptions, metadata = ''): string {
   return wrap(
     'Contents',
-    keyAndTime(info.key, modTimeMs(info), options) +
-      facts(info) +
-      (options.withOwner ? OWNER : '') +
-      metadataOf(info, options),
+    keyAndTime(info.key, modTimeMs(info), options) + facts(info) + (options.withOwner ? OWNER : '') + metadata,
   );
 }
 
@@ -68,14 +67,11 @@ export function briefEntry(key: string, object: BriefObject, options: EntryOptio
 /** Delete markers have no storage class in AWS, but mc shows one for each version. */
 const MARKER_CLASS = element('StorageClass', 'STANDARD');
 
-export function versionEntry(info: VersionInfo, options: EntryOptions): string {
+export function versionEntry(info: VersionInfo, options: EntryOptions, metadata = ''): string {
   const version = element('VersionId', info.versionId) + element('IsLatest', info.isLatest);
   if (info.kind === 'delete-marker')
     return wrap('DeleteMarker', keyAndTime(info.key, modTimeMs(info), options) + MARKER_CLASS + version + OWNER);
-  return wrap(
-    'Version',
-    keyAndTime(info.key, modTimeMs(info), options) + facts(info) + version + OWNER + metadataOf(info, options),
-  );
+  return wrap('Version', keyAndTime(info.key, modTimeMs(info), options) + facts(info) + version + OWNER + metadata);
 }
 
 export function prefixEntries(prefixes: readonly string[], options: Pick<EntryOptions, 'isUrlEncoded'>): string {
@@ -109,8 +105,20 @@ function describe({ etag, size, storageClass, checksum }: Facts): string {
   return etagElement(etag) + element('Size', size) + element('StorageClass', storageClass) + algorithm;
 }
 
-function metadataOf(info: ObjectInfo, options: EntryOptions): string {
-  if (!options.withMetadata) return '';
+/**
+ * The elements that `metadata=true` adds to an entry. Metadata needs GetObject on the object, and tags GetObjectTagging.
+ *
+ * @param versionId undefined in a listing of current objects
+ */
+export async function metadataElements(
+  { bucket, permission }: S3Request,
+  info: ObjectInfo,
+  versionId?: string,
+): Promise<string> {
+  const mayRead = await permission.mayOn('GetObject', bucket, info, { versionId });
+  const mayReadTags = await permission.mayOn('GetObjectTagging', bucket, info, { versionId });
+  const tags = mayReadTags ? element('UserTags', metaValue(info, TAGGING_KEY) ?? '') : '';
+  if (!mayRead) return tags;
   let user = '';
   for (const [name, value] of info.metaUser) {
     const lower = name.toLowerCase();
@@ -123,9 +131,5 @@ function metadataOf(info: ObjectInfo, options: EntryOptions): string {
     if (isShown && /^[A-Za-z_][\w.-]*$/.test(name)) user += `<${name}>${escapeXml(value)}</${name}>`;
   }
   const { dataShards, parityShards } = info.erasure;
-  return (
-    wrap('UserMetadata', user) +
-    element('UserTags', metaValue(info, TAGGING_KEY) ?? '') +
-    wrap('Internal', element('K', dataShards) + element('M', parityShards))
-  );
+  return wrap('UserMetadata', user) + tags + wrap('Internal', element('K', dataShards) + element('M', parityShards));
 }
