@@ -20,9 +20,9 @@ export interface LoggedOperation {
 
 /** Escapes client input so that it stays one field. */
 const bare = (text: string | undefined): string =>
-  text === undefined || text === '' ? '-' : text.replace(/[^\x21-\x7e]|["[\]]/g, encodeURIComponent);
+  text === undefined || text === '' ? '-' : text.replace(/[^\x21-\x7e]|["[\]]/gu, encodeURIComponent);
 const quoted = (text: string | undefined): string =>
-  `"${(text || '-').replace(/[^\x20-\x7e]|"/g, encodeURIComponent)}"`;
+  `"${(text || '-').replace(/[^\x20-\x7e]|"/gu, encodeURIComponent)}"`;
 const count = (number: number | undefined): string => (number === undefined || number === 0 ? '-' : number.toFixed(0));
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

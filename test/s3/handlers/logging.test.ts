@@ -125,7 +125,7 @@ it('each request has its line in the logs of the bucket that it is about', async
   const host = `127.0.0.1:${door.port}`;
   const target = presign({ method: 'GET', path: '/photos/a%20b', timeMs: Date.now(), signedHeaders: { host } });
   await fetch(`http://${host}${target}`, { headers: { Range: 'bytes=0-1', 'User-Agent': 'a "quoted" one' } });
-  await fetch(`http://${host}/photos/secret?versionId=x%0Ay`);
+  await fetch(`http://${host}/photos/secret?versionId=x%0Ay%F0%9F%98%80`);
   const Delete = { Objects: [{ Key: 'a b' }, { Key: 'never there' }] };
   await s3.send(new DeleteObjectsCommand({ Bucket: 'photos', Delete }));
   await expect.poll(() => linesIn('photo-logs'), { timeout: 8000 }).not.toEqual([]);
@@ -144,6 +144,7 @@ it('each request has its line in the logs of the bucket that it is about', async
     `${OWNER_ID} BATCH.DELETE.OBJECT a%20b 204 -`,
     `${OWNER_ID} BATCH.DELETE.OBJECT never%20there 204 -`,
   ]);
+  expect(lines[4]?.[17]).toBe('x%0Ay%F0%9F%98%80');
   const presigned = lines[3] ?? [];
   expect(presigned[8]).toContain('X-Amz-Signature=*REDACTED*');
   // Bytes sent, size, user agent, signature.
