@@ -92,11 +92,13 @@ export interface DeleteConditions {
   readonly size: number | undefined;
 }
 
+/** An invalid time or size is NaN, which matches no object. */
 export function deleteConditions({ message: { headers } }: RawRequest): DeleteConditions {
+  const modified = text(headers, 'x-amz-if-match-last-modified-time');
   const size = text(headers, 'x-amz-if-match-size');
   return {
     etag: text(headers, 'if-match'),
-    modTimeMs: date(headers, 'x-amz-if-match-last-modified-time'),
+    modTimeMs: modified === undefined ? undefined : Date.parse(modified),
     size: size === undefined ? undefined : Number(size),
   };
 }
