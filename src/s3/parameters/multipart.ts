@@ -114,7 +114,8 @@ export function completeParameters(request: RawRequest): CompleteParameters {
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),
-    origin: originClaim(request),
+    // The version ID is set when the upload is created; here it claims no origin.
+    origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
     claims: bodyClaims(request),
     customer: customerKey(request),
     objectSize: header(request, 'x-amz-mp-object-size'),

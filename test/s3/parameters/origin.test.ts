@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../../src/client/index.js';
 import { Session } from '../../../src/operations/index.js';
 import { startServer } from '../../../src/index.js';
+import { request } from '../requester.js';
 
 let server: Awaited<ReturnType<typeof startServer>>;
 let s3: S3;
@@ -78,4 +79,22 @@ describe('a version that says what it was elsewhere', () => {
     ).toBe(403);
     expect((await fetch(url, { method: 'PUT', body: 'x' })).status).toBe(200);
   });
+});
+
+it.each(['', 'null'])('keeps the null version if an older upload is completed with versionId=%s', async (id) => {
+  const bucket = `late${id}`;
+  const { accessKey, secretKey } = server;
+  const send = (method: string, query: string, body = ''): ReturnType<typeof request> => {
+    const spec = { method, target: `/${bucket}/a?${query}`, body, accessKey, secretKey, timeMs: Date.now() };
+    return request(Number(new URL(server.url).port), spec);
+  };
+  await s3.createBucket(bucket);
+  await s3.put(bucket, 'a', Buffer.from('first'));
+  const upload = `uploadId=${/<UploadId>(.*)<\/UploadId>/.exec((await send('POST', 'uploads')).body)?.[1]}`;
+  const { etag } = (await send('PUT', `partNumber=1&${upload}`, 'second')).headers;
+  await s3.setVersioning(bucket, 'Enabled');
+  const parts = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
+  expect((await send('POST', `${upload}&versionId=${id}`, parts)).status).toBe(200);
+  expect((await send('GET', 'versionId=null')).body).toBe('first');
+  expect((await s3.head(bucket, 'a')).sizeBytes).toBe(6);
 });
