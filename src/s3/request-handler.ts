@@ -33,7 +33,7 @@ import { header, type Identity, type MessageHead, type RawRequest } from './requ
 import { bucketOfHost } from './request/virtual-host.js';
 import { route } from './router.js';
 import { authenticate, isAnonymous, sessionToken } from './signature/auth.js';
-import { identityLookup, lookForSigner } from './signature/signer.js';
+import { identityLookup, lookForSigner, withSignerLookup } from './signature/signer.js';
 import { SigningKeys } from './signature/sigv4/signing-key.js';
 import type { AuthContext, Verified } from './signature/sigv4/verify.js';
 import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
@@ -248,7 +248,7 @@ class S3Handler {
       header(raw, 'content-type') ?? '',
     );
     try {
-      const upload = await acceptForm(raw, form, this.#authContext());
+      const upload = await withSignerLookup(this.#options.authority, () => acceptForm(raw, form, this.#authContext()));
       exchange.begin('PostObject', raw.target.bucket, this.#options.traffic);
       const who = this.#requesterOf(upload.raw, upload.identity);
       exchange.requester = who;

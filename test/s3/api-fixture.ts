@@ -36,6 +36,8 @@ interface DoorOptions {
   readonly domains?: readonly string[];
   /** Who there is beside the root user. */
   readonly directory?: Directory;
+  /** Looks for an unknown access key on the drives. Default: finds none. */
+  readonly look?: Identities['look'];
   /** Whose users are let in. Default: none. */
   readonly sources?: SourceSettings;
   /** By the real clock, not always at NOW_MS. */
@@ -88,7 +90,7 @@ async function open<S extends ObjectStore>(
   const identities: Pick<Identities, 'directory' | 'ready' | 'look' | 'learn' | 'keep'> = {
     directory: () => directory,
     ready: () => Promise.resolve(),
-    look: () => Promise.resolve(false),
+    look: options.look ?? (() => Promise.resolve(false)),
     learn: () => Promise.resolve(),
     keep: (path, document) => Promise.resolve(void directory.learn(path, document)),
   };

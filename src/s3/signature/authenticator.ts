@@ -9,7 +9,7 @@ import { payloadKind, RequestBody } from '../request/body.js';
 import { refuseRepeatedHeaders } from '../request/headers.js';
 import { parseTarget, type RequestTarget } from '../request/query.js';
 import { SigningKeys } from './sigv4/signing-key.js';
-import { identityLookup, lookForSigner } from './signer.js';
+import { identityLookup, withSignerLookup } from './signer.js';
 
 export interface SignedRequest {
   readonly who: Requester;
@@ -57,12 +57,5 @@ export function createAuthenticator(
         ) === 'allowed',
     };
   };
-  return async (message, response) => {
-    try {
-      return check(message, response);
-    } catch (error) {
-      await lookForSigner(error, authority);
-      return check(message, response);
-    }
-  };
+  return (message, response) => withSignerLookup(authority, () => check(message, response));
 }

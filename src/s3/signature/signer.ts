@@ -21,3 +21,13 @@ export async function lookForSigner(refusal: unknown, authority: Authority): Pro
     refusal instanceof S3Error && refusal.code === 'InvalidAccessKeyId' && refusal.fields['AWSAccessKeyId'];
   if (typeof accessKey !== 'string' || !(await authority.look(accessKey))) throw refusal;
 }
+
+/** Runs a signature check, and runs it once more if `lookForSigner` finds the signer. */
+export async function withSignerLookup<T>(authority: Authority, check: () => T | Promise<T>): Promise<T> {
+  try {
+    return await check();
+  } catch (error) {
+    await lookForSigner(error, authority);
+    return check();
+  }
+}

@@ -6,6 +6,7 @@ import { element } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 import { authenticate, isAnonymous, sessionToken } from '../signature/auth.js';
+import { withSignerLookup } from '../signature/signer.js';
 import type { AuthContext } from '../signature/sigv4/verify.js';
 
 interface StsRequest {
@@ -36,7 +37,9 @@ const assumeRole: StsAction = async (asked) => {
   const { request, body, context, authority } = asked;
   if (isAnonymous(request) || sessionToken(request) !== '') throw new S3Error('AccessDenied');
   const bodyHash = createHash('sha256').update(body).digest('hex');
-  const { identity, payloadHash } = authenticate(request, { ...context, service: 'sts', bodyHash });
+  const { identity, payloadHash } = await withSignerLookup(authority, () =>
+    authenticate(request, { ...context, service: 'sts', bodyHash }),
+  );
   if (payloadHash !== bodyHash) throw new S3Error('AccessDenied');
   return { credentials: await authority.issueTemporary(identity.accessKey, credentialOptions(asked)) };
 };
