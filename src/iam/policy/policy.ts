@@ -76,7 +76,7 @@ export function decideForBucket(policy: Policy, who: string, options: AccessRequ
   );
 }
 
-/** Evaluates a bucket policy for a service that writes objects whose keys begin with `wish.key`. */
+/** Evaluates a bucket policy for a service that writes objects whose keys begin with `options.key`. */
 export function decideForService(policy: Policy, service: string, options: AccessRequest): Decision {
   const name = `${options.bucket}/${options.key}`;
   return decideBy(
