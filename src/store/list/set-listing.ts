@@ -156,10 +156,14 @@ export class SetListing {
   /** Opens walks until there are enough to decide a key. */
   #open(): void {
     const wanted = Math.ceil(this.#set.size / 2);
-    while (this.#cursors.length < wanted) {
+    while (this.#cursors.length < wanted || this.#lacksCompleteDrive()) {
       const drive = this.#spare.shift();
       if (drive === undefined) {
-        throw new StorageError('read-quorum', `Listing requires ${wanted} drives of the set, but fewer responded`, {
+        const message =
+          this.#cursors.length < wanted
+            ? `Listing requires ${wanted} drives of the set, but fewer responded`
+            : 'Listing requires a drive of the set that is not being healed, but none responded';
+        throw new StorageError('read-quorum', message, {
           bucket: this.#bucket,
           cause: this.#failures.length > 0 ? new AggregateError(this.#failures) : undefined,
         });
@@ -177,6 +181,18 @@ export class SetListing {
         }),
       );
     }
+  }
+
+  /**
+   * True if only healing drives are walked, which would agree on omitting the keys that are not rebuilt yet. If most
+   * drives are marked for healing, they may be complete and there is no better source.
+   */
+  #lacksCompleteDrive(): boolean {
+    const set = this.#set;
+    return (
+      this.#cursors.every(({ drive }) => set.isHealing(drive)) &&
+      set.drives.filter((drive) => drive !== undefined && set.isHealing(drive)).length <= set.size / 2
+    );
   }
 
   /** Fills every cursor. A drive whose walk fails or hangs is replaced by another, from the current position. */
