@@ -75,9 +75,11 @@ export class Healer {
     { set, volume, path, slots }: MissedObject,
     confirm: NonNullable<ObjectHealOptions['confirm']>,
   ): Promise<HealItem[]> {
-    const onDangling: ObjectHealOptions['onDangling'] = (stray) => {
-      if (stray.holders.every((slot) => slots.has(slot))) return removeStale(stray);
-      return this.options.quarantine.judge(stray);
+    const onDangling: ObjectHealOptions['onDangling'] = async (stray) => {
+      const isStale =
+        stray.holders.every((slot) => slots.has(slot)) &&
+        (stray.isCertain || !(await mayBeLost(set, { volume, path }, stray.holders)));
+      return isStale ? removeStale(stray) : this.options.quarantine.judge(stray);
     };
     return this.#object(
       { set, volume, path },
@@ -126,6 +128,12 @@ async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readon
   // A deletion is acknowledged once a majority of drives has applied it.
   const isMinority = holders.length > 0 && holders.length < set.size / 2;
   return isMinority && noted.size === holders.length && holders.every((slot) => noted.has(slot));
+}
+
+/** True if a drive without the version records that its own rebuild failed for the object: it may have lost it. */
+async function mayBeLost(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
+  const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
+  return notes.some(({ value }, slot) => !holders.includes(slot) && value?.includes(slot) === true);
 }
 
 /** What a heal would do about a version whose removal some drives missed. */

@@ -9,9 +9,12 @@ import { deleteObject } from '../../../src/store/write/delete.js';
 import { healObject } from '../../../src/store/heal/heal-object.js';
 import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
 import { HealQueue } from '../../../src/store/heal/heal-queue.js';
+import { Healer } from '../../../src/store/heal/healer.js';
 import { Journal } from '../../../src/store/heal/journal.js';
+import { DriveQuarantine } from '../../../src/store/heal/quarantine.js';
 import { removeStale } from '../../../src/store/heal/remove-stale.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
+import { UnreadableObjects } from '../../../src/store/heal/unreadable-objects.js';
 import { listObjects } from '../../../src/store/list/list.js';
 import { recover } from '../../../src/store/write/recovery.js';
 import { updateMetadata } from '../../../src/store/write/update-metadata.js';
@@ -109,6 +112,31 @@ describe('what a drive missed', () => {
     expect(await outcome()).toBe('failed');
     expect(existsSync(join(life.paths[3]!, BUCKET, 'key/xl.meta'))).toBe(true);
     await healing.close();
+  });
+
+  it('is not a deletion if rebuilt drives may have lost the version and another drive cannot be read', async () => {
+    await using life = await Life.begin(4);
+    await life.put('key', content(300_000));
+    await life.idle();
+    // Drives 1 and 2 were replaced and their rebuild failed for this object. Drive 3 missed an earlier change.
+    const name = { volume: BUCKET, path: 'key' };
+    for (const slot of [1, 2]) rmSync(join(life.paths[slot]!, BUCKET, 'key'), { recursive: true });
+    for (const drive of life.drives) await drive.noteMissed([1, 2], name);
+    await life.drives[0]!.noteMissed([3], name);
+    const { context } = life;
+    const healer = new Healer({
+      context,
+      quarantine: new DriveQuarantine(context),
+      troubles: new DriveProblems(silentLog),
+      unreadable: new UnreadableObjects(context),
+    });
+    const missed = { set: context.deployment.pools[0]!.sets[0]!, ...name, slots: new Set([1, 2, 3]) };
+
+    life.naughty[0]!.misbehave('readXlMeta', { fail: 'drive-timeout' });
+    await healer.missed(missed, () => Promise.resolve());
+    life.naughty[0]!.behave();
+    expect(await healer.missed(missed, () => Promise.resolve())).toMatchObject([{ outcome: 'healed' }]);
+    expect(await life.get('key')).toEqual(content(300_000));
   });
 
   it('is known after a crash right behind the answers, when nothing was noted yet', async () => {
