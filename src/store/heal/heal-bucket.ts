@@ -11,6 +11,11 @@ import type { HealDrive, HealDriveState, HealItem, HealOptions } from './types.j
 type BucketContext = Pick<StoreContext, 'deployment' | 'locker'>;
 type BucketHealOptions = Pick<HealOptions, 'isDryRun' | 'remove'> & { readonly onLostBucket?: OnLostBucket };
 
+const UNDECIDED = {
+  outcome: 'failed',
+  reason: 'too few drives respond to determine whether the bucket exists: bring them online and heal again',
+} as const;
+
 /**
  * Creates missing directories if some set has the bucket on half of its drives. A bucket on fewer drives in every set
  * is left over from a deletion or a failed creation: it is reported, and with `remove` it is removed if empty.
@@ -46,9 +51,12 @@ async function lookAtBucket(
   const exists = looks.some(
     ({ set, outcomes }) => outcomes.filter(({ error }) => error === undefined).length >= set.size / 2,
   );
+  const isUndecided =
+    !exists &&
+    looks.some(({ set, outcomes }) => outcomes.filter((one) => stateOf(one) !== 'missing').length >= set.size / 2);
   const drives: HealDrive[] = [];
   for (const { set, outcomes } of looks) {
-    const repaired = options.isDryRun ? undefined : await repair(set, outcomes, bucket, exists, options);
+    const repaired = options.isDryRun || isUndecided ? undefined : await repair(set, outcomes, bucket, exists, options);
     outcomes.forEach((outcome, slot) => {
       const before = stateOf(outcome);
       const { drive } = outcome;
@@ -79,7 +87,7 @@ async function lookAtBucket(
     dataShards: 0,
     parityShards: 0,
     drives,
-    ...verdict(drives, exists, options),
+    ...(isUndecided ? UNDECIDED : verdict(drives, exists, options)),
   };
 }
 

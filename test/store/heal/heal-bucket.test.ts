@@ -52,6 +52,16 @@ describe('healing a bucket', () => {
     expect(life.paths.map((path) => existsSync(join(path, BUCKET)))).toEqual([false, false, false, false]);
   });
 
+  it('does not remove one that may exist on offline drives', async () => {
+    await using life = await Life.begin(4);
+    rmSync(join(life.paths[3]!, BUCKET), { recursive: true });
+    for (const slot of [1, 2]) life.naughty[slot]!.pretend('offline');
+
+    expect((await healBucket(life.context, BUCKET, { ...REAL, remove: true })).outcome).toBe('failed');
+    expect(existsSync(join(life.paths[0]!, BUCKET))).toBe(true);
+    expect((await healBucket(life.context, BUCKET, { ...REAL, isDryRun: true })).outcome).toBe('failed');
+  });
+
   it('never removes one with anything in it', async () => {
     await using life = await Life.begin(4);
     await life.put('key', Buffer.from('hello'));
