@@ -151,7 +151,7 @@ export class DriveQuarantine implements Quarantine {
       }
       const subject = { volume: about.bucket, path: encodeObjectPath(about.object) };
       await withLock(this.context, `${subject.volume}/${subject.path}`, async () => {
-        await refuseWhereThere(set, subject, about);
+        await refuseWhereThere(set, subject, about, { id, drives });
         for (const drive of drives) await this.#putBack(subject, drive, id);
       });
       return;
@@ -247,7 +247,7 @@ function isPast({ isCertain, subject }: DanglingVersion): boolean {
   return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
 }
 
-function idOf({ subject, entry }: DanglingVersion): string {
+function idOf({ subject, entry }: { subject: Pick<HealSubject, 'volume' | 'path'>; entry: XlVersionEntry }): string {
   const { versionId, modTimeNs } = entry.header;
   return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
 }
@@ -299,6 +299,7 @@ async function refuseWhereThere(
   set: ErasureSet,
   { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
   about: About,
+  remaining: { readonly id: string; readonly drives: readonly Drive[] },
 ): Promise<void> {
   for (const drive of set.drives) {
     if (drive?.state !== 'online') continue;
@@ -311,7 +312,11 @@ async function refuseWhereThere(
           bucket: volume,
         },
       );
-    if (read.ok && read.value.versions.some(({ header }) => header.versionId === about.versionId)) {
+    const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === about.versionId) : undefined;
+    if (entry === undefined) continue;
+    // An earlier restore may have reached only some of the drives.
+    const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
+    if (!isRestored) {
       throw new StorageError(
         'precondition-failed',
         `${volume}/${about.object} was written again after it was quarantined: delete or rename the new object ` +

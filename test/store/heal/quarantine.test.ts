@@ -157,6 +157,28 @@ describe('the quarantine', () => {
     expect(await life.get('key', { versionId: old.versionId })).toEqual(content(300_000, 2));
   });
 
+  it('completes a restore that one drive missed when it is repeated', async () => {
+    await using life = await Life.begin(4);
+    await life.put('key', content(300_000));
+    await life.idle();
+    const files = new ObjectFiles(life, BUCKET, 'key');
+    for (const slot of [0, 1, 2]) files.damage(slot, 'no part');
+    const quarantine = new DriveQuarantine(life.context);
+    const set = life.context.deployment.pools[0]!.sets[0]!;
+    await healObject(
+      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.put(stray) },
+    );
+    const [entry] = await quarantine.list();
+    life.naughty[3]!.pretend('offline');
+    await quarantine.restore(entry!.id);
+    life.naughty[3]!.behave();
+
+    await quarantine.restore(entry!.id);
+    expect(await quarantine.list()).toEqual([]);
+    expect(files.changed()).toEqual([0, 1, 2]);
+  });
+
   it('does not put back what was written anew, and is emptied by age', async () => {
     await using stuck = await stranded();
     const { life, quarantine, clock, heal } = stuck;
