@@ -34,3 +34,9 @@ it.each([
   expect(served.latest.milliseconds('api.stale_uploads_expiry')).toBe(24 * 3_600_000);
   expect(logged).toEqual([expect.stringMatching(complaint)]);
 });
+
+it('does not count the settings as read after a refresh that precedes the load', async () => {
+  const { served } = open();
+  await served.refresh();
+  expect(served.isRead).toBe(false);
+});

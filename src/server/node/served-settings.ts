@@ -95,9 +95,11 @@ export class ServedSettings {
 
   /** Returns the reason for a failure, or undefined on success. */
   async #read(): Promise<string | undefined> {
+    // Before `load` there is nothing to refresh, and `load` will read the current document.
+    if (this.#documents === undefined) return undefined;
     let document: Uint8Array | undefined;
     try {
-      document = await this.#documents?.read(SETTINGS_PATH);
+      document = await this.#documents.read(SETTINGS_PATH);
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }
