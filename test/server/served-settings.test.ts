@@ -1,5 +1,5 @@
 /** What a process serves by while settings come and go, right or wrong. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { ServedSettings } from '../../src/server/node/served-settings.js';
 
@@ -39,4 +39,33 @@ it('does not count the settings as read after a refresh that precedes the load',
   const { served } = open();
   await served.refresh();
   expect(served.isRead).toBe(false);
+});
+
+it('retries a failed refresh in one loop, until it succeeds', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { served, documents, store } = open();
+  await served.load(documents);
+  store(region('eu-2'));
+  const read = vi.spyOn(documents, 'read');
+  for (let failure = 0; failure < 4; failure++) read.mockRejectedValueOnce(new Error('no quorum'));
+  await Promise.all([served.refresh(), served.refresh(), served.refresh()]);
+  await vi.runAllTimersAsync();
+  expect(served.latest.text('site.region')).toBe('eu-2');
+  expect(read).toHaveBeenCalledTimes(5);
+});
+
+it('does not replace settings with those of an earlier, slower read', async () => {
+  const { served, documents, store } = open();
+  await served.load(documents);
+  let finish = (): void => undefined;
+  vi.spyOn(documents, 'read').mockReturnValueOnce(
+    new Promise((resolve) => (finish = () => resolve(Buffer.from(region('eu-1'))))),
+  );
+  const slow = served.refresh();
+  store(region('eu-2'));
+  await served.refresh();
+  finish();
+  await slow;
+  expect(served.latest.text('site.region')).toBe('eu-2');
 });

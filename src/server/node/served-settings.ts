@@ -13,7 +13,9 @@ const SOON_MS = 5000;
 export class ServedSettings {
   #latest: Settings;
   #atStart: Settings | undefined;
-  #isRead = false;
+  /** Reads overlap, so they are numbered: the last one started, and the newest that succeeded and that failed. */
+  readonly #reads = { started: 0, applied: 0, failed: 0 };
+  #isRetrying = false;
   #loaded: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #followers: ((settings: Settings) => void)[] = [];
@@ -39,7 +41,7 @@ export class ServedSettings {
 
   /** False until the stored settings have been read once. */
   get isRead(): boolean {
-    return this.#isRead;
+    return this.#reads.applied > 0;
   }
 
   /** Calls the listener now and whenever the settings may have changed. */
@@ -68,7 +70,7 @@ export class ServedSettings {
           'the stored settings cannot be read: only the environment applies, and only the root user can authenticate',
           { reason: failure },
         );
-        void this.#loadWithRetry();
+        void this.#retry();
       }
       if (failure === undefined || tries === TRIES) this.#atStart = this.#latest;
       else await pause(AGAIN_MS, signal);
@@ -77,16 +79,24 @@ export class ServedSettings {
   }
 
   /** Keeps retrying, so that dynamic settings apply once the drives, or the KMS that encrypted them, are back. */
-  async #loadWithRetry(): Promise<void> {
+  async #retry(): Promise<void> {
+    if (this.#isRetrying) return;
+    this.#isRetrying = true;
     const { signal } = this.#closing;
-    do await pause(AGAIN_MS, signal);
-    while (!signal.aborted && (await this.#read()) !== undefined);
+    while (this.#reads.applied < this.#reads.failed) {
+      await pause(AGAIN_MS, signal);
+      if (signal.aborted) break;
+      await this.#read();
+    }
+    this.#isRetrying = false;
   }
 
-  /** After a change, here or on another node. Never rejects. */
+  /** After a change, here or on another node. A failed read is retried in the background. Never rejects. */
   async refresh(): Promise<void> {
     const failure = await this.#read();
-    if (failure !== undefined) this.log.warn('changed settings could not be read from the drives', { reason: failure });
+    if (failure === undefined) return;
+    this.log.warn('changed settings could not be read from the drives; retrying', { reason: failure });
+    void this.#retry();
   }
 
   close(): void {
@@ -97,16 +107,20 @@ export class ServedSettings {
   async #read(): Promise<string | undefined> {
     // Before `load` there is nothing to refresh, and `load` will read the current document.
     if (this.#documents === undefined) return undefined;
+    const reads = this.#reads;
+    const number = ++reads.started;
     let document: Uint8Array | undefined;
     try {
       document = await this.#documents.read(SETTINGS_PATH);
     } catch (error) {
+      reads.failed = Math.max(reads.failed, number);
       return error instanceof Error ? error.message : String(error);
     }
+    if (number < reads.applied) return undefined;
     const stored = document === undefined ? {} : openStored(document);
     if (stored === undefined) this.log.error('the stored settings are invalid and are ignored: set them again');
     this.#latest = new Settings(this.environment, stored ?? {});
-    this.#isRead = true;
+    reads.applied = number;
     for (const listener of this.#followers) listener(this.#latest);
     return undefined;
   }
