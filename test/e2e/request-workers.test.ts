@@ -1,7 +1,7 @@
 // @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
-import { Agent } from 'node:http';
+import { Agent, request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -83,6 +83,14 @@ describe(`${WORKERS} request workers`, () => {
   it('say together once that the server is up', () => {
     expect(workersOf(server)).toHaveLength(WORKERS);
     expect(server.output.match(/^API: /gm)).toHaveLength(1);
+  });
+
+  it('relay a request that offers an upgrade to HTTP/2', async () => {
+    const headers = { Connection: 'Upgrade, HTTP2-Settings', Upgrade: 'h2c', 'HTTP2-Settings': 'AAMAAABk' };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(`${server.url}/minio/health/live`, { headers, agent: false }, resolve).on('error', reject).end();
+    });
+    expect(response.resume().statusCode).toBe(200);
   });
 
   it('read what another has just written, overwritten or removed', async () => {

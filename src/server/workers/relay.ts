@@ -34,7 +34,8 @@ export function relayRequest(socketPath: string, message: IncomingMessage, respo
   const relayed = [
     CLIENT_HEADER,
     JSON.stringify(clientOf(message)),
-    ...headersWithout(rawHeaders, 'expect', CLIENT_HEADER),
+    // The node would take a request with `Upgrade` for an internode handshake.
+    ...headersWithout(rawHeaders, 'expect', 'upgrade', 'http2-settings', CLIENT_HEADER),
   ];
   const asked = httpRequest({
     socketPath,
