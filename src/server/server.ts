@@ -13,7 +13,7 @@ import {
   type OpenedDeployment,
 } from '../cluster/index.js';
 import { kmsSettings, type Kms } from '../content/index.js';
-import type { EventDispatcher } from '../events/index.js';
+import { EventTargets, type EventDispatcher } from '../events/index.js';
 import { DiskThreads, LocalDrive } from '../drive/index.js';
 import {
   parseListenAddress,
@@ -35,7 +35,6 @@ import { RequestRouter } from './endpoints/request-router.js';
 import { openS3, type S3Settings } from './endpoints/s3.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
 import { NodeDrives } from './node/drives.js';
-import { NodeEventTargets } from './node/event-targets.js';
 import { keysOf } from './node/identities.js';
 import { openNodeSettings } from './node/node-settings.js';
 import { ServedSettings } from './node/served-settings.js';
@@ -199,7 +198,7 @@ async function openServices(
   followClasses(served, opened, log);
   const locker = new ListedLocker(peers?.lockGroup(deployment) ?? new LocalLocker(), tools.clock);
   /** Filled in before anything expires. */
-  const later: { events?: EventDispatcher; replication?: Replication; sites?: Sites } = {};
+  const later: { events?: EventDispatcher; replication?: Replication } = {};
   const dayMs = lifecycleDayMs(environment, log);
   const node = { layout, peers, workers, locker, isReadOnly };
   const { store, tiers, pools, announceBucket } = await openSharedStore({
@@ -218,24 +217,24 @@ async function openServices(
   const documents = new SystemDocuments(store, keysOf(s3, kms));
   const own = { ...tools, ...node, documents, served, deploymentId: deployment.id };
   const settings = await openNodeSettings({ ...own, oldConfig: config.oldConfig });
-  const eventTargets = new NodeEventTargets();
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
   const endpoint = `${scheme}://${self}`;
   const replication = (later.replication = openReplication({ ...own, store, deployment, later, node: self }));
-  await workers?.serve(
-    { layout, standardClass, reducedClass, allowRootDrive, endpoint },
-    { opened, drives, locker, store, announceBucket, eventTargets, replication, later },
-  );
 
   const { close, onPolicy, clientStore, ...identities } = openNodeIdentities(s3, { ...own, store, replication });
-  const sites = (later.sites = identities.sites);
+  const { sites } = identities;
   services.defer(close);
   await served.loadedSoon();
   const queues = await pools.openQueues();
-  const targets = await eventTargets.open(served.atStart, { ...tools, ...queues });
+  const targets = await EventTargets.open(served.atStart, { ...tools, ...queues });
   services.defer(() => targets.close());
   const records = sendLogs({ ...s3, ...tools, served, ...queues, deploymentId: deployment.id, node: self });
   services.defer(() => records.close());
+  // Workers release the requests that they hold, so the event and audit targets must be open by now.
+  await workers?.serve(
+    { layout, standardClass, reducedClass, allowRootDrive, endpoint },
+    { opened, drives, locker, store, announceBucket, targets, replication, sites },
+  );
 
   const { asked, ...control } = serviceRequests();
   const region = regionIn(served.atStart);

@@ -1,8 +1,10 @@
 // @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
-import { Agent, request, type IncomingMessage } from 'node:http';
+import { Agent, createServer, request, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CompleteMultipartUploadCommand,
@@ -19,11 +21,12 @@ import {
   S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { unfinishedPut } from './cluster/s3.js';
 import {
   ACCESS_KEY,
+  freePort,
   SECRET_KEY,
   ServerProcess,
   stagedOn,
@@ -195,6 +198,47 @@ describe(`${WORKERS} request workers`, () => {
     await vi.waitUntil(() => answered >= requests.length - 1, WAIT).finally(() => process.kill(victim, 'SIGKILL'));
     expect(await failures).toHaveLength(1);
   });
+});
+
+it('audits the requests that workers hold during startup', async () => {
+  let audited = '';
+  const webhook = createServer((message, response) => {
+    void text(message).then(
+      (body) => {
+        audited += body;
+        response.end();
+      },
+      () => response.destroy(),
+    );
+  });
+  onTestFinished(() => void webhook.close());
+  await new Promise<void>((resolve) => webhook.listen(0, '127.0.0.1', resolve));
+  using folder = temporaryFolder('early-audit');
+  const port = await freePort();
+  const sendEarly = async (key: string): Promise<void> => {
+    const response = await fetch(`http://127.0.0.1:${port}/${BUCKET}/${key}`, { method: 'HEAD' });
+    expect(response.status).not.toBe(503);
+  };
+  const keys = ['early-1', 'early-2', 'early-3', 'early-4'];
+  const early = Promise.all(keys.map((key) => vi.waitFor(() => sendEarly(key), WAIT)));
+  await using server = await ServerProcess.start(
+    [join(folder.toString(), 'd1')],
+    {
+      MTS_REQUEST_WORKERS: '2',
+      MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
+      MINIO_AUDIT_WEBHOOK_ENDPOINT: `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`,
+    },
+    { port },
+  );
+  await early;
+  await vi.waitFor(
+    () =>
+      expect(
+        keys.filter((key) => !audited.includes(key)),
+        server.output,
+      ).toEqual([]),
+    { timeout: 30_000 },
+  );
 });
 
 describe('a request worker that is killed', { tags: ['long'] }, () => {

@@ -27,11 +27,13 @@ export function sendLogs({ served, deploymentId, node, tracer, log, ...options }
   let stop: (() => void) | undefined;
   served.follow((latest) => {
     targets.follow(latest);
-    stop?.();
+    const stopPrevious = stop;
     // Audit records are not even built if there is no audit target.
     stop = targets.takes('request')
       ? tracer.listen(['request'], ({ record }) => targets.tell('request', { deploymentid: deploymentId, ...record }))
       : undefined;
+    // In this order, request workers never stop recording in between.
+    stopPrevious?.();
   });
   const endLog = log.listen((record) => {
     if (targets.takes('log')) targets.tell('log', logEntry(deploymentId, node, record));

@@ -1,12 +1,12 @@
 /** The main process's services for its request workers: drive changes, locks and notifications. */
 import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../cluster/index.js';
 import { serveDrives } from '../../drive/index.js';
+import type { EventTargets } from '../../events/index.js';
 import type { PeerService } from '../../net/index.js';
 import type { Replication } from '../../replication/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
-import type { NodeEventTargets } from '../node/event-targets.js';
 
 export interface NodeContext {
   readonly opened: OpenedDeployment;
@@ -15,15 +15,14 @@ export interface NodeContext {
   readonly store: Store;
   /** Resolves when all other processes that serve the drives know that a bucket changed. */
   readonly announceBucket: (bucket: string) => Promise<unknown>;
-  readonly eventTargets: NodeEventTargets;
+  readonly targets: EventTargets;
   readonly replication: Replication;
-  /** Until site replication is open, changes wait in its outbox. */
-  readonly later: { readonly sites?: Sites };
+  readonly sites: Sites;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, eventTargets, replication, later }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, sites }: NodeContext,
 ): void {
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
@@ -32,15 +31,13 @@ export function serveWorkers(
     store.forgetBucket(payload as string);
     await announceBucket(payload as string);
   });
-  service.handle('event.tell', ({ payload }) =>
-    eventTargets.tell(...(payload as Parameters<NodeEventTargets['tell']>)),
-  );
+  service.handle('event.tell', ({ payload }) => targets.tell(...(payload as Parameters<EventTargets['tell']>)));
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
   service.handle('replication.proxied', ({ payload }) =>
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
-  service.handle('sites.deliver', ({ payload }) => later.sites?.deliver((payload as string) || undefined));
+  service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
   service.handle('object.damaged', ({ payload }) => {
     const [poolIndex, setIndex, volume, path, scan] = payload as readonly [
       number,
