@@ -157,7 +157,7 @@ export class Buckets {
     if (!options.force) await settleTombstones(context, bucket, await this.#options.settings.read(bucket));
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
-    for (const set of this.#sets) {
+    for (const [index, set] of this.#sets.entries()) {
       // Wait for the cleanup that object deletions do after their response.
       await context.lanes.settled(set.drives, bucket);
       const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
@@ -179,8 +179,9 @@ export class Buckets {
         await noteMissed(set, outcomes, bucket, 'volume-not-found');
         continue;
       }
-      // A write arrived in the meantime: recreate the directories and keep the bucket.
-      await onMostDrives(set, (drive) => drive.makeVolume(bucket));
+      // A write arrived in the meantime, or there is no quorum: keep the bucket, also in the sets that deleted it.
+      const visited = this.#sets.slice(0, index + 1);
+      await Promise.all(visited.map((each) => onMostDrives(each, (drive) => drive.makeVolume(bucket))));
       if (refused.length > 0)
         throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
       throw quorumError('write-quorum', 'Removing the bucket', bucket, set, outcomes);

@@ -5,7 +5,7 @@ import { SystemClock, silentLog, systemRandom, type StorageError } from '../../.
 import { LocalLocker } from '../../../src/cluster/index.js';
 import { createStore } from '../../../src/store/index.js';
 import { NaughtyDrive } from '../../doubles/naughty-drive.js';
-import { FreshDeployment, storeOver } from '../deployment.js';
+import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { body, content, judgeByMd5 } from '../life.js';
 
 const PUT = { metaUser: new Map<string, string>(), judge: judgeByMd5 } as const;
@@ -37,6 +37,19 @@ describe('removing a bucket', () => {
     await store.put('kept', 'object', body(content(10)), PUT);
     await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code: 'bucket-not-empty' });
     expect((await store.stat('kept', 'object', {})).size).toBe(10);
+  });
+
+  it.each([
+    ['volume-not-empty', 'bucket-not-empty'],
+    ['drive-timeout', 'write-quorum'],
+  ] as const)('restores it in every erasure set if a later set fails with %s', async (fail, code) => {
+    await using fresh = new FreshDeployment(4);
+    const { id } = fresh.deployment;
+    const failing = fresh.drives.slice(2).map((drive) => new NaughtyDrive(drive).misbehave('deleteVolume', { fail }));
+    const store = storeOver({ deployment: { id, pools: [poolOf([fresh.drives.slice(0, 2), failing], id)] } });
+    await store.makeBucket('kept', {});
+    await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code });
+    for (const path of fresh.paths) expect(existsSync(join(path, 'kept')), path).toBe(true);
   });
 });
 
