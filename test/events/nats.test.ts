@@ -8,7 +8,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import type { EventTargets } from '../../src/events/index.js';
 import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
-import { one } from '../net/test-certificates.js';
+import { temporaryFolder } from '../e2e/server-process.js';
+import { ipOnly, nameOnly, one } from '../net/test-certificates.js';
 import { NatsServer } from './services/nats-server.js';
 
 let server: NatsServer;
@@ -62,6 +63,18 @@ it('verifies the TLS certificate', async () => {
   await trial('nats', settings, [one.cert]);
   await trial('nats', { ...settings, tls: 'off', cert_authority: `${other.folder}/public.crt` });
   await trial('nats', { ...settings, tls_skip_verify: 'on' });
+});
+
+it('verifies the TLS certificate against an IP address', async () => {
+  const tryWith = async ({ cert, key }: typeof one): Promise<void> => {
+    using folder = temporaryFolder('nats-tls');
+    const file = join(folder.toString(), 'server.pem');
+    writeFileSync(file, cert + key);
+    await using other = await NatsServer.startWith(`tls { cert_file: "${file}", key_file: "${file}" }`);
+    await trial('nats', { address: `127.0.0.1:${other.port}`, subject: 'events', tls: 'on' }, [cert]);
+  };
+  await tryWith(ipOnly);
+  await expect(tryWith(nameOnly)).rejects.toThrow(/certificate is for another host/);
 });
 
 type KeyPair = ReturnType<typeof nkeys.createUser>;

@@ -1,9 +1,41 @@
 // @module-tag system
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createServer, type AddressInfo } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
-import { one } from '../net/test-certificates.js';
+import { ipOnly, nameOnly, one } from '../net/test-certificates.js';
 import { Nsqd } from './services/nsqd.js';
+
+function responseFrame(text: string): Buffer {
+  const header = Buffer.alloc(8);
+  header.writeUInt32BE(4 + text.length);
+  return Buffer.concat([header, Buffer.from(text)]);
+}
+
+/** Connects to a server that implements only nsqd's upgrade to TLS. */
+async function tryUpgrade({ cert, key }: typeof one): Promise<void> {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined);
+    socket.on('data', (bytes) => {
+      // The end of the IDENTIFY command.
+      if (!bytes.toString().endsWith('}')) return;
+      socket.removeAllListeners('data').write(responseFrame('{"tls_v1":true}'));
+      const secure = new TLSSocket(socket, { isServer: true, cert, key });
+      secure.on('error', () => undefined).resume();
+      secure.on('secure', () => secure.write(responseFrame('OK')));
+    });
+  });
+  onTestFinished(() => void server.close());
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  await trial('nsq', { nsqd_address: `127.0.0.1:${port}`, topic: 'events', tls: 'on' }, [cert]);
+}
+
+it('verifies the TLS certificate against an IP address', async () => {
+  await tryUpgrade(ipOnly);
+  await expect(tryUpgrade(nameOnly)).rejects.toThrow(/certificate is for another host/);
+});
 
 describe.runIf(Nsqd.isThere)('nsq', () => {
   let server: Nsqd;

@@ -1,4 +1,5 @@
 /** NATS: each event is a message on one subject. JetStream stores them; otherwise only live subscribers get them. */
+import { isIP } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Authenticator } from '@nats-io/transport-node';
 
@@ -36,7 +37,11 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     ...(authenticator !== undefined && { authenticator }),
     ...(pingInterval > 0 && { pingInterval }),
     ...(isTls && {
-      tls: { ...(await serviceTls(authorities, files, settings.isOn('tls_skip_verify'))), handshakeFirst },
+      tls: {
+        ...(await serviceTls(authorities, files, settings.isOn('tls_skip_verify'))),
+        ...ipHostOf(address),
+        handshakeFirst,
+      },
     }),
   }).catch((error: unknown) => {
     throw refusal(error as Error, address);
@@ -84,6 +89,12 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     close,
   };
 });
+
+/** The client passes only host names to TLS; without `host`, Node verifies an IP address as `localhost`. */
+function ipHostOf(address: string): { readonly host?: string } {
+  const host = address.replaceAll(/^.*:\/\/|:\d+$|[[\]]/g, '');
+  return isIP(host) === 0 ? {} : { host };
+}
 
 /** Both settings name files. */
 async function authenticatorOf(settings: TargetSettings<'notify_nats'>): Promise<Authenticator | undefined> {

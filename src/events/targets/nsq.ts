@@ -38,7 +38,10 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
     if (isTls && !has.tls_v1) throw new Refusal('TLS is not enabled on nsqd: set `tls` to off');
     if (tls !== undefined) {
       plain.removeAllListeners('data');
-      link = new NsqdLink(connectSafely({ socket: plain, ...tls, ...(isIP(host) === 0 && { servername: host }) }));
+      // Without `host`, Node verifies the certificate of an IP address against `localhost`.
+      link = new NsqdLink(
+        connectSafely({ socket: plain, host, ...tls, ...(isIP(host) === 0 && { servername: host }) }),
+      );
       await link.answer();
     }
     if (has.auth_required)
