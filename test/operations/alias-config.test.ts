@@ -1,4 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -32,6 +33,26 @@ test('the file before a change stays as config.json.old', () => {
   expect(config.remove('mine')).toBe(true);
   expect(config.remove('mine')).toBe(false);
   expect(readFileSync(join(dir, 'config.json.old'), 'utf8')).toContain('mine');
+});
+
+test('config.json exists at every step of a change, for commands that run at the same time', () => {
+  const config = new AliasConfig(dir);
+  config.set(mine);
+  const { renameSync } = fs;
+  const seen = new Set<boolean>();
+  const spy = vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+    renameSync(from, to);
+    seen.add(existsSync(config.file));
+  });
+  syncBuiltinESMExports();
+  try {
+    config.set({ ...mine, name: 'other' });
+  } finally {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  }
+  expect([...seen]).toEqual([true]);
+  expect(statSync(`${config.file}.old`).mode & 0o777).toBe(0o600);
 });
 
 test("mc's file is read as mc wrote it, and other aliases stay when one is set", () => {

@@ -3,7 +3,7 @@
  * `MC_HOST_<alias>` and `MTS_HOST_<alias>` variables override the file. If the default directory has no config.json,
  * mc's aliases are read but never written.
  */
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../base/index.js';
@@ -101,7 +101,8 @@ export class AliasConfig {
     mkdirSync(this.dir, { recursive: true, mode: 0o700 });
     const fresh = `${this.file}.${process.pid}.new`;
     writeFileSync(fresh, JSON.stringify(config, undefined, '\t'), { mode: 0o600 });
-    if (existsSync(this.file)) renameSync(this.file, `${this.file}.old`);
+    // Copied, not renamed: a concurrent command that finds no file would start from the default aliases.
+    if (existsSync(this.file)) copyFileSync(this.file, `${this.file}.old`);
     renameSync(fresh, this.file);
   }
 }
