@@ -25,6 +25,8 @@ import {
 
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;
+/** Filters whose match of one object says nothing about the other objects under the same prefix. */
+const OBJECT_FILTERS = ['ignore', 'larger', 'smaller', 'older-than', 'newer-than', 'metadata', 'tags'] as const;
 
 export default class Find extends MtsCommand<typeof Find> {
   static override summary = 'Find objects and files by name, size, age, metadata and tags.';
@@ -43,7 +45,9 @@ export default class Find extends MtsCommand<typeof Find> {
     'older-than': Flags.string({ description: 'modified longer ago than this duration or time, e.g. 7d10h' }),
     'newer-than': Flags.string({ description: 'modified within this duration or since this time, e.g. 7d10h' }),
     maxdepth: Flags.integer({
-      description: 'truncate paths to this many elements, counting the last element of the target',
+      description:
+        'truncate paths to this many elements, counting the last element of the target; --exec runs on a truncated ' +
+        'path only if the filters match that path itself',
       min: 0,
     }),
     versions: Flags.boolean({ description: 'include all object versions' }),
@@ -87,10 +91,12 @@ export default class Find extends MtsCommand<typeof Find> {
       makePairTests(flags.metadata ?? [], '--metadata'),
       makePairTests(flags.tags ?? [], '--tags'),
     ];
+    const isDetailed = metadata.size + tags.size > 0;
+    if (isDetailed && place.kind === 'local')
+      throw new UsageError('--metadata and --tags apply only to objects on a server.', 'Omit them for a local path.');
     try {
       await this.#check(place);
       const found = this.#walk(place, fits);
-      const isDetailed = metadata.size + tags.size > 0;
       for await (const item of isDetailed && place.kind === 'remote'
         ? withDetails(found, place, { metadata, tags })
         : found)
@@ -108,7 +114,8 @@ export default class Find extends MtsCommand<typeof Find> {
   }
 
   async *#walk(place: Place, fits: (key: string, entry: Listed) => boolean): AsyncGenerator<Found> {
-    const { maxdepth, versions } = this.flags;
+    const { maxdepth, versions, exec } = this.flags;
+    const hasObjectFilter = OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
     const top = place.kind === 'local' ? resolve(place.text) : place.text.replace(/\/+$/, '');
     const isFile = (await kindOf(place, this.signal)) === 'file';
     const inside =
@@ -120,13 +127,16 @@ export default class Find extends MtsCommand<typeof Find> {
       isRecursive: true,
       withVersions: versions,
       withFolders: true,
+      followsLinks: false,
       signal: this.signal,
     })) {
       const full = isFile ? top : `${top}/${entry.name.replace(/\/$/, '')}`;
       if (isFile && entry.name !== posix.basename(top)) break;
       if (!fits(full, entry)) continue;
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
-      if (maxdepth !== undefined && key === last) continue;
+      // A command on a prefix also affects the objects in it that do not match.
+      if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
+      if (key !== full && key === last) continue;
       last = key;
       yield { key, entry };
     }

@@ -51,12 +51,17 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   async run(): Promise<void> {
     const [text = ''] = await this.given(1, 1);
     const { flags } = this;
-    const target = await this.target(text);
+    const target = await this.target(text, flags.remove ? 'target' : 'look');
     if (flags.set !== undefined && flags.pool === undefined)
       throw new UsageError('--set requires --pool.', 'Erasure sets are numbered within their pool.');
     if (flags['force-stop']) return this.#stop(target);
-    if (target.path === '' && !flags.recursive) return this.#background(target);
-    await this.#heal(target);
+    if (target.path !== '' || flags.recursive) return this.#heal(target);
+    if (flags['dry-run'] || flags.remove || flags.force || flags.scan === 'deep' || flags.pool !== undefined)
+      throw new UsageError(
+        'With only an alias, no heal is started, so --dry-run, --remove, --force, --scan and --pool do not apply.',
+        'Add --recursive to heal all buckets.',
+      );
+    await this.#background(target);
   }
 
   async #stop({ admin, alias, path }: AdminTarget): Promise<void> {

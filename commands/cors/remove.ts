@@ -1,5 +1,5 @@
 import { loadCors } from '../../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsRemove extends MtsCommand<typeof CorsRemove> {
   static override summary = "Remove a bucket's CORS configuration.";
@@ -13,7 +13,7 @@ export default class CorsRemove extends MtsCommand<typeof CorsRemove> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     const { putBucketCors } = await loadCors();
     await putBucketCors(s3, bucket, '').catch(failWith(`Unable to remove bucket CORS configuration for ${target}.`));
     this.say({ status: 'success' }, 'Removed bucket CORS config successfully.');

@@ -1,5 +1,5 @@
 import { loadCors } from '../../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
 
 export default class CorsSet extends MtsCommand<typeof CorsSet> {
   static override summary = "Set a bucket's CORS configuration.";
@@ -17,7 +17,7 @@ export default class CorsSet extends MtsCommand<typeof CorsSet> {
 
   async run(): Promise<void> {
     const [target = '', file = ''] = await this.given(2, 2);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     const { putBucketCors, readCorsFile } = await loadCors();
     await putBucketCors(s3, bucket, await readCorsFile(file)).catch(
       failWith(`Unable to set bucket CORS configuration for ${target}.`),

@@ -30,6 +30,8 @@ export default class EventRemove extends MtsCommand<typeof EventRemove> {
     const [target = '', arn] = await this.given(1, 2);
     const { event, prefix, suffix, force } = this.flags;
     if (arn === '') throw new UsageError('The ARN argument is empty.', 'Check for an unset shell variable.');
+    if (arn === undefined && (['event', 'prefix', 'suffix'] as const).some((name) => this.hasFlag(name)))
+      throw new UsageError('--event, --prefix and --suffix require an ARN.', 'Without one, all rules are removed.');
     if (arn === undefined && !force)
       throw new UsageError('--force flag needs to be passed to remove all bucket notifications.');
     const { s3, bucket } = asWholeBucket(this.place(target, 'target'));

@@ -43,7 +43,7 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
 
   async run(): Promise<void> {
     const [url = ''] = await this.given(1, 1);
-    const { admin, bucket, prefix } = await this.replicatedBucket(url, true);
+    const { admin, bucket, prefix } = await this.replicatedBucket(url, true, 'target');
     const { flags } = this;
     const remote = flags['remote-bucket'];
     if (remote === undefined)

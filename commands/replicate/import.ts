@@ -15,7 +15,7 @@ export default class ReplicateImport extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given(1, 1);
-    const { admin, bucket } = await this.replicatedBucket(url);
+    const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
     const { putRules, readRulesFile, rulesJson } = await loadReplicationRules();
     const rules = await readRulesFile('-');
     await putRules(admin.s3, bucket, rules).catch(failWith('Unable to set the replication configuration.'));

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { loadObjectLock } from '../../src/operations/index.js';
 import {
-  asBucket,
+  asWholeBucket,
   bucketRetentionObject,
   EXIT_HELP,
   failWith,
@@ -54,7 +54,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
 
   async #clearDefault(target: string): Promise<void> {
     refuseVersionFlags(this.flags);
-    const { s3, bucket, text } = asBucket(this.place(target, 'target'));
+    const { s3, bucket, text } = asWholeBucket(this.place(target, 'target'));
     const { getObjectLock, putObjectLock } = await loadObjectLock();
     const fail = failWith('Unable to apply bucket lock configuration.');
     // Amazon S3 would enable object lock on the bucket, which is irreversible.

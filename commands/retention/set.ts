@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { loadObjectLock, type DefaultRetention } from '../../src/operations/index.js';
 import {
   argument,
-  asBucket,
+  asWholeBucket,
   bucketRetentionObject,
   bucketRetentionText,
   bypassFlag,
@@ -62,7 +62,7 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
 
   async #setDefault(target: string, wanted: DefaultRetention): Promise<void> {
     refuseVersionFlags(this.flags);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     const { putObjectLock } = await loadObjectLock();
     await putObjectLock(s3, bucket, wanted).catch(failWith('Unable to apply bucket lock configuration.'));
     this.say(bucketRetentionObject('set', wanted), bucketRetentionText(wanted));

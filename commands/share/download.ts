@@ -1,5 +1,14 @@
 import { Flags } from '@oclif/core';
-import { kindOf, list, loadShare, ShareLinks, type Listed, type RemotePlace } from '../../src/operations/index.js';
+import { UsageError } from '../../src/base/index.js';
+import {
+  kindOf,
+  list,
+  loadShare,
+  ShareLinks,
+  type Listed,
+  type RemotePlace,
+  type ShareLink,
+} from '../../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
 
 export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
@@ -23,22 +32,34 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     const { parseExpiry, shareDownload } = await loadShare();
     const expiryMs = parseExpiry(this.flags.expire);
     const links = new ShareLinks(this.session.aliases.dir, 'download');
-    for (const target of targets) {
-      const place = this.place(target);
-      if (place.kind === 'local')
-        throw new Failure(`Unable to share \`${target}\`.`, new Error('Local files cannot be shared'));
-      if (place.bucket !== '') await place.s3.locationOf(place.bucket).catch(() => undefined);
-      for await (const { bucket, key } of this.#objects(place)) {
-        const link = shareDownload(place.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
-        links.add([link], Date.now());
-        this.say(shareObject(link, expiryMs), shareBlock(link, expiryMs));
+    // Saved once, because each save rewrites the whole file.
+    const created: ShareLink[] = [];
+    const save = (): void => {
+      if (created.length > 0) links.add(created.splice(0), Date.now());
+    };
+    this.onInterrupt(() => Promise.resolve().then(save));
+    try {
+      for (const target of targets) {
+        const place = this.place(target, 'source');
+        if (place.kind === 'local')
+          throw new Failure(`Unable to share \`${target}\`.`, new Error('Local files cannot be shared'));
+        if (place.bucket !== '') await place.s3.locationOf(place.bucket).catch(() => undefined);
+        for await (const { bucket, key } of this.#objects(place)) {
+          const link = shareDownload(place.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
+          created.push(link);
+          this.say(shareObject(link, expiryMs), shareBlock(link, expiryMs));
+        }
       }
+    } finally {
+      save();
     }
   }
 
   async *#objects(place: RemotePlace): AsyncGenerator<Pick<Listed, 'bucket' | 'key'>> {
     const { recursive, 'version-id': versionId } = this.flags;
     if (versionId !== undefined) {
+      if (recursive || place.key === '')
+        throw new UsageError('--version-id applies to a single object.', 'Specify an object, without --recursive.');
       yield place;
       return;
     }
@@ -52,7 +73,8 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     }
     if (!recursive && !place.text.endsWith('/'))
       throw new Failure(`\`${place.text}\` is a folder. Use --recursive to share its contents.`);
-    for await (const entry of list(place, { isRecursive: recursive, signal: this.signal })) {
+    const inside = place.key === '' || place.key.endsWith('/') ? place : { ...place, key: `${place.key}/` };
+    for await (const entry of list(inside, { isRecursive: recursive, signal: this.signal })) {
       if (entry.type === 'file') yield entry;
     }
   }

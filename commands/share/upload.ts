@@ -26,7 +26,7 @@ export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
     const expiryMs = parseExpiry(expire);
     const links = new ShareLinks(this.session.aliases.dir, 'upload');
     for (const target of targets) {
-      const place = this.place(target);
+      const place = this.place(target, 'target');
       if (place.kind === 'local' || place.bucket === '')
         throw new Failure(`Unable to share \`${target}\`.`, new Error('Specify a bucket as ALIAS/BUCKET'));
       if (!isPrefix && (place.key === '' || place.key.endsWith('/')))

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
 
 export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
   static override summary = 'Enable bucket versioning.';
@@ -21,7 +21,7 @@ export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     const excludedPrefixes = (this.flags['excluded-prefixes'] ?? '').split(',').filter((prefix) => prefix !== '');
     const excludesFolders = this.flags['exclude-folders'];
     await s3

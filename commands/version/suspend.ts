@@ -1,4 +1,4 @@
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
 
 export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
   static override summary = 'Suspend bucket versioning.';
@@ -10,7 +10,7 @@ export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     await s3.setVersioning(bucket, 'Suspended').catch(failWith('Unable to suspend versioning.'));
     this.say(versioningObject('suspend', target), `${target} versioning is suspended`);
   }

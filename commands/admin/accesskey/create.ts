@@ -31,7 +31,7 @@ export default class AdminAccesskeyCreate extends AdminCommand<typeof AdminAcces
   ];
 
   async run(): Promise<void> {
-    const [target = '', targetUser] = await this.given(1, 2);
+    const [target = '', targetUser] = await this.givenNonEmpty(1, 2);
     const { accessKeys } = await this.identities(target);
     const key = await newAccessKey(this.flags);
     const made = await accessKeys.create({ ...key, targetUser }).catch(failWith('Unable to add the access key.'));

@@ -27,7 +27,7 @@ export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAc
   ];
 
   async run(): Promise<void> {
-    const [target = '', user] = await this.given(1, 2);
+    const [target = '', user] = await this.givenNonEmpty(1, 2);
     const tokenType = revokedType(user, this.flags);
     const { accessKeys } = await this.identities(target);
     await accessKeys.revokeTemporary(user, tokenType).catch(failWith('Unable to revoke temporary credentials.'));

@@ -20,7 +20,7 @@ export default class AdminConfigReset extends SettingsCommand<typeof AdminConfig
   ];
 
   async run(): Promise<void> {
-    const [alias = '', ...words] = await this.given(1);
+    const [alias = '', ...words] = await this.givenNonEmpty(1);
     if (words.length === 0) return this.describe(alias, [], this.flags.env);
     const value = words.find((word) => word.includes('='));
     if (value !== undefined)

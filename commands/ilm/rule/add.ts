@@ -1,3 +1,4 @@
+import { UsageError } from '../../../src/base/index.js';
 import { loadLifecycle } from '../../../src/operations/index.js';
 import {
   asBucket,
@@ -34,7 +35,10 @@ export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
     refuseEmptyFlags(this.flags, ['prefix', 'tags']);
     const { s3, bucket, key } = asBucket(this.place(target, 'target'));
     const { getLifecycle, putLifecycle, newRule } = await loadLifecycle();
-    const rule = newRule(ruleOptions(this.flags, key));
+    const options = ruleOptions(this.flags, key);
+    // A limit of 0 is stored as no limit, so the rule would apply to all objects.
+    if (options.sizeBelow === 0) throw new UsageError('--size-lt 0 matches no object.', 'Specify a larger size.');
+    const rule = newRule(options);
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));
     await putLifecycle(s3, bucket, { rules: [...rules, rule] }).catch(failWith('Unable to add this lifecycle rule.'));
     this.say(

@@ -34,12 +34,19 @@ export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
     const { s3, bucket, key } = asBucket(this.place(target, 'target'));
     const { id, enable, disable } = this.flags;
     if (enable && disable) throw new UsageError('--enable and --disable are mutually exclusive.');
-    const wishes = { ...ruleOptions(this.flags, key), isEnabled: enable || disable ? enable : undefined };
+    const toggle = (name: 'expire-delete-marker' | 'expire-all-object-versions'): boolean | undefined =>
+      this.hasFlag(name) ? this.flags[name] : undefined;
+    const options = {
+      ...ruleOptions(this.flags, key),
+      isEnabled: enable || disable ? enable : undefined,
+      expireDeleteMarker: toggle('expire-delete-marker'),
+      expireAllVersions: toggle('expire-all-object-versions'),
+    };
     const { getLifecycle, putLifecycle, changedRule } = await loadLifecycle();
     const { rules } = await getLifecycle(s3, bucket).catch(failWith(`Unable to fetch lifecycle rules for ${target}.`));
     if (!rules.some((rule) => rule.id === id))
       throw new UsageError(`Lifecycle rule \`${id}\` does not exist.`, `See \`mts ilm rule list ${target}\`.`);
-    const changed = rules.map((rule) => (rule.id === id ? changedRule(rule, wishes) : rule));
+    const changed = rules.map((rule) => (rule.id === id ? changedRule(rule, options) : rule));
     await putLifecycle(s3, bucket, { rules: changed }).catch(failWith('Unable to set new lifecycle rules.'));
     this.say(
       { status: 'success', target, id },

@@ -1,6 +1,6 @@
 import { UsageError } from '../../../src/base/index.js';
 import { loadLifecycle } from '../../../src/operations/index.js';
-import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
+import { asWholeBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
   static override summary = "Import lifecycle rules from standard input, replacing the bucket's existing rules.";
@@ -16,7 +16,7 @@ export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
     const { readLifecycleFile, putLifecycle } = await loadLifecycle();
     const lifecycle = await readLifecycleFile('-');
     if (lifecycle.rules.length === 0)

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/base/index.js';
 import { loadLifecycle } from '../../../src/operations/index.js';
-import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
+import { asBucket, asWholeBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
 
 export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
   static override summary = 'Remove lifecycle rules from a bucket.';
@@ -23,8 +23,8 @@ export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target, 'target'));
     const { id = '', all, force } = this.flags;
+    const { s3, bucket } = (all ? asWholeBucket : asBucket)(this.place(target, 'target'));
     if (all !== force) throw new UsageError('--all and --force must be used together.');
     if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
     const { getLifecycle, putLifecycle } = await loadLifecycle();

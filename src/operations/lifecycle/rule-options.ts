@@ -68,9 +68,10 @@ export function changedRule(rule: LifecycleRule, options: RuleOptions): Lifecycl
 function expirationOf(before: LifecycleRule['expiration'], options: RuleOptions): LifecycleRule['expiration'] {
   const { expireDays: days, expireDate, expireDeleteMarker, expireAllVersions } = options;
   const allVersions = (expireAllVersions ?? before?.allVersions) || undefined;
-  if (days === undefined && expireDate === undefined && expireDeleteMarker === undefined)
-    return before === undefined && allVersions === undefined ? undefined : { ...before, allVersions };
-  return { days, dateMs: expireDate?.getTime(), deleteMarker: expireDeleteMarker, allVersions };
+  if (days !== undefined || expireDate !== undefined || expireDeleteMarker === true)
+    return { days, dateMs: expireDate?.getTime(), deleteMarker: expireDeleteMarker || undefined, allVersions };
+  const kept = { ...before, allVersions, ...(expireDeleteMarker === false && { deleteMarker: undefined }) };
+  return Object.values(kept).some((value) => value !== undefined) ? kept : undefined;
 }
 
 function transitionsOf<T extends LifecycleRule['transitions'][number]>(

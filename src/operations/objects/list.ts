@@ -2,7 +2,7 @@
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
  * directory or prefix, so views need not know where an entry came from.
  */
-import { opendir, stat } from 'node:fs/promises';
+import { lstat, opendir, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
@@ -37,6 +37,8 @@ export interface ListingOptions {
   readonly rewindTo?: Date | undefined;
   /** With `isRecursive`: also buckets and local directories, each before its contents. */
   readonly withFolders?: boolean;
+  /** With `isRecursive`: descend into symbolic links to local directories. Defaults to true. */
+  readonly followsLinks?: boolean;
   /** Unfinished multipart uploads instead of objects. */
   readonly incomplete?: boolean;
   readonly signal?: AbortSignal | undefined;
@@ -175,9 +177,13 @@ async function* listFolder(
     if (stats === undefined) continue;
     const isWalked = name.endsWith('/') && options.isRecursive === true;
     if (!isWalked || options.withFolders === true) yield localEntry(full, above + name, stats);
-    if (isWalked) yield* listFolder(full, above + name, options);
+    if (isWalked && (options.followsLinks !== false || (await isRealDirectory(full))))
+      yield* listFolder(full, above + name, options);
   }
 }
+
+const isRealDirectory = async (path: string): Promise<boolean> =>
+  (await lstat(path).catch(() => undefined))?.isDirectory() === true;
 
 /** Sorted as keys are: a folder sorts with its slash. */
 async function namesIn(path: string): Promise<string[]> {

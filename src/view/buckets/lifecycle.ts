@@ -66,6 +66,11 @@ export function ruleOptions(flags: FlagValues<typeof ruleFlags>, prefix: string)
       'A rule can have only one of --expire-days, --expire-date and --expire-delete-marker.',
       'Add a separate rule for each.',
     );
+  if (prefix !== '' && flags.prefix !== undefined && flags.prefix !== prefix)
+    throw new UsageError(
+      `The rule has two prefixes: \`${prefix}\` in the target and \`${flags.prefix}\` in --prefix.`,
+      'Specify only one of them.',
+    );
   const size = (name: 'size-gt' | 'size-lt'): number | undefined => {
     const text = flags[name];
     return text === undefined ? undefined : parseSize(text, `--${name}`);

@@ -91,6 +91,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
+  #flagNames: ReadonlySet<string> = new Set();
 
   /** Aborted by Ctrl-C and SIGTERM. */
   protected get signal(): AbortSignal {
@@ -118,6 +119,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     }
     // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
+    this.#flagNames = new Set(parsed.raw.flatMap((token) => (token.type === 'flag' ? [token.flag] : [])));
     this.terminal = describeTerminal(this.flags['no-color']);
     this.paint = await loadPalette(this.terminal.hasColour && !this.flags.json);
     this.session = new Session(this.#sessionOptions());
@@ -135,6 +137,18 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const Help = await loadHelpClass(config);
     await new Help(config, config.pjson.oclif.helpOptions).showHelp([...this.words.split(' '), '--help']);
     return this.exit(EXIT.failed);
+  }
+
+  /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
+  protected async givenNonEmpty(least: number, most = Infinity): Promise<string[]> {
+    const given = await this.given(least, most);
+    if (given.includes('')) throw new UsageError('An argument is empty.', 'Check for an unset shell variable.');
+    return given;
+  }
+
+  /** True if the flag is on the command line, which distinguishes `--flag=false` from an omitted flag. */
+  protected hasFlag(name: keyof FlagsOf<T> & string): boolean {
+    return this.#flagNames.has(name);
   }
 
   /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */

@@ -21,7 +21,7 @@ export const providerFlags = settingsFileFlags;
 
 export abstract class ProviderCommand<T extends typeof Command> extends AdminCommand<T> {
   protected async apply(type: ProviderType, verb: 'add' | 'update', file: string | undefined): Promise<void> {
-    const [alias = '', ...rest] = await this.given(file === undefined ? 2 : 1);
+    const [alias = '', ...rest] = await this.givenNonEmpty(file === undefined ? 2 : 1);
     const isNamed = rest[0]?.includes('=') === false;
     if (isNamed && type === 'ldap')
       throw new UsageError('The LDAP configuration cannot have a name.', 'Specify settings as KEY=VALUE.');
@@ -80,7 +80,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
   }
 
   async #named(type: ProviderType): Promise<[alias: string, configuration: string]> {
-    const [alias = '', configuration = ''] = await this.given(1, type === 'ldap' ? 1 : 2);
+    const [alias = '', configuration = ''] = await this.givenNonEmpty(1, type === 'ldap' ? 1 : 2);
     return [alias, configuration];
   }
 

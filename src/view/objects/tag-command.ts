@@ -43,6 +43,11 @@ export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T>
     if (excludesFolders && !isRecursive)
       throw new UsageError('--exclude-folders requires --recursive.', 'Specify both flags.');
     const place = asBucket(this.place(target, isChange ? 'target' : 'look'));
+    if (place.key === '' && !isRecursive && (withVersions || Boolean(versionId) || rewind !== undefined))
+      throw new UsageError(
+        `\`${target}\` is a bucket, which has no versions.`,
+        'Specify an object, or use --recursive for all objects in the bucket.',
+      );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     const { taggables } = await loadTags();
     const choice = { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal: this.signal };

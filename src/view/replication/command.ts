@@ -2,7 +2,7 @@
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { loadReplicationAdmin, type ReplicationAdmin, type Site, type SitesResult } from '../../client/index.js';
-import { parseSize } from '../../operations/index.js';
+import { parseSize, type PlaceUse } from '../../operations/index.js';
 import { AdminCommand } from '../admin/admin-command.js';
 import { argument } from '../cli/command.js';
 import { EXIT } from '../cli/exit-codes.js';
@@ -37,8 +37,9 @@ export abstract class ReplicationCommand<T extends typeof Command> extends Admin
   protected async replicatedBucket(
     text: string,
     takesPrefix = false,
+    use: PlaceUse = 'look',
   ): Promise<{ readonly admin: ReplicationAdmin; readonly bucket: string; readonly prefix: string }> {
-    const { admin, path } = await this.target(text);
+    const { admin, path } = await this.target(text, use);
     const [bucket = '', ...rest] = path.split('/');
     const prefix = rest.join('/');
     if (bucket === '' || (prefix !== '' && !takesPrefix))

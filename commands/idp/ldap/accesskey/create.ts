@@ -27,7 +27,7 @@ export default class IdpLdapAccesskeyCreate extends AdminCommand<typeof IdpLdapA
   ];
 
   async run(): Promise<void> {
-    const [target = '', targetUser] = await this.given(1, 2);
+    const [target = '', targetUser] = await this.givenNonEmpty(1, 2);
     const { accessKeys } = await this.identities(target);
     const key = await newAccessKey(this.flags);
     const made = await accessKeys

@@ -27,7 +27,7 @@ export default class IdpLdapAccesskeyStsRevoke extends AdminCommand<typeof IdpLd
   ];
 
   async run(): Promise<void> {
-    const [target = '', user] = await this.given(1, 2);
+    const [target = '', user] = await this.givenNonEmpty(1, 2);
     const tokenType = revokedType(user, this.flags);
     const { accessKeys } = await this.identities(target);
     await accessKeys
