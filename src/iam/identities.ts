@@ -121,10 +121,15 @@ export class Identities {
   }
 
   /** Reloads changed documents. Never rejects: an unreadable account is evicted and looked up on its next use. */
-  async learn(paths: readonly string[]): Promise<void> {
+  learn(paths: readonly string[]): Promise<void> {
+    return this.#reload(paths);
+  }
+
+  /** @param listed the tags of a listing that preceded this call */
+  async #reload(paths: readonly string[], listed?: ReadonlyMap<string, string>): Promise<void> {
     await inTurns(paths, async (path) => {
       try {
-        await this.#learn(path);
+        await this.#learn(path, listed?.get(path));
       } catch (error) {
         if (path.endsWith('/identity.json')) this.#directory.learn(path, undefined);
         this.#tags.delete(path);
@@ -139,18 +144,17 @@ export class Identities {
   /** Detects and loads unannounced changes. Returns their paths. Throws store errors. */
   async refresh(): Promise<readonly string[]> {
     await this.whole();
-    const changed: string[] = [];
+    const listed = new Map<string, string>();
     const gone = new Set(this.#tags.keys());
     for (const folder of [...RIGHTS, ...ACCOUNTS]) {
       for await (const { path, tag } of this.documents.list(folder)) {
         gone.delete(path);
-        if (this.#tags.get(path) !== tag) changed.push(path);
-        this.#tags.set(path, tag);
+        if (this.#tags.get(path) !== tag) listed.set(path, tag);
       }
     }
     for (const path of gone) this.#tags.delete(path);
-    changed.push(...gone);
-    await this.learn(changed);
+    const changed = [...listed.keys(), ...gone];
+    await this.#reload(changed, listed);
     return changed;
   }
 
@@ -195,14 +199,15 @@ export class Identities {
     await learn();
   }
 
-  /** Returns false if the document is missing or unusable. */
-  #learn(path: string): Promise<boolean> {
+  /** Returns false if the document is missing or unusable. Records `tag` only once the document is read. */
+  #learn(path: string, tag?: string): Promise<boolean> {
     const before = this.#readings.get(path) ?? Promise.resolve(false);
     const reading = before
       .catch(() => false)
       .then(async () => {
         const bytes = await this.documents.read(path);
         const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocument(bytes));
+        if (tag !== undefined) this.#tags.set(path, tag);
         if (isUsable) this.#reportPolicy(path);
         return isUsable;
       });
