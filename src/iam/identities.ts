@@ -34,6 +34,9 @@ const READY_MS = 10_000;
 const WHOLE_MS = 60_000;
 /** Limits concurrent lookups, so that guessing access keys does not cause a drive read for every guess. */
 const LOOKS_MAX = 16;
+/** Placeholder tags. They match no listed tag, so the next refresh reads the document or detects its deletion. */
+const UNLISTED = 'unlisted';
+const UNREADABLE = 'unreadable';
 
 export class Identities {
   readonly #directory = new Directory();
@@ -132,7 +135,7 @@ export class Identities {
         await this.#learn(path, listed?.get(path));
       } catch (error) {
         if (path.endsWith('/identity.json')) this.#directory.learn(path, undefined);
-        this.#tags.delete(path);
+        this.#tags.set(path, UNREADABLE);
         this.log.warn(`the changed IAM document ${path} cannot be read; it will be retried`, {
           path,
           reason: reasonOf(error),
@@ -152,7 +155,7 @@ export class Identities {
         if (this.#tags.get(path) !== tag) listed.set(path, tag);
       }
     }
-    for (const path of gone) this.#tags.delete(path);
+    for (const path of gone) this.#tags.set(path, UNLISTED);
     const changed = [...listed.keys(), ...gone];
     await this.#reload(changed, listed);
     return changed;
@@ -207,7 +210,8 @@ export class Identities {
       .then(async () => {
         const bytes = await this.documents.read(path);
         const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocument(bytes));
-        if (tag !== undefined) this.#tags.set(path, tag);
+        if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
+        else this.#tags.set(path, tag);
         if (isUsable) this.#reportPolicy(path);
         return isUsable;
       });
@@ -217,6 +221,14 @@ export class Identities {
     };
     reading.then(done, done);
     return reading;
+  }
+
+  /** A listed tag is kept, so that the next refresh also reports the change to the request workers. */
+  #trackUnlisted(path: string, exists: boolean): void {
+    const known = this.#tags.get(path) ?? UNLISTED;
+    if (known !== UNLISTED && known !== UNREADABLE) return;
+    if (exists) this.#tags.set(path, UNLISTED);
+    else this.#tags.delete(path);
   }
 
   #reportPolicy(path: string): void {

@@ -45,3 +45,35 @@ it('does not finish a refresh before a change that another refresh is still read
   await identities.refresh();
   expect(await second).toBe(true);
 });
+
+it.each<[string, () => Promise<unknown>]>([
+  ['an announcement', () => identities.learn([ALICE])],
+  ['a lookup', () => identities.look('alice')],
+  ['its own write', () => identities.keep(ALICE, alice('on'))],
+])('detects the deletion of an account that it loaded through %s', async (_, load) => {
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
+  await load();
+  expect(identities.lacks('alice')).toBe(false);
+  documents.stored.delete(ALICE);
+  expect(await identities.refresh()).toEqual([ALICE]);
+  expect(identities.lacks('alice')).toBe(true);
+  expect(await identities.refresh()).toEqual([]);
+});
+
+it('retries an announced deletion until it can be read', async () => {
+  const path = 'policydb/users/alice.json';
+  documents.stored.set(path, JSON.stringify({ version: 1, policy: 'readwrite' }));
+  await identities.refresh();
+  documents.stored.delete(path);
+  documents.failing.add(path);
+  await identities.learn([path]);
+  await identities.refresh();
+  documents.failing.clear();
+  expect(await identities.refresh()).toEqual([path]);
+  expect(identities.directory().attachedTo('alice', [])).toEqual([]);
+});
+
+it('does not track access keys that were looked up and do not exist', async () => {
+  expect(await identities.look('mistyped')).toBe(false);
+  expect(await identities.refresh()).toEqual([]);
+});
