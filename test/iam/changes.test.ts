@@ -225,6 +225,20 @@ describe('a change of identities', () => {
     expect(await server.change((draft) => adoptRoot(draft, 'boss'))).toBe(0);
   });
 
+  it('does not give the root user the access keys of another user', async () => {
+    const { drives, servers } = openServers(1);
+    const { change } = servers[0]!;
+    await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    await change((draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice' }));
+    const external = { 'uid=bob,dc=example': { ldapUser: 'uid=bob,dc=example' }, 'tls:app': { iss: 'Example CA' } };
+    for (const [user, claims] of Object.entries(external))
+      await change((draft) => addAccessKey(draft, { user, groups: [], claims }));
+    const before = new Map(drives);
+    for (const user of ['alice', ...Object.keys(external)])
+      await expect(change((draft) => adoptRoot(draft, user))).rejects.toMatchObject({ code: 'identity-refused' });
+    expect(drives).toEqual(before);
+  });
+
   it('takes over what another deployment had, and says what it could not take', async () => {
     const [there, here] = [openServers(1).servers[0]!, openServers(1).servers[0]!];
     await there.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));

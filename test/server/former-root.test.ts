@@ -9,6 +9,7 @@ import { openServer, type OpenServer } from '../../src/server/server.js';
 import type { Environment } from '../../src/server/settings/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
+import { AccessServer, keysOf } from './access-fixture.js';
 
 const folder = temporaryFolder('former-root');
 afterAll(() => folder[Symbol.dispose]());
@@ -69,4 +70,13 @@ it('the root user gets what was his under another name by a command', async () =
   expect((await users.adoptRoot(accessKey, secretKey)).documents).toBe(2);
   expect((await users.adoptRoot(accessKey, secretKey)).documents).toBe(0);
   s3.transport.close();
+});
+
+it('leaves the access keys of a user who has the previous root name, and warns at startup', async () => {
+  const server = await AccessServer.start();
+  await server.addUser('alice', { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::*' });
+  expect((await server.admin('PUT', 'add-service-account', { ...keysOf('app'), targetUser: 'alice' })).ok).toBe(true);
+  await server.restart({ MINIO_ROOT_USER_OLD: 'alice', MINIO_ROOT_PASSWORD_OLD: 'previous-secret' });
+  await expect.poll(() => server.logged.join('\n'), { timeout: 15_000 }).toContain('were not moved to the root user');
+  expect(await server.status(keysOf('app'), 'PUT', '/bucket')).toBe(403);
 });

@@ -1,5 +1,5 @@
 /** Migrates stored data from the previous root credentials to the current ones while the server is running. */
-import { pause, type Log } from '../../base/index.js';
+import { isStorageError, pause, type Log } from '../../base/index.js';
 import type { Kms } from '../../content/index.js';
 import { adoptRoot, type Changes, type RootUser } from '../../iam/index.js';
 import type { Store } from '../../store/index.js';
@@ -37,7 +37,7 @@ export async function adoptRootOnce(
   };
 }
 
-/** Starts immediately and retries until it succeeds. Returns the function that stops it. */
+/** Starts immediately and retries until it succeeds or is refused. Returns the function that stops it. */
 export function adoptFormerRoot(
   former: RootUser,
   settings: IdentitySettings,
@@ -59,6 +59,8 @@ export function adoptFormerRoot(
         return await adopt();
       } catch (error) {
         if (closing.signal.aborted) return;
+        if (isStorageError(error, 'identity-refused'))
+          return log.warn(`${error.message} in MINIO_ROOT_USER_OLD, or unset the _OLD variables`);
         log.warn('migrating data from the previous root credentials failed; retrying', {
           reason: error instanceof Error ? error.message : String(error),
         });
