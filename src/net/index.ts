@@ -12,6 +12,7 @@ export {
   type Certificate,
 } from './certificates.js';
 export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
+export { connectInMemory } from './in-memory.js';
 export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
 export { listen, type Listener, type RequestHandler, type UpgradeHandler } from './listener.js';
 export { openAgent } from './outgoing.js';

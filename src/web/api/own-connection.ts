@@ -3,8 +3,7 @@
  * the authorization context of the browser's request: its address, transport, user agent and referer.
  */
 import { createServer, request, type IncomingMessage } from 'node:http';
-import { duplexPair } from 'node:stream';
-import { actForClient, clientOf, type ClientInfo, type RequestHandler } from '../../net/index.js';
+import { clientOf, connectInMemory, type ClientInfo, type RequestHandler } from '../../net/index.js';
 
 const INHERITED_HEADERS = ['host', 'user-agent', 'referer'] as const;
 
@@ -21,17 +20,10 @@ export class OwnConnection {
 
   /** Rejects if the connection breaks before the response arrives. */
   get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
-    const [near, far] = duplexPair();
-    // The reader or writer sees a broken connection itself.
-    near.on('error', ignore);
-    far.on('error', ignore);
-    actForClient(far, this.#client);
-    this.#server.emit('connection', far);
+    const near = connectInMemory(this.#server, this.#client);
     return new Promise((resolve, reject) => {
       const asked = request({ createConnection: () => near, path, headers: this.#headers, signal });
       asked.on('response', resolve).on('error', reject).end();
     });
   }
 }
-
-function ignore(): void {}
