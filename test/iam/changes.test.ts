@@ -190,6 +190,22 @@ describe('a change of identities', () => {
     expect(drives).toEqual(before);
   });
 
+  it('removes a policy that only OpenID and certificate logins recorded, but not one of an LDAP user', async () => {
+    const { change, authority, identities } = openServers(1).servers[0]!;
+    await change((draft) => putPolicy(draft, 'reads', READS));
+    for (const user of ['n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg', 'tls:reads', 'tls:role=reads'])
+      await authority.issueExternal(
+        { ...FOR_EVER, user, policies: ['reads'] },
+        { seconds: '', policy: '', revokeType: '' },
+      );
+    const outsider = 'uid=bob,dc=example';
+    await change((draft) => attachPolicies(draft, { outsider }, ['reads']));
+    await expect(change((draft) => removePolicy(draft, 'reads'))).rejects.toThrow(`attached to ${outsider}; detach`);
+    await change((draft) => detachPolicies(draft, { outsider }, ['reads']));
+    await change((draft) => removePolicy(draft, 'reads'));
+    expect(identities.directory().policy('reads')).toBeUndefined();
+  });
+
   it('keeps the policies of somebody in one order, however they were attached', async () => {
     const { servers } = openServers(1);
     const { change, identities } = servers[0]!;

@@ -4,6 +4,7 @@ import type { Directory } from '../accounts/directory.js';
 import { attachmentOf, namesIn, pathOf, type Attachment } from '../accounts/documents.js';
 import { refuse } from '../policy/refusal.js';
 import { requireVersion, validatePolicy } from '../policy/schema.js';
+import { normalName } from '../sources/distinguished-name.js';
 import type { Draft } from './draft.js';
 import { knownGroup, policyOf, userOf } from './known.js';
 import { checkName } from './names.js';
@@ -33,7 +34,9 @@ export async function putPolicy(draft: Draft, name: string, input: unknown): Pro
 
 /** Does nothing if the policy does not exist. Throws policy-in-use. */
 export async function removePolicy(draft: Draft, name: string): Promise<void> {
-  const { users, groups } = holdersOf(draft, name);
+  const { users: holders, groups } = holdersOf(draft, name);
+  // OpenID and certificate logins also record their policies, but those cannot be detached.
+  const users = holders.filter((user) => draft.directory.users.has(user) || isLdapUser(user));
   if (users.length + groups.length > 0)
     throw new StorageError(
       'policy-in-use',
@@ -41,6 +44,9 @@ export async function removePolicy(draft: Draft, name: string): Promise<void> {
     );
   await draft.remove(pathOf.policy(name));
 }
+
+/** The common name in a certificate user's name may look like a DN. */
+const isLdapUser = (name: string): boolean => !/^tls[:/]/.test(name) && normalName(name) !== undefined;
 
 /** Users and groups that a policy is attached to. */
 export function holdersOf(
