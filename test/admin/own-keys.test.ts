@@ -48,3 +48,14 @@ it('does not let a restricted key of the root user delete other keys of the root
     new Set([403]),
   );
 });
+
+it('does not let a restricted key that was created in the console end console sessions', async () => {
+  const server = await AccessServer.start();
+  const narrow = await addKey(server, 'narrow', 'operator', policyOf(READ));
+  const revoke = '/minio/admin/v3/revoke-tokens/builtin';
+  expect(await server.status(narrow, 'POST', revoke)).toBe(400);
+  expect(await server.status(narrow, 'POST', `${revoke}?tokenRevokeType=console`)).toBe(403);
+  expect((await server.admin('GET', 'list-users')).status).toBe(200);
+  expect((await server.admin('POST', 'revoke-tokens/builtin')).status).toBe(204);
+  expect((await server.admin('GET', 'list-users')).ok).toBe(false);
+});

@@ -256,7 +256,9 @@ export async function revokeTokens(
   const named = query.get('user') ?? '';
   const ldap = rest === 'ldap' && named !== '' ? authority.sources().ldap : undefined;
   const user = (await ldap?.userNamed(named)) ?? named;
-  const own = user === '' && !isFull ? who.claims['tokenRevokeType'] : undefined;
+  // An access key has the claims of the session that created it, but is not a session itself.
+  const isAccessKey = 'sa-policy' in who.claims;
+  const own = user === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
   const kind = query.get('tokenRevokeType') || (typeof own === 'string' ? own : '');
   if (rest !== 'builtin' && rest !== 'ldap' && rest !== 'openid')
     throw new AdminError('XMinioAdminInvalidArgument', 'The provider must be builtin, ldap or openid.');
