@@ -116,6 +116,11 @@ export class Identities {
     return this.#isComplete && this.#directory.account(accessKey) === undefined;
   }
 
+  /** The paths under a prefix whose latest reload failed. */
+  unreadable(folder: string): readonly string[] {
+    return [...this.#tags].flatMap(([path, tag]) => (tag === UNREADABLE && path.startsWith(folder) ? [path] : []));
+  }
+
   /** Resolves when the document is durable and loaded in this process. */
   async keep(path: string, document: Document): Promise<void> {
     await this.documents.write(path, Buffer.from(JSON.stringify(document)));

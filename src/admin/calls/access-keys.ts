@@ -267,7 +267,13 @@ export async function revokeTokens(
   // Temporary credentials may always end their own kind of session, however narrow their policy.
   if (own === undefined || own !== kind) request.demandForKeysOf(user || who.user, 'RemoveServiceAccount');
   await changes.latest();
+  const [unreadable] = changes.unreadableTemporary();
   await changes.make((draft) => revokeTemporary(draft, user || who.user, kind));
+  if (unreadable !== undefined)
+    throw new StorageError(
+      'read-quorum',
+      `The revocation may be incomplete: the IAM document ${unreadable} cannot be read; check the drives and retry`,
+    );
   return { empty: 204 };
 }
 

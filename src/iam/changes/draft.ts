@@ -26,7 +26,7 @@ interface ChangesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** Runs work while no other server changes identities. */
   readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Loads unannounced changes by other processes. */
+  /** Loads unannounced changes by other processes. Throws store errors. */
   readonly refresh: () => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
   readonly announce: (paths: readonly string[]) => Promise<void>;
@@ -50,10 +50,18 @@ export class Changes {
     return this.options.identities.whole();
   }
 
-  /** Like `directory`, but includes temporary credentials that other processes just issued, which are not announced. */
+  /**
+   * Like `directory`, but includes temporary credentials that other processes just issued, which are not announced.
+   * Throws store errors.
+   */
   async latest(): Promise<Directory> {
     await this.options.refresh();
     return this.directory();
+  }
+
+  /** The paths of temporary credentials that `latest` lacks because they cannot be read. */
+  unreadableTemporary(): readonly string[] {
+    return this.options.identities.unreadable('sts/');
   }
 
   /** Makes all processes load documents that have only now become decryptable. */

@@ -54,10 +54,12 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
       log.warn('checking other nodes for user and policy changes failed; retrying', {
         reason: error instanceof Error ? error.message : String(error),
       });
+      throw error;
     }
   };
-  peers?.followIdentities(learnHere, () => void refresh());
-  const loop = new PeriodicTask(scheduleByTimers, REFRESH_MS, refresh, () => undefined);
+  const refreshInBackground = (): Promise<void> => refresh().catch(() => undefined);
+  peers?.followIdentities(learnHere, () => void refreshInBackground());
+  const loop = new PeriodicTask(scheduleByTimers, REFRESH_MS, refreshInBackground, () => undefined);
   loop.start({ isDelayed: true });
   return {
     changes: new Changes({
