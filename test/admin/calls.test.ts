@@ -295,3 +295,10 @@ it.each([
 ])('%s reports a missing entity in the words that provisioning tools look for', async (path, parameter, words) => {
   await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);
 });
+
+it('empties the quarantine only with an age in decimal digits', async () => {
+  const empty = (olderThanMs: string): Promise<unknown> => admin.call('POST', 'mts/quarantine/empty', { olderThanMs });
+  for (const age of ['', ' ', '0x0', '-0', '-1', '1h'])
+    await expect(empty(age), JSON.stringify(age)).rejects.toMatchObject({ code: 'XMinioAdminInvalidArgument' });
+  for (const age of ['0', '1500.5']) expect(await empty(age)).toEqual({ removed: 0 });
+});

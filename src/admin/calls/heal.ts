@@ -234,8 +234,9 @@ export async function restoreQuarantined(context: AdminContext, request: AdminRe
 }
 
 export async function emptyQuarantine(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const olderThanMs = Number(request.query.get('olderThanMs') ?? Number.NaN);
-  if (!Number.isFinite(olderThanMs) || olderThanMs < 0)
+  const age = request.query.get('olderThanMs') ?? '';
+  const olderThanMs = Number(age);
+  if (!/^\d+(?:\.\d+)?$/.test(age) || !Number.isFinite(olderThanMs))
     throw new AdminError('XMinioAdminInvalidArgument', 'olderThanMs must be a number of milliseconds.');
   return { json: { removed: await context.healing.quarantine.empty({ olderThanMs }) } };
 }
