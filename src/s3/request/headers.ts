@@ -95,14 +95,21 @@ const HOISTED = new RegExp(`^x-amz-(?:${HOISTED_NAMES.join('|')})$`);
 
 /**
  * Turns hoisted query parameters back into headers; a header that was sent wins. Call it after verifying a version 4
- * signature, which covers the query, and before verifying a version 2 signature, which covers only headers.
+ * signature, which covers the query, and before verifying a version 2 signature, which covers only headers. Returns
+ * the names of the headers that it added.
  */
-export function restoreHoistedHeaders({ message, target }: HeaderCarrier & { readonly target: RequestTarget }): void {
+export function restoreHoistedHeaders({
+  message,
+  target,
+}: HeaderCarrier & { readonly target: RequestTarget }): string[] {
+  const restored: string[] = [];
   for (const [parameter, value] of target.query.pairs) {
     const name = parameter.toLowerCase();
     if (!HOISTED.test(name) || message.headers[name] !== undefined) continue;
     const bytes = Buffer.from(value).toString('latin1');
     message.headers[name] = bytes;
     message.rawHeaders.push(name, bytes);
+    restored.push(name);
   }
+  return restored;
 }

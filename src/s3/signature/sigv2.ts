@@ -13,6 +13,9 @@ import {
   type Verified,
 } from './sigv4/verify.js';
 
+/** User metadata that does not change the operation, as that for extracting a tar archive does. */
+const PLAIN_METADATA = /^x-amz-meta-(?!(?:minio-)?snowball-)/;
+
 /** Query parameters that are part of what is signed, sorted. */
 const SIGNED_PARAMETERS = [
   'acl', 'cors', 'delete', 'encryption', 'legal-hold', 'lifecycle', 'location', 'logging', 'notification', 'partNumber', 'policy',
@@ -59,7 +62,7 @@ export function verifyPresignedV2(request: RawRequest, context: AuthContext): Ve
 
 function check(request: RawRequest, date: string, signature: string, identity: Verified['identity']): Verified {
   // Version 2 does not sign the query, so hoisted parameters must be signed as the headers that they become.
-  restoreHoistedHeaders(request);
+  const metadata = restoreHoistedHeaders(request).filter((name) => PLAIN_METADATA.test(name));
   const { hostBucket } = request.target;
   const rawPath = hostBucket === '' ? request.target.rawPath : `/${hostBucket}${request.target.rawPath}`;
   const head = [
@@ -67,15 +70,16 @@ function check(request: RawRequest, date: string, signature: string, identity: V
     headerValue(request, 'content-md5') ?? '',
     headerValue(request, 'content-type') ?? '',
     date,
-    canonicalAmzHeaders(request),
   ].join('\n');
+  const amzHeaders = [canonicalAmzHeaders(request, [])];
+  // minio-go does not sign the metadata that it puts into the query.
+  if (metadata.length > 0) amzHeaders.push(canonicalAmzHeaders(request, metadata));
   const subresource = canonicalSubresource(request);
   // Clients that assume virtual-hosted style sign a bucket as `/bucket/`.
   const paths = request.target.key === '' && !rawPath.endsWith('/') ? [rawPath, `${rawPath}/`] : [rawPath];
-  const isRight = paths.some((path) => {
-    const expected = createHmac('sha1', identity.secretKey)
-      .update(`${head}${path}${subresource}`, 'latin1')
-      .digest('base64');
+  const texts = amzHeaders.flatMap((headers) => paths.map((path) => `${head}\n${headers}${path}${subresource}`));
+  const isRight = texts.some((text) => {
+    const expected = createHmac('sha1', identity.secretKey).update(text, 'latin1').digest('base64');
     return signaturesEqual(expected, signature);
   });
   if (!isRight)
@@ -83,8 +87,10 @@ function check(request: RawRequest, date: string, signature: string, identity: V
   return { identity, payloadHash: header(request, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' };
 }
 
-function canonicalAmzHeaders(request: RawRequest): string {
-  const names = Object.keys(request.message.headers).filter((name) => name.startsWith('x-amz-'));
+function canonicalAmzHeaders(request: RawRequest, omitted: readonly string[]): string {
+  const names = Object.keys(request.message.headers).filter(
+    (name) => name.startsWith('x-amz-') && !omitted.includes(name),
+  );
   return names
     .sort()
     .map((name) => `${name}:${headerValue(request, name) ?? ''}\n`)

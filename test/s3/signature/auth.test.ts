@@ -398,6 +398,13 @@ describe('signature version 2', () => {
     },
   );
 
+  it('stores metadata that was appended to the URL, as minio-go sends it', async () => {
+    const url = `${presignV2('PUT', '/photos/go')}&x-amz-meta-by=ada`;
+    expect((await send('PUT', url, { 'content-length': '0' })).status).toBe(200);
+    expect((await get({ target: '/photos/go' })).headers['x-amz-meta-by']).toBe('ada');
+    expect((await send('PUT', `${url}&x-amz-tagging=a%3Db`, { 'content-length': '0' })).status).toBe(403);
+  });
+
   it.each([{}, { 'x-amz-meta-by': 'ada' }])('covers signed headers in the URL, sent with %j', async (headers) => {
     const url = `${presignV2('PUT', '/photos/boto', 'x-amz-meta-by:ada\n')}&x-amz-meta-by=ada`;
     expect((await send('PUT', url, { 'content-length': '0', ...headers })).status).toBe(200);
