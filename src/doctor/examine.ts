@@ -61,7 +61,7 @@ class Examination {
       return [...connection.findings, ...(await this.#starting())];
     const rest = await Promise.all([
       this.#cluster(),
-      this.#tiers(),
+      this.#attempt('tiers', () => this.#tiers()),
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
@@ -134,11 +134,13 @@ class Examination {
     ];
   }
 
-  /** MinIO lacks this call. If mts cannot answer it, the other checks report the cause. */
+  /** MinIO and older versions of mts lack this call. */
   async #tiers(): Promise<Finding[]> {
-    if (this.options.ignored.includes('tiers')) return [];
     const calls = new (await loadTiers()).TierCalls(this.admin.s3);
-    const unavailable = await calls.unavailable(this.options.timeoutMs / 2, this.#signal).catch(() => []);
+    const unavailable = await calls.unavailable(this.options.timeoutMs / 2, this.#signal).catch((error: unknown) => {
+      if (isS3Error(error) && (error.status === 426 || error.status === 501)) return [];
+      throw error;
+    });
     return checkTiers(unavailable, this.#alias);
   }
 

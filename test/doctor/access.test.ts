@@ -96,6 +96,9 @@ it('reports an audit target that is offline', async () => {
   await expect
     .poll(() => lines('queues'), WAIT)
     .toEqual([expect.stringMatching(/^warning queues audit-trail: the target is offline/)]);
+  // Even `config get` prints the passwords in broker URLs and connection strings.
+  const finding = (await findingsOf({ url })).find(({ check }) => check === 'queues');
+  expect(finding?.command).not.toContain('config');
 });
 
 it('reports one offline KMS server as a warning, and all of them as critical', async () => {

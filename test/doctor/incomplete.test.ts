@@ -4,7 +4,7 @@
  * @module-tag long
  */
 import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
+import { createServer, request, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
@@ -92,6 +92,24 @@ it('keeps its findings at the deadline, and reports a missing status although `n
         expect.stringMatching(/^unknown public-buckets srv: the check gave no result/),
       ]),
     );
+});
+
+it.each([
+  [500, ['unknown']],
+  [403, ['unknown']],
+  [426, []],
+  [501, []],
+])('ignores a failed tier check only if the server lacks the call: %i', async (status, severities) => {
+  const url = await serve((message, response) => {
+    const { method, url: path = '', headers } = message;
+    if (path.includes('unavailable-tiers')) return void response.writeHead(status).end();
+    const forwarded = request(server.url, { method, path, headers, agent: false }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+    );
+    message.pipe(forwarded.on('error', () => response.destroy()));
+  });
+  const findings = (await findingsOf({ url })).filter(({ check }) => check === 'tiers');
+  expect(findings.map(({ severity }) => severity)).toEqual(severities);
 });
 
 it('lists the features of the other buckets if one is deleted or unreadable', async () => {

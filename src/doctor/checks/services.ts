@@ -32,8 +32,8 @@ export function checkQueues({ services = {} }: ServerInfo, alias: string): Findi
       findings.push({
         ...common,
         problem: `the target is offline${reason === undefined ? '' : ` (${reason})`}${waiting === 0 ? '' : `; events queued: ${waiting}`}`,
-        advice: 'Start the target, or correct its endpoint and credentials.',
-        command: shell`mts admin config export ${alias}`,
+        advice: 'Start the target, or correct its endpoint and credentials. The server log shows the failure.',
+        command: shell`mts admin logs --last 100 ${alias}`,
       });
     if (deadLetters > 0)
       findings.push({
