@@ -1,9 +1,12 @@
 // @module-tag system
 /** Console actions state their consequence, never overwrite on create and never write back a stale copy. */
-import type { Browser, Locator, Page } from 'playwright-core';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
+import { temporaryFolder } from '../e2e/server-process.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
 import { keys } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
@@ -25,6 +28,7 @@ afterAll(async () => {
   await server.close();
 });
 
+const WAIT = { timeout: 20_000 };
 const CONFLICT = 'This was changed after the page loaded';
 
 const open = (path: string): Promise<unknown> => page.goto(`${server.url}${ROOT}${path}`);
@@ -36,6 +40,15 @@ const dialog = (): Locator => page.locator('dialog').first();
 const dialogSays = (text: string): Promise<void> => dialog().getByText(text).waitFor();
 const dialogCloses = (): Promise<void> => dialog().waitFor({ state: 'detached' });
 const get = async (path: string): Promise<string> => (await root.call(path)).text();
+
+/** Intercepts the page's next request to this URL. */
+async function intercept(url: RegExp, action: () => Promise<void>): Promise<Route> {
+  const routes: Route[] = [];
+  await page.route(url, (route) => void routes.push(route), { times: 1 });
+  await action();
+  await expect.poll(() => routes.length, WAIT).toBe(1);
+  return routes[0]!;
+}
 
 /** A change by another client. */
 async function put(path: string, body: string | object = '', headers: Record<string, string> = {}): Promise<void> {
@@ -97,6 +110,20 @@ describe('deleting an object', () => {
     await confirm(page);
     await dialogSays('Nothing was deleted');
     expect(await get('s3/changing/a')).toBe('only copy');
+  });
+
+  it('stops when it is canceled, and shows what was already deleted', async () => {
+    await put('s3/halted');
+    for (const key of ['one/a', 'two/a']) await put(`s3/halted/${key}`, 'data');
+    await open('files/halted');
+    for (const name of [/^Select one/, /^Select two/]) await page.getByLabel(name).click();
+    await click('Delete');
+    const first = await intercept(/\?delete$/, () => confirm(page));
+    await click('Cancel', dialog());
+    await dialogCloses();
+    await first.continue();
+    await page.getByLabel(/^Select one/).waitFor({ state: 'detached' });
+    expect(await get('s3/halted/two/a')).toBe('data');
   });
 });
 
@@ -205,6 +232,23 @@ describe('changes by other clients after the page loaded are kept', () => {
     expect(await get('s3/shared?policy')).toContain('shared/public/*');
   });
 
+  it('in a bucket policy that was reloaded while its text was being edited', async () => {
+    await put('s3/drafted');
+    await put('s3/drafted?policy', policy('s3:GetObject', 'drafted/revoked/*', { Principal: '*' }));
+    await open('settings/drafted');
+    const text = section('Anonymous access').getByRole('textbox');
+    await text.fill(`${await text.inputValue()}\n`);
+    await root.call('s3/drafted?policy', { method: 'DELETE' });
+    await section('Public prefixes').getByLabel('Prefix').fill('added/');
+    await click('Add prefix');
+    await confirm(page);
+    await dialogCloses();
+    await click('Save', section('Anonymous access'));
+    await confirm(page);
+    await dialogSays(CONFLICT);
+    expect(await get('s3/drafted?policy')).not.toContain('revoked');
+  });
+
   it('in a user, who stays disabled when the secret key changes', async () => {
     await put('admin/add-user?accessKey=clerk', { secretKey: 'first-secret' });
     await open('access/users');
@@ -296,7 +340,7 @@ describe('state is shown truthfully', () => {
   ])('for failed requests of %s, which never look like an empty result', async (view, url, status, count) => {
     await page.route(url, (route) => route.fulfill({ status }));
     await open(view);
-    await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), { timeout: 20_000 }).toBe(count);
+    await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), WAIT).toBe(count);
     await page.unroute(url);
   });
 });
@@ -322,4 +366,61 @@ it('deletes all versions of an object or folder, and of no key that only starts 
   await confirm(page, keys);
   await dialogCloses();
   expect(await remaining()).toEqual(['ab', 'dir2']);
+});
+
+it('says that a new bucket lacks versioning, and enables it on the next attempt', async () => {
+  await open('');
+  await click('Create bucket');
+  await dialog().getByLabel('Name').fill('partial');
+  await dialog().getByLabel('Enable versioning').check();
+  await (await intercept(/partial\?versioning$/, () => confirm(page))).fulfill({ status: 500 });
+  await dialogSays('was created, but versioning is not enabled');
+  await confirm(page);
+  await dialogCloses();
+  expect(await get('s3/partial?versioning')).toContain('Enabled');
+});
+
+it('reports an action that fails after its dialog was closed', async () => {
+  await put('admin/add-user?accessKey=leaver', { secretKey: 'first-secret' });
+  await open('access/users');
+  await click('Delete leaver');
+  const removal = await intercept(/remove-user/, () => confirm(page));
+  await click('Cancel', dialog());
+  await dialogCloses();
+  await removal.fulfill({ status: 500 });
+  await page.getByText('HTTP status 500').waitFor();
+});
+
+describe('an upload', () => {
+  beforeAll(async () => {
+    await put('s3/inbox');
+    await put('s3/inbox/note', 'stored');
+  });
+
+  it('fails if its file can no longer be read', async () => {
+    using folder = temporaryFolder('upload');
+    const file = join(folder.toString(), 'note');
+    writeFileSync(file, 'local');
+    await open('files/inbox');
+    await page.locator('input[aria-label="Upload files"]').setInputFiles(file);
+    await page.getByText('Already exists').waitFor();
+    rmSync(file);
+    await click('Overwrite');
+    await page.getByText('The file cannot be read').waitFor();
+  });
+
+  it('is not offered to the next user who logs in', async () => {
+    await put('admin/add-user?accessKey=next', { secretKey: 'next-secret' });
+    const shared = await openConsole(browser, server.url);
+    await logIn(shared, server);
+    await shared.getByRole('link', { name: 'inbox', exact: true }).click();
+    const file = { name: 'note', mimeType: 'text/plain', buffer: Buffer.from('private') };
+    await shared.locator('input[aria-label="Upload files"]').setInputFiles(file);
+    await shared.getByText('Already exists').waitFor();
+    await shared.locator('button.self').click();
+    await click('Log out', shared);
+    await logIn(shared, { accessKey: 'next', secretKey: 'next-secret' });
+    expect(await shared.getByRole('region', { name: 'Uploads' }).count()).toBe(0);
+    await shared.context().close();
+  });
 });

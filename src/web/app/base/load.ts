@@ -1,5 +1,6 @@
 /** Hooks for loading data and running actions. */
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Cell } from './cell.js';
 
 export interface Loaded<T> {
   /** undefined before the first response. */
@@ -48,18 +49,24 @@ export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: strin
   return { value: isOf ? state.value : undefined, error: isOf ? state.error : undefined, reload };
 }
 
-/** Tracks a user action: whether it is in progress, and its error. */
+/** The error of an action that failed after its dialog or view was closed. */
+export const lateError = new Cell<Error | undefined>(undefined);
+
+/** Tracks a user action: whether it is in progress, and its error. Its signal aborts when the component is closed. */
 export function useAction(): {
   readonly isBusy: boolean;
   readonly error: Error | undefined;
-  readonly run: (work: () => Promise<void>) => void;
+  readonly run: (work: (closed: AbortSignal) => Promise<void>) => void;
 } {
   const [state, setState] = useState<{ isBusy: boolean; error?: Error }>({ isBusy: false });
-  const run = (work: () => Promise<void>): void => {
+  const [closed] = useState(() => new AbortController());
+  useLayoutEffect(() => () => closed.abort(), []);
+  const run = (work: (closed: AbortSignal) => Promise<void>): void => {
     setState({ isBusy: true });
-    work().then(
+    work(closed.signal).then(
       () => setState({ isBusy: false }),
-      (error: unknown) => setState({ isBusy: false, error: toError(error) }),
+      (error: unknown) =>
+        closed.signal.aborted ? lateError.set(toError(error)) : setState({ isBusy: false, error: toError(error) }),
     );
   };
   return { isBusy: state.isBusy, error: state.error, run };

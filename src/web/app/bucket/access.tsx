@@ -1,6 +1,7 @@
 /** Anonymous access to a bucket: one of the usual presets, or a custom bucket policy. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { expectUnchanged } from '../base/documents.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Pending } from '../ui/notes.js';
@@ -123,10 +124,11 @@ interface PolicyProps {
 }
 
 function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
-  const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string }>({});
+  // `basis` is the policy from which `text` was edited. A change to the prefixes reloads `value`.
+  const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string; readonly basis?: string }>({});
   const current = choiceOf(bucket, value);
   const stored = value === '' ? '' : JSON.stringify(JSON.parse(value), null, 2);
-  const { choice = current, text = stored || policyFor(bucket, 'download') } = draft;
+  const { choice = current, text = stored || policyFor(bucket, 'download'), basis = value } = draft;
   const submit = (event: Event): void => {
     event.preventDefault();
     const next = choice === 'none' ? '' : choice === 'custom' ? text : policyFor(bucket, choice);
@@ -139,7 +141,11 @@ function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
           choice !== 'custom' &&
           t('The current custom policy is discarded, including its Deny statements.'),
       ],
-      run: () => save(next).then(() => setDraft({})),
+      run: async () => {
+        if (choice === 'custom') expectUnchanged(basis, value);
+        await save(next);
+        setDraft({});
+      },
     });
   };
   const isBlocked = choice === 'custom' ? text === stored || problemOf(text) !== undefined : choice === current;
@@ -163,7 +169,11 @@ function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
       </span>
       <p class="hint">{choices()[current][1]}</p>
       {choice === 'custom' && (
-        <PolicyText label={t('Bucket policy')} value={text} onChange={(typed) => setDraft({ ...draft, text: typed })} />
+        <PolicyText
+          label={t('Bucket policy')}
+          value={text}
+          onChange={(typed) => setDraft({ ...draft, text: typed, basis })}
+        />
       )}
     </form>
   );

@@ -7,7 +7,7 @@ import { useAction, useLoad } from '../base/load.js';
 import { addressOf, go, goWith, Link, usePlace } from '../base/place.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
-import { Empty, Problem, Waiting } from '../ui/notes.js';
+import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { download } from './archive.js';
 import { filesChosen, filesIn, type NewFile } from './dropped.js';
@@ -38,7 +38,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
   const listing = useListing(question, seen);
   const selection = useSelection(JSON.stringify([question, round]), listing);
   const [doomed, setDoomed] = useState<readonly Entry[]>([]);
-  const refresh = (): void => setRound(round + 1);
+  const refresh = (): void => setRound((before) => before + 1);
   const isVersioned = facts?.details.versioning === true || facts?.details.versioningSuspended === true;
   const mayWrite = facts?.access.write !== false;
   const opened = query.get('object');
@@ -117,12 +117,12 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
           entries={doomed}
           isVersioned={isVersioned}
           onClose={() => setDoomed([])}
+          onChange={refresh}
           onDone={() => {
             setDoomed([]);
             selection.clear();
             if (doomed.some(({ key }) => key === opened))
               goWith({ object: undefined, version: undefined }, { isSame: true });
-            refresh();
           }}
         />
       )}
@@ -242,6 +242,7 @@ interface DropZoneProps {
 function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Element {
   const [isOver, setOver] = useState(false);
   const take = (files: readonly NewFile[]): void => upload(bucket, files);
+  const fail = (): void => tellUser(t('Some of the files cannot be read. Nothing was uploaded.'));
   return (
     <div
       class={`drop${isOver ? ' over' : ''}`}
@@ -257,7 +258,7 @@ function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Elemen
       onDrop={(event) => {
         event.preventDefault();
         setOver(false);
-        if (isOn && event.dataTransfer !== null) void filesIn(event.dataTransfer, prefix).then(take);
+        if (isOn && event.dataTransfer !== null) void filesIn(event.dataTransfer, prefix).then(take, fail);
       }}
     >
       {children}

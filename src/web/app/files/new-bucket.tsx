@@ -15,12 +15,23 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
   const [name, setName] = useState('');
   const [keepsVersions, setVersions] = useState(false);
   const [hasLocks, setLocks] = useState(false);
+  // Set once the bucket exists, so that a retry only enables versioning.
+  const [created, setCreated] = useState<string>();
   const { isBusy, error, run } = useAction();
   const isGood = GOOD_NAME.test(name);
   const make = (): void =>
     run(async () => {
-      await put(pathOf(name), '', hasLocks ? { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } } : {});
-      if (keepsVersions && !hasLocks) await put(pathOf(name, '', { versioning: '' }), VERSIONS);
+      // Object Lock is requested at creation, so the server must refuse it for a bucket that exists.
+      if (created !== name || hasLocks)
+        await put(pathOf(name), '', hasLocks ? { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } } : {});
+      setCreated(name);
+      if (keepsVersions && !hasLocks)
+        await put(pathOf(name, '', { versioning: '' }), VERSIONS).catch((failure: unknown) => {
+          const reason = failure instanceof Error ? failure.message : String(failure);
+          throw new Error(
+            t('The bucket {name} was created, but versioning is not enabled: {reason}', { name, reason }),
+          );
+        });
       onClose();
       go(addressOf(['files', name]));
     });

@@ -14,6 +14,8 @@ interface RemoveProps {
   readonly bucket: string;
   readonly entries: readonly Entry[];
   readonly isVersioned: boolean;
+  /** Also called if the deletion failed or was canceled partway. */
+  readonly onChange: () => void;
   readonly onDone: () => void;
   readonly onClose: () => void;
 }
@@ -27,7 +29,7 @@ interface Contents {
   readonly error?: Error;
 }
 
-export function Remove({ bucket, entries, isVersioned, onDone, onClose }: RemoveProps): JSX.Element {
+export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose }: RemoveProps): JSX.Element {
   const [withVersions, setWithVersions] = useState(false);
   const contents = useContents(bucket, entries, withVersions);
   const totals = { count: contents.count, size: size(contents.bytes) };
@@ -39,21 +41,26 @@ export function Remove({ bucket, entries, isVersioned, onDone, onClose }: Remove
   const [removed, setRemoved] = useState(0);
   const { isBusy, error, run } = useAction();
   const remove = (): void =>
-    run(async () => {
+    run(async (closed) => {
       if ((await readConsequence()) !== consequence.value) {
         await consequence.reload();
         throw new Error(t('The versioning configuration has changed. Nothing was deleted. Review and confirm again.'));
       }
       let count = 0;
-      for await (const items of itemsOf(bucket, entries, withVersions)) {
-        const failures = await removeObjects(bucket, items);
-        count += items.length - failures.length;
-        setRemoved(count);
-        const [first] = failures;
-        if (first !== undefined) throw new Error(`${first.key}: ${first.message} (${deleted(count)})`);
+      try {
+        for await (const items of itemsOf(bucket, entries, withVersions)) {
+          if (closed.aborted) break;
+          const failures = await removeObjects(bucket, items);
+          count += items.length - failures.length;
+          setRemoved(count);
+          const [first] = failures;
+          if (first !== undefined) throw new Error(`${first.key}: ${first.message} (${deleted(count)})`);
+        }
+        tellUser(deleted(count));
+        if (!closed.aborted) onDone();
+      } finally {
+        onChange();
       }
-      tellUser(deleted(count));
-      onDone();
     });
   const [only] = entries;
   return (

@@ -2,6 +2,8 @@
 import { Cell } from '../base/cell.js';
 import { API, call, CallError, isThere, refusalOf, serverBack, xml } from '../base/http.js';
 import { escapeXml, pathOf } from '../base/s3.js';
+import { session } from '../base/session.js';
+import { t } from '../base/text.js';
 
 export type UploadState = 'waiting' | 'sending' | 'done' | 'failed' | 'exists' | 'canceled';
 
@@ -62,6 +64,16 @@ export const isUploading = (): boolean => uploads.value.some(({ state }) => stat
 
 const forced = new Set<number>();
 
+// The queue outlives an expired session, but another user must neither see nor send its files.
+let owner = session.value?.user;
+session.follow(() => {
+  const user = session.value?.user;
+  if (user === undefined || user === owner) return;
+  owner = user;
+  uploads.set([]);
+  for (const controller of running.values()) controller.abort();
+});
+
 function change(id: number, changes: Partial<Upload>): void {
   uploads.set(uploads.value.map((one) => (one.id === id ? { ...one, ...changes } : one)));
 }
@@ -118,6 +130,7 @@ async function refuseExisting(bucket: string, key: string, signal: AbortSignal):
 /** Retries transient failures as soon as the server is reachable. */
 async function withRetries<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   for (let failures = 1; ; failures++) {
+    signal.throwIfAborted();
     try {
       return await work();
     } catch (error) {
@@ -130,6 +143,16 @@ async function withRetries<T>(signal: AbortSignal, work: () => Promise<T>): Prom
     }
   }
 }
+
+/** Browsers report a file that was changed or deleted after its selection like a lost connection. */
+const failureOf = (body: Blob): Promise<CallError> =>
+  body
+    .slice(0, 1)
+    .arrayBuffer()
+    .then(
+      () => new CallError(0, 'ServerLost', ''),
+      () => new CallError(400, 'UnreadableFile', t('The file cannot be read. Select it again.')),
+    );
 
 /** XMLHttpRequest reports upload progress. */
 function sendBody(
@@ -147,7 +170,7 @@ function sendBody(
     request.upload.onprogress = ({ loaded }) => onProgress(loaded);
     request.onload = () =>
       request.status < 300 ? resolve(request) : reject(refusalOf(request.status, request.responseText));
-    request.onerror = () => reject(new CallError(0, 'ServerLost', ''));
+    request.onerror = () => void failureOf(body).then(reject);
     request.onabort = () => reject(new DOMException('canceled', 'AbortError'));
     const stop = (): void => request.abort();
     signal.addEventListener('abort', stop, { once: true });

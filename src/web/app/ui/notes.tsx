@@ -1,7 +1,7 @@
 /** Errors, empty states, loading indicators and notifications. */
 import type { ComponentChildren, JSX } from 'preact';
 import { Cell, useCell } from '../base/cell.js';
-import type { Loaded } from '../base/load.js';
+import { lateError, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Icon } from './icon.js';
 
@@ -54,6 +54,8 @@ export function tellUser(text: string): void {
   news.set({ text });
   timer = setTimeout(() => news.set(undefined), 5000);
 }
+
+lateError.follow(() => tellUser(lateError.value?.message ?? ''));
 
 export function News(): JSX.Element {
   const said = useCell(news);

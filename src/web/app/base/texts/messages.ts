@@ -154,6 +154,7 @@ export const MESSAGES = {
   'Select a page from the menu.': '请从菜单中选择页面。',
   'Copy new versions to a bucket on another server.': '将新版本复制到另一台服务器上的存储桶。',
   'Not replicated. Add a rule with mts replicate add.': '未配置复制。可使用 mts replicate add 添加规则。',
+  'Some of the files cannot be read. Nothing was uploaded.': '部分文件无法读取，未上传任何内容。',
   'Some versions were not deleted: {reason}': '部分版本未被删除：{reason}',
   'The clocks of the servers differ.': '各服务器的时钟不一致。',
   'The cluster status is unknown: {reason}': '集群状态未知：{reason}',
@@ -183,6 +184,8 @@ export const MESSAGES = {
   'The bucket policy determines access, including access without credentials.':
     '访问权限（包括匿名访问）由存储桶策略决定。',
   'The bucket {name} does not exist, or you do not have access to it.': '存储桶 {name} 不存在，或您无权访问。',
+  'The bucket {name} was created, but versioning is not enabled: {reason}':
+    '存储桶 {name} 已创建，但未启用版本控制：{reason}',
   'The connection was lost before the server responded. Check whether the change was applied.':
     '服务器响应前连接已断开。请检查更改是否已生效。',
   'The current custom policy is discarded, including its Deny statements.':
@@ -200,6 +203,7 @@ export const MESSAGES = {
     '无法访问该磁盘。请检查磁盘是否已挂载、所在服务器是否在运行。如果磁盘已损坏，请在同一路径挂载空磁盘，修复将自动开始。',
   'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.':
     '该磁盘返回错误或已 30 秒无响应。请在同一路径更换为空磁盘。',
+  'The file cannot be read. Select it again.': '无法读取该文件。请重新选择。',
   'The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.':
     '文件系统以只读方式挂载，这通常表示磁盘即将故障。请检查内核日志。',
   'The folder is empty.': '文件夹是空的。',
