@@ -56,9 +56,9 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       throw new UsageError('--set requires --pool.', 'Erasure sets are numbered within their pool.');
     if (flags['force-stop']) return this.#stop(target);
     if (target.path !== '' || flags.recursive) return this.#heal(target);
-    if (flags['dry-run'] || flags.remove || flags.force || flags.scan === 'deep' || flags.pool !== undefined)
+    if (flags['dry-run'] || flags.remove || flags.scan === 'deep' || flags.pool !== undefined)
       throw new UsageError(
-        'With only an alias, no heal is started, so --dry-run, --remove, --force, --scan and --pool do not apply.',
+        'With only an alias, no heal is started, so --dry-run, --remove, --scan and --pool do not apply.',
         'Add --recursive to heal all buckets.',
       );
     await this.#background(target);
