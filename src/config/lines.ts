@@ -83,13 +83,28 @@ function valuesIn(place: Place, text: string): Map<string, string> {
   while (found !== null) {
     const [, key = ''] = found;
     const start = begin.lastIndex;
-    begin.lastIndex = endOfQuotes(text, start);
+    const unquotedStart = endOfQuotes(text, start);
+    begin.lastIndex = unquotedStart;
     found = begin.exec(text);
     const value = text.slice(start, found?.index).trim();
     const setting = settingNamed(subsystem, key);
-    if (setting !== undefined) values.set(key, checked(place, setting, value.replace(/^(["'])(.*)\1$/s, '$2')));
+    if (setting === undefined) continue;
+    refuseMistypedKey(place, setting, text.slice(unquotedStart, found?.index));
+    values.set(key, checked(place, setting, value.replace(/^(["'])(.*)\1$/s, '$2')));
   }
   return values;
+}
+
+/**
+ * A mistyped key would become part of the preceding value, along with its own value, which may be a secret. Free text
+ * such as a DN or a connection string may contain `NAME=`, so there only near misses of compound keys are refused.
+ */
+function refuseMistypedKey(place: Place, { type }: Setting, unquoted: string): void {
+  if (type === 'sentence') return;
+  const isFreeText = type === 'string' || type === 'path';
+  const keys = place.subsystem.settings.map(({ key }) => key);
+  for (const [, word = ''] of unquoted.matchAll(/\s(\w+)=/g))
+    if (!isFreeText || (word.includes('_') && closest(word, keys) !== undefined)) throw unknownKey(place, word);
 }
 
 /** Returns `start` if no quote opens there or the quote is not closed. */
