@@ -105,6 +105,36 @@ describe('files of metadata', () => {
     await rescue.close();
   });
 
+  it.each([
+    {
+      notify_webhook: {
+        _: [
+          { key: 'auth_token', value: 'hunter2' },
+          { key: 'queue_dir', value: '/shown' },
+        ],
+      },
+    },
+    {
+      identity_ldap: {
+        _: [
+          { key: 'lookup_bind_password', value: 'hunter2' },
+          { key: 'comment', value: '/shown' },
+        ],
+      },
+    },
+    { notify: { webhook: { 1: { authToken: 'hunter2', queueDir: '/shown' } } } },
+    { notify: { mysql: { 1: { dsnString: 'me:hunter2@tcp(db:3306)/events', queueDir: '/shown' } } } },
+    { notify: { postgresql: { 1: { connectionString: "password = 'hunter2'", queueDir: '/shown' } } } },
+    { notify: { amqp: { 1: { url: 'amqp://me:hunter2@broker', queueDir: '/shown' } } } },
+    { version: '1', accessKeyId: '/shown', secretAccessKey: 'hunter2' },
+  ])('with server settings are shown without their secrets: %j', async (settings) => {
+    const file = join(root, 'config.json');
+    writeFileSync(file, JSON.stringify(settings));
+    const shown = JSON.stringify((await inspectMetadata(file))?.content);
+    expect(shown).toContain('/shown');
+    expect(shown).not.toContain('hunter2');
+  });
+
   it('xl.json is shown as the object that it is, given the file or the folder', async () => {
     const file = find(old.drives[0]!, /docs\.txt\/xl\.json$/);
     expect(await inspectMetadata(file)).toBeUndefined();

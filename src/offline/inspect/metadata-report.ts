@@ -4,7 +4,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { StorageError } from '../../base/index.js';
+import { sanitize, StorageError } from '../../base/index.js';
 import {
   decodeBucketMetadata,
   decodeFormatJson,
@@ -128,12 +128,16 @@ function isSealed(bytes: Uint8Array): boolean {
   return bytes.length >= 32 && (bytes[0] === 0x20 || bytes[0] === 0x10 || bytes[32] === 0 || bytes[32] === 1);
 }
 
-const SECRETS = /^(?:secretkey|sessiontoken|secret_key|secret|password|passphrase)$/i;
+/** Secret fields that `sanitize` does not know. */
+const SECRETS = /^(?:passphrase|license|dsn_?string|connection_?string)$/i;
 const HIDDEN = '(not shown)';
+
+const hasSecret = (text: string, name: string): boolean =>
+  SECRETS.test(name) || sanitize(text, { name, isJsonValue: true }) !== text;
 
 /** Converts a value for display as JSON or in a table. */
 function plain(value: unknown, name = ''): unknown {
-  if (SECRETS.test(name) && typeof value === 'string' && value !== '') return HIDDEN;
+  if (typeof value === 'string' && value !== '' && hasSecret(value, name)) return HIDDEN;
   if (typeof value === 'bigint') return name.endsWith('Ns') ? timeText(value) : String(value);
   if (value instanceof Uint8Array) return bytesText(value);
   if (value instanceof Map)
@@ -145,10 +149,12 @@ function plain(value: unknown, name = ''): unknown {
     );
   if (Array.isArray(value)) return value.map((item: unknown) => plain(item));
   if (typeof value !== 'object' || value === null) return value;
+  // Server settings are stored as `{"key": NAME, "value": VALUE}`.
+  const setting = 'key' in value && typeof value.key === 'string' ? value.key : undefined;
   return Object.fromEntries(
     Object.entries(value).map(([key, of]: [string, unknown]) => [
       typeof of === 'bigint' ? key.replace(/Ns$/, '') : key,
-      plain(of, key),
+      plain(of, key === 'value' ? (setting ?? key) : key),
     ]),
   );
 }
