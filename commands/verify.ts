@@ -42,7 +42,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
   }
 
   async #drives(words: readonly string[]): Promise<void> {
-    const { openRescue, verifyDrives } = await loadRescue();
+    const { bucketsOf, openRescue, verifyDrives } = await loadRescue();
     const { drives, source } = await this.drivesAndSource(words);
     const rescue = await openRescue(drives);
     try {
@@ -57,6 +57,11 @@ export default class Verify extends RescueCommand<typeof Verify> {
       });
       for (const { path, remark } of rescue.strays)
         this.itemFailed(`Unable to identify drive \`${path}\`.`, new Error(remark));
+      if (summary.versions === 0 && source.bucket !== undefined && !(await bucketsOf(rescue)).includes(source.bucket))
+        throw new Failure(
+          `Unable to verify \`${words.at(-1) ?? ''}\`.`,
+          new Error('no bucket with that name was found on any drive'),
+        );
       const isFine = summary.wrongVersions === 0 && summary.missing.length === 0;
       this.say(
         { status: isFine ? 'success' : 'error', type: 'summary', ...summary },
