@@ -98,14 +98,14 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
     const place = this.place(text, 'target');
     if (place.kind === 'local') {
       await refuseDriveAsTarget(place.text, drives);
-      return folderSink({ folder: place.text, withBucket });
+      return folderSink({ folder: place.text, withBucket, drives });
     }
     if (withBucket && place.bucket !== '')
       throw new UsageError(
         'multiple buckets cannot be copied into one bucket',
         `specify only ${place.alias} as the destination, or a single bucket as the source`,
       );
-    return serverSink(place);
+    return serverSink(place, { keepsVersions: this.flags.versions });
   }
 
   #show(result: CopyResult): void {

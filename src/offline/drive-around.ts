@@ -4,16 +4,19 @@ import { basename, dirname, join, resolve, sep } from 'node:path';
 import { expandPlaces } from './format/sighting.js';
 
 /**
- * Returns the drive that is or contains a directory, following symlinks. The directory need not exist; ranges are
- * expanded.
+ * Returns a function that finds the drive that is or contains a directory, following symlinks. The directory need not
+ * exist; ranges are expanded.
  */
-export async function driveAround(folder: string, drives: readonly string[]): Promise<string | undefined> {
-  const path = await realPathOf(resolve(folder));
-  for (const drive of expandPlaces(drives)) {
-    const root = await realPathOf(resolve(drive));
-    if (path === root || path.startsWith(root.endsWith(sep) ? root : `${root}${sep}`)) return drive;
-  }
-  return undefined;
+export function driveFinder(drives: readonly string[]): (folder: string) => Promise<string | undefined> {
+  const roots = Promise.all(
+    expandPlaces(drives).map(async (drive) => ({ drive, root: await realPathOf(resolve(drive)) })),
+  );
+  return async (folder) => {
+    const path = await realPathOf(resolve(folder));
+    const contains = (root: string): boolean =>
+      path === root || path.startsWith(root.endsWith(sep) ? root : `${root}${sep}`);
+    return (await roots).find(({ root }) => contains(root))?.drive;
+  };
 }
 
 async function realPathOf(path: string): Promise<string> {

@@ -1,6 +1,6 @@
-import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { witness } from '../offline/rescue-harness.js';
@@ -14,8 +14,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-it('rescue ls of a bucket that no drive has fails', async () => {
-  const { code, stderr } = await runMts(['rescue', 'ls', drive, 'no-such'], {});
+it.each(['rescue ls', 'verify'])('%s of a bucket that no drive has fails', async (command) => {
+  const { code, stderr } = await runMts([...command.split(' '), drive, 'no-such'], {});
   expect(code).toBe(1);
   expect(stderr).toContain('no bucket with that name was found on any drive');
 });
@@ -26,6 +26,7 @@ describe('a target on a drive that is read is refused, and the drive stays as it
     ['rescue cp into it', () => ['rescue', 'cp', drive, '/', join(drive, 'safe')]],
     ['rescue cp into it by a link', () => ['rescue', 'cp', drive, '/', join(root, 'link/safe')]],
     ['convert into it', () => ['convert', drive, '--to', join(drive, 'new{1...4}')]],
+    ['convert onto its parent directory', () => ['convert', drive, '--to', dirname(drive)]],
     ['convert onto it by another name', () => ['convert', drive, '--to', `${drive}/`]],
   ])('%s', async (_, words) => {
     if (!readdirSync(root).includes('link')) symlinkSync(drive, join(root, 'link'));
@@ -35,4 +36,14 @@ describe('a target on a drive that is read is refused, and the drive stays as it
     expect(stderr).toMatch(/is on drive|is a server drive/);
     expect(witness(drive)).toEqual(before);
   });
+});
+
+it('rescue cp does not write to a drive that a bucket name leads to from the destination', async () => {
+  const bucket = readdirSync(drive).find((name) => name.endsWith('-photos'))!;
+  mkdirSync(join(root, 'out'));
+  symlinkSync(drive, join(root, 'out', bucket));
+  const before = witness(drive);
+  const { code, stdout } = await runMts(['rescue', 'cp', drive, '/', join(root, 'out')], {});
+  expect([code, stdout]).toEqual([1, expect.stringContaining('is on drive')]);
+  expect(witness(drive)).toEqual(before);
 });

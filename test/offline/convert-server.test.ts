@@ -62,7 +62,7 @@ const clientOf = ({ url, accessKey, secretKey }: Pick<RunningServer, 'url' | 'ac
   });
 
 function run(
-  fixture: Fixture,
+  fixture: Pick<Fixture, 'layout'>,
   more: {
     readonly isDryRun?: boolean;
     readonly keys?: Parameters<typeof contentKeys>[0];
@@ -308,4 +308,31 @@ it('metadata in any script comes, and an object that cannot is named without hol
   expect(report.doneCount).toBe(3);
   for (const [key, artist] of Object.entries(artists))
     expect((await exactPlace.s3.head('songs', key)).headers['x-amz-meta-artist']).toBe(artist);
+});
+
+it('a bucket setting that the server already has is reported and not overwritten', async () => {
+  const setPolicy = async (s3: S3, bucket: string, prefix: string): Promise<void> => {
+    const Resource = [`arn:aws:s3:::${bucket}/${prefix}*`];
+    const Statement = [{ Effect: 'Allow', Principal: { AWS: ['*'] }, Action: ['s3:GetObject'], Resource }];
+    const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
+    (await s3.request({ method: 'PUT', bucket, query: { policy: '' }, body })).body.resume();
+  };
+  const { s3 } = exactPlace;
+  const policyOf = async (bucket: string): Promise<string> =>
+    (await (await s3.request({ method: 'GET', bucket, query: { policy: '' } })).body.toArray()).join('');
+  const drive = join(root, 'source');
+  const source = await startServer({ drives: [drive] });
+  for (const bucket of ['with-policy', 'without-policy']) {
+    await clientOf(source).createBucket(bucket);
+    await setPolicy(clientOf(source), bucket, 'old/');
+    await s3.createBucket(bucket);
+  }
+  await source.close();
+  await setPolicy(s3, 'with-policy', 'new/');
+  for (let i = 0; i < 2; i++) {
+    const { notes } = await run({ layout: [drive] }, { target: exactPlace });
+    expect(notes).toMatchObject([{ bucket: 'with-policy', document: 'PolicyConfigJSON' }]);
+    expect(await policyOf('with-policy')).toContain('/new/*');
+    expect(await policyOf('without-policy')).toContain('/old/*');
+  }
 });

@@ -3,14 +3,17 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
-import { findName } from '../../src/format/index.js';
+import { settingsOf } from '../../src/bucket/index.js';
+import { findName, type BucketDocumentName } from '../../src/format/index.js';
 import { sealPayload } from '../../src/wire/index.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
-import { openSource } from '../../src/offline/convert/open-drives.js';
+import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
+import type { Store } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 
@@ -22,7 +25,7 @@ afterEach(() => rmSync(root, { recursive: true }));
 const listener = { onVersion: () => undefined, onFailure: () => undefined, onDifference: () => undefined };
 
 function run(
-  fixture: Fixture,
+  fixture: Pick<Fixture, 'layout'>,
   target: string,
   more: {
     readonly isDryRun?: boolean;
@@ -252,4 +255,51 @@ describe('users and policies', () => {
       expect((await run(fixture, target)).completed).toMatch(/^20/);
     },
   );
+});
+
+describe('target drives that are already in use', () => {
+  const put = (store: Store, key: string, text: string): Promise<unknown> => {
+    const bytes = Buffer.from(text);
+    const etag = createHash('md5').update(bytes).digest('hex');
+    const body = { size: bytes.length, stream: Readable.from([bytes]), digests: [] };
+    return store.put('photos', key, body, { metaUser: new Map(), judge: () => ({ etag }) });
+  };
+  const tagged = (owner: string): Map<BucketDocumentName, Uint8Array> =>
+    new Map([
+      [
+        'TaggingConfigXML',
+        Buffer.from(`<Tagging><TagSet><Tag><Key>owner</Key><Value>${owner}</Value></Tag></TagSet></Tagging>`),
+      ],
+    ]);
+
+  /** A drive with one bucket, whose objects and tag hold the name of the drive. */
+  async function driveWith(name: string, keys: readonly string[]): Promise<string> {
+    const drive = join(root, name);
+    const opened = await openTarget([drive], silentLog);
+    await opened.store.importBucket('photos', { ...settingsOf(undefined), createdMs: 1000, documents: tagged(name) });
+    for (const key of keys) await put(opened.store, key, name);
+    await opened.close();
+    return drive;
+  }
+
+  it('keep their objects and bucket settings, and the conflicts are reported', async () => {
+    const [source, target] = [await driveWith('old', ['both', 'only-old']), await driveWith('new', ['both'])];
+    const report = await run({ layout: [source] }, target);
+    expect(report).toMatchObject({
+      doneCount: 1,
+      failures: [{ key: 'both', reason: expect.stringContaining('not overwritten') as string }],
+      notes: [{ bucket: 'photos', document: 'TaggingConfigXML' }],
+    });
+    const opened = await openSource([target], silentLog);
+    try {
+      let text = '';
+      for await (const chunk of (await opened.store.open('photos', 'both', {})).read())
+        text += Buffer.from(chunk).toString();
+      expect(text).toBe('new');
+      const { documents } = await opened.store.bucketSettings('photos');
+      expect(Buffer.from(documents.get('TaggingConfigXML')!).toString()).toContain('<Value>new<');
+    } finally {
+      await opened.close();
+    }
+  });
 });

@@ -40,7 +40,7 @@ async function saveFrom(
   folder: string,
   { allVersions = true, isPartial = false, keys = {} }: SaveOptions,
 ): Promise<CopyResult[]> {
-  const sink = folderSink({ folder, withBucket: true });
+  const sink = folderSink({ folder, withBucket: true, drives: rescue.drives.map(({ endpoint }) => endpoint) });
   const results: CopyResult[] = [];
   for (const bucket of await bucketsOf(rescue))
     for await (const result of copyBucket(rescue, bucket, {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../src/client/index.js';
 import { Session, type RemotePlace } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
@@ -91,4 +91,45 @@ it('one bucket goes below a prefix of another', async () => {
     Object.keys(objects).map((key) => `from/2020/${key}`),
   );
   expect((await s3.listVersions('saved', {})).entries.map(({ key }) => key).sort()).toEqual([...new Set(keys)].sort());
+});
+
+describe('rescue cp --versions to a server', () => {
+  const historyOf = async (bucket: string): Promise<unknown[]> =>
+    (await s3.listVersions(bucket, {})).entries.map(({ isDeleteMarker, sizeBytes }) => isDeleteMarker || sizeBytes);
+  const rescueTo = async (bucket: string): Promise<string[]> => {
+    const rescue = await openRescue([join(root, 'versioned')]);
+    const place = { kind: 'remote', text: 'new', alias: 'new', s3, bucket, key: '' } as const;
+    const sink = serverSink(place, { keepsVersions: true });
+    const options = { prefix: '', allVersions: true, isPartial: false, sink, keysFor: contentKeys({}) };
+    const outcomes: string[] = [];
+    try {
+      for await (const { outcome, why } of copyBucket(rescue, 'notes', options)) outcomes.push(`${outcome}${why}`);
+    } finally {
+      await rescue.close();
+    }
+    return outcomes;
+  };
+
+  beforeAll(async () => {
+    const old = await startServer({ drives: [join(root, 'versioned')] });
+    const from = new Session({ configDir: root }).s3Of({ ...old, name: 'old', api: 's3v4', path: 'on', source: '' });
+    await from.createBucket('notes');
+    await from.setVersioning('notes', 'Enabled');
+    for (const text of ['1', '22']) await from.put('notes', 'key', Buffer.from(text));
+    await from.delete('notes', 'key');
+    await old.close();
+  });
+
+  it('keeps every version in a bucket that it creates', async () => {
+    expect(await rescueTo('created')).toEqual(['copied', 'copied', 'marker']);
+    expect(await historyOf('created')).toEqual([true, 2, 1]);
+  });
+
+  it('neither overwrites nor deletes objects in an existing bucket without versioning', async () => {
+    await s3.createBucket('existing');
+    await s3.put('existing', 'key', Buffer.from('4444'));
+    const refusal = expect.stringMatching(/^failed.*mts version enable new\/existing/) as string;
+    expect(await rescueTo('existing')).toEqual([refusal, refusal, refusal]);
+    expect(await historyOf('existing')).toEqual([4]);
+  });
 });

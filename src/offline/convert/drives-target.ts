@@ -1,5 +1,6 @@
 /** Copies versions to drives, preserving their IDs, times, parts, metadata and ETags. */
 import { isStorageError, StorageError } from '../../base/index.js';
+import type { BucketSettings } from '../../bucket/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
 import {
@@ -14,14 +15,11 @@ import {
 } from '../../store/index.js';
 import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
-import type { ConvertTarget } from './target.js';
+import { ALREADY_CONFIGURED, occupied, type ConvertTarget, type SettingNote } from './target.js';
 
 export function drivesTarget(source: SourceStore, target: Store): ConvertTarget {
   return {
-    async beginBucket(bucket, settings) {
-      await target.importBucket(bucket, settings);
-      return [];
-    },
+    beginBucket: (bucket, settings) => importBucket(target, bucket, settings),
     endBucket: () => Promise.resolve(),
     key: (bucket) => ({
       take: async (version) => ({
@@ -32,6 +30,20 @@ export function drivesTarget(source: SourceStore, target: Store): ConvertTarget 
   };
 }
 
+/** An import replaces all settings at once, so a bucket that has any is left unchanged. */
+async function importBucket(target: Store, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
+  const there = await target.bucketSettings(bucket).catch((error: unknown) => {
+    if (!isStorageError(error, 'bucket-not-found')) throw error;
+  });
+  if (there === undefined || there.documents.size === 0) {
+    await target.importBucket(bucket, settings);
+    return [];
+  }
+  return [...settings.documents]
+    .filter(([document, bytes]) => Buffer.compare(bytes, there.documents.get(document) ?? new Uint8Array()) !== 0)
+    .map(([document]) => ({ bucket, document, reason: ALREADY_CONFIGURED }));
+}
+
 interface Work {
   readonly source: SourceStore;
   readonly target: Store;
@@ -40,17 +52,15 @@ interface Work {
 
 /** Returns true if the version already existed. */
 async function takeVersion(version: VersionInfo, { source, target, bucket }: Work): Promise<boolean> {
-  const { key, versionId } = version;
-  if (version.kind === 'delete-marker') {
-    const isThere = await hasMarker(target, bucket, version);
-    if (!isThere) await target.importVersion(exportVersion(source, bucket, version));
-    return isThere;
-  }
   const exported = exportVersion(source, bucket, version);
-  const found = await target.stat(bucket, key, { versionId }).catch(ifMissing);
-  if (found === undefined || !sameObject(found, version)) {
+  const found = await findCopy(target, bucket, version);
+  if (version.kind === 'delete-marker') {
+    if (found === undefined) await target.importVersion(exported);
+    return found !== undefined;
+  }
+  if (found === undefined || found === 'marker' || !hasSameMetadata(found, version)) {
     requireOnDrives(version);
-    await target.importVersion(withEtagCheck(exported, source));
+    await target.importVersion(withEtagCheck({ ...exported, version }, source));
     return false;
   }
   const all = { start: 0, length: version.size };
@@ -87,26 +97,27 @@ function checkOf(version: ObjectInfo): EtagCheck {
   });
 }
 
-function sameObject(found: ObjectInfo, wanted: ObjectInfo): boolean {
-  const isSame =
-    found.modTimeNs === wanted.modTimeNs && found.size === wanted.size && found.metaUser.size === wanted.metaUser.size;
+function hasSameMetadata(found: ObjectInfo, wanted: ObjectInfo): boolean {
   return (
-    isSame && [...wanted.metaUser].every(([name, value]) => findName(found.metaUser, name.toLowerCase()) === value)
+    found.metaUser.size === wanted.metaUser.size &&
+    [...wanted.metaUser].every(([name, value]) => findName(found.metaUser, name.toLowerCase()) === value)
   );
 }
 
-async function hasMarker(target: Store, bucket: string, { key, versionId, modTimeNs }: VersionInfo): Promise<boolean> {
+/** The target's copy of a version. Throws precondition-failed if another write has the same key and version ID. */
+async function findCopy(
+  target: Store,
+  bucket: string,
+  version: VersionInfo,
+): Promise<ObjectInfo | 'marker' | undefined> {
+  const { key, versionId, modTimeNs } = version;
   try {
-    await target.stat(bucket, key, { versionId });
-    return false;
+    const found = await target.stat(bucket, key, { versionId });
+    if (version.kind === 'object' && found.modTimeNs === modTimeNs && found.size === version.size) return found;
   } catch (error) {
-    if (isStorageError(error, 'delete-marker')) return error.modTimeNs === modTimeNs;
-    if (isStorageError(error, 'object-not-found', 'version-not-found')) return false;
-    throw error;
+    if (isStorageError(error, 'object-not-found', 'version-not-found')) return undefined;
+    if (!isStorageError(error, 'delete-marker')) throw error;
+    if (version.kind === 'delete-marker' && error.modTimeNs === modTimeNs) return 'marker';
   }
-}
-
-function ifMissing(error: unknown): undefined {
-  if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return undefined;
-  throw error;
+  throw occupied({ bucket, key });
 }

@@ -4,7 +4,7 @@ import { copyIam } from './iam.js';
 import { openSource, openTarget, pathsOf } from './open-drives.js';
 import type { RemotePlace } from '../../operations/index.js';
 import type { KeysFor } from '../content/keys.js';
-import { driveAround } from '../drive-around.js';
+import { driveFinder } from '../drive-around.js';
 import { expandPlaces } from '../format/sighting.js';
 import { completionAt, completionOf, noteCompletion } from './done-marker.js';
 import { drivesTarget } from './drives-target.js';
@@ -45,13 +45,9 @@ export interface ConvertReport extends ConvertTotals {
 export async function convertDrives(options: ConvertOptions): Promise<ConvertReport> {
   const { sources, target, isDryRun, keysFor, rootCredential, log, listener, signal } = options;
   const isServer = 's3' in target;
-  for (const path of isServer ? [] : expandPlaces(target)) {
-    const around = await driveAround(path, sources);
-    if (around !== undefined)
-      throw new UsageError(
-        `${path} is on drive ${around}, which cannot be both source and target`,
-        'specify different drives as the target',
-      );
+  if (!isServer) {
+    await refuseNested(target, sources);
+    await refuseNested(sources, target);
   }
   const source = await openSource(sources, log);
   try {
@@ -86,5 +82,18 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
     }
   } finally {
     await source.close();
+  }
+}
+
+/** Throws a UsageError if one of the directories is, or is inside, one of the drives. */
+async function refuseNested(directories: readonly string[], drives: readonly string[]): Promise<void> {
+  const driveAround = driveFinder(drives);
+  for (const path of expandPlaces(directories)) {
+    const around = await driveAround(path);
+    if (around !== undefined)
+      throw new UsageError(
+        `${path} is on drive ${around}, which cannot be both source and target`,
+        'specify different drives as the target',
+      );
   }
 }

@@ -18,8 +18,8 @@ import { clientObject } from './client-object.js';
 import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
 import { partSizes } from './part-sizes.js';
-import { copySettings, makeBucket } from './server-settings.js';
-import type { ConvertTarget, Difference, KeyTarget } from './target.js';
+import { prepareBucket } from './server-settings.js';
+import { occupied, type ConvertTarget, type Difference, type KeyTarget } from './target.js';
 
 export interface ServerTarget extends ConvertTarget {
   /** It keeps ids, times and etags. */
@@ -44,10 +44,7 @@ export async function openServerTarget(
   const isExact = /^(?:minio|mts\b)/i.test(String(headers['server'] ?? ''));
   return {
     isExact,
-    async beginBucket(bucket, settings) {
-      await makeBucket(s3, bucket, settings);
-      return copySettings(s3, bucket, settings);
-    },
+    beginBucket: (bucket, settings) => prepareBucket(s3, bucket, settings),
     async endBucket(bucket, settings) {
       if (settings.versioning === 'suspended') await s3.setVersioning(bucket, 'Suspended');
     },
@@ -139,14 +136,6 @@ async function versionsThere(s3: S3, bucket: string, key: string): Promise<Versi
     marker = own.length === page.entries.length ? page.next : undefined;
   } while (marker !== undefined);
   return found.reverse();
-}
-
-function occupied({ bucket, key }: Work): StorageError {
-  return new StorageError(
-    'precondition-failed',
-    `a different object already exists at ${bucket}/${key} on the target and was not overwritten: remove it, ` +
-      'or use another target',
-  );
 }
 
 function markerOrMissing(error: unknown): 'marker' | undefined {

@@ -1,4 +1,5 @@
 /** The target of a conversion: drives, which preserve everything, or a server, which preserves what its API allows. */
+import { StorageError } from '../../base/index.js';
 import type { BucketSettings } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
 
@@ -26,10 +27,23 @@ export interface KeyTarget {
 }
 
 export interface ConvertTarget {
-  /** Creates the bucket unless it exists, with its settings. */
+  /** Creates the bucket unless it exists, with its settings. Never overwrites a setting on the target. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;
   /** Called after all versions are copied. */
   endBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** @param versions all of the key, newest first */
   key(bucket: string, settings: BucketSettings, versions: readonly VersionInfo[]): KeyTarget | Promise<KeyTarget>;
 }
+
+/** The error for a version whose key and ID are taken on the target. */
+export function occupied({ bucket, key }: { readonly bucket: string; readonly key: string }): StorageError {
+  return new StorageError(
+    'precondition-failed',
+    `a different object already exists at ${bucket}/${key} on the target and was not overwritten: remove it, ` +
+      'or use another target',
+  );
+}
+
+/** The reason in a SettingNote for a bucket that is configured differently on the target. */
+export const ALREADY_CONFIGURED =
+  'the bucket is already configured on the target, and its settings were not overwritten';

@@ -147,11 +147,9 @@ async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<Copy
   if (all.length === 0) return unreadable(key);
   all.sort((a, b) => Number(a.salvaged.entry.header.modTimeNs - b.salvaged.entry.header.modTimeNs));
   for (const candidate of all) {
-    const { place, salvaged } = candidate;
+    const { salvaged } = candidate;
     if (salvaged.version.kind === 'delete-marker') {
-      const target = await options.sink.writeMarker?.(place.bucket, place.key);
-      if (target !== undefined)
-        results.push({ ...(await factsOf(candidate, options)), outcome: 'marker', target, holes: [], why: '' });
+      results.push(...(await copyMarker(candidate, options)));
       continue;
     }
     const isLatest = salvaged === latest;
@@ -162,6 +160,17 @@ async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<Copy
     );
   }
   return results;
+}
+
+/** No result if the sink has no delete markers. */
+async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<CopyResult[]> {
+  const facts = await factsOf(candidate, options);
+  try {
+    const target = await options.sink.writeMarker?.(facts.bucket, facts.key);
+    return target === undefined ? [] : [{ ...facts, outcome: 'marker', target, holes: [], why: '' }];
+  } catch (error) {
+    return [failed(facts, error)];
+  }
 }
 
 /** Copying it would overwrite the other deployment's object in the target. */

@@ -6,7 +6,7 @@ import { StorageError, UsageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
-import { driveAround } from '../drive-around.js';
+import { driveFinder } from '../drive-around.js';
 import { isErrno } from '../read-file.js';
 import { readAround, readChecked, wrongBytes } from './content.js';
 import { writeOpened } from './partial-content.js';
@@ -19,11 +19,13 @@ export interface FolderSinkOptions {
   readonly folder: string;
   /** Put each bucket into a folder of its own. */
   readonly withBucket: boolean;
+  /** The source drives, which a bucket name or key may lead to from `folder`. Nothing is written to them. */
+  readonly drives: readonly string[];
 }
 
 /** Throws a UsageError if the output would end up among the buckets of a drive. */
 export async function refuseDriveAsTarget(folder: string, drives: readonly string[]): Promise<void> {
-  const around = await driveAround(folder, drives);
+  const around = await driveFinder(drives)(folder);
   const isDrive =
     around !== undefined || (await stat(join(folder, SYSTEM_VOLUME)).catch(() => undefined)) !== undefined;
   if (isDrive)
@@ -33,7 +35,13 @@ export async function refuseDriveAsTarget(folder: string, drives: readonly strin
     );
 }
 
-export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink {
+export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): CopySink {
+  const driveAround = driveFinder(drives);
+  const makeOutsideDrives = async (path: string): Promise<boolean> => {
+    const drive = await driveAround(path);
+    if (drive !== undefined) throw new Error(`${path} is on drive ${drive}; copy the object to another directory`);
+    return makeFolder(path);
+  };
   /** Maps parent directories to whether this run created them, in which case they hold no earlier output. */
   const parents = new Map<string, Promise<boolean>>();
   const pathOf = ({ bucket, key, isLatest, modTime, read }: CopyJob): string => {
@@ -47,7 +55,7 @@ export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink 
     let made = parents.get(parent);
     if (made === undefined) {
       if (parents.size > 10_000) parents.clear();
-      made = makeFolder(parent);
+      made = makeOutsideDrives(parent);
       parents.set(parent, made);
     }
     return made;
@@ -60,7 +68,7 @@ export function folderSink({ folder, withBucket }: FolderSinkOptions): CopySink 
           throw new Error(
             'the key ends with a slash and cannot be used as a file name; copy the object to a server instead',
           );
-        await mkdir(path, { recursive: true });
+        await makeOutsideDrives(path);
         return { target: path, isPresent: false };
       }
       const isNew = await makeParent(path);

@@ -1,8 +1,10 @@
 /** Saves objects to a server with their metadata, and in their original parts to preserve their ETags. */
 import { withLock } from '../../bucket/index.js';
-import { isS3Error, type S3 } from '../../client/index.js';
+import type { S3 } from '../../client/index.js';
+import { NULL_VERSION_ID } from '../../format/index.js';
 import type { RemotePlace } from '../../operations/index.js';
 import { etagOf, type ByteRange } from '../../store/index.js';
+import { ensureBucket } from '../content/bucket.js';
 import { sendPlain } from '../content/send.js';
 import { clientBytes, readAround, readChecked, wrongBytes, type RescueRead } from './content.js';
 import type { CopyJob, CopySink } from './copy.js';
@@ -11,39 +13,50 @@ import { smallContent } from './folder-sink.js';
 /** Objects up to this are held in memory while they are sent. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 
-export function serverSink(target: RemotePlace): CopySink {
-  const buckets = new Map<string, Promise<void>>();
+/** @param keepsVersions several versions of a key are written, and must not replace each other */
+export function serverSink(target: RemotePlace, { keepsVersions = false } = {}): CopySink {
+  /** Maps buckets to whether this run created them. */
+  const buckets = new Map<string, Promise<boolean>>();
+  const versioned = new Map<string, Promise<void>>();
   const placeOf = async (
     bucket: string,
     key: string,
+    needsVersioning: boolean,
   ): Promise<{ readonly bucket: string; readonly key: string; readonly name: string }> => {
     const into = target.bucket === '' ? bucket : target.bucket;
-    const ready = buckets.get(into) ?? makeBucket(target.s3, into);
+    const ready = buckets.get(into) ?? ensureBucket(target.s3, into);
     buckets.set(into, ready);
-    await ready;
+    const isNew = await ready;
+    if (needsVersioning) {
+      if (!versioned.has(into)) versioned.set(into, requireVersioning(target, into, isNew));
+      await versioned.get(into);
+    }
     const prefix = target.key === '' || target.key.endsWith('/') ? target.key : `${target.key}/`;
     return { bucket: into, key: prefix + key, name: `${target.alias}/${into}/${prefix}${key}` };
   };
   return {
     async write(job) {
-      const place = await placeOf(job.bucket, job.key);
+      const needsVersioning = keepsVersions && !(job.isLatest && job.read.version.versionId === NULL_VERSION_ID);
+      const place = await placeOf(job.bucket, job.key, needsVersioning);
       await send(target.s3, place, job);
       return { target: place.name, isPresent: false };
     },
     async writeMarker(bucket, key) {
-      const place = await placeOf(bucket, key);
+      const place = await placeOf(bucket, key, true);
       await target.s3.delete(place.bucket, place.key);
       return place.name;
     },
   };
 }
 
-async function makeBucket(s3: S3, bucket: string): Promise<void> {
-  try {
-    await s3.createBucket(bucket);
-  } catch (error) {
-    if (!isS3Error(error, 'BucketAlreadyOwnedByYou', 'BucketAlreadyExists')) throw error;
-  }
+/** Versioning cannot be disabled again, so it is enabled only on a bucket that this run created. */
+async function requireVersioning({ s3, alias }: RemotePlace, bucket: string, isNew: boolean): Promise<void> {
+  if (isNew) await s3.setVersioning(bucket, 'Enabled');
+  else if ((await s3.versioningOf(bucket)) !== 'Enabled')
+    throw new Error(
+      `versioning is not enabled on ${alias}/${bucket}, so the versions would overwrite each other; run ` +
+        `\`mts version enable ${alias}/${bucket}\`, or omit --versions`,
+    );
 }
 
 async function send(
