@@ -39,7 +39,7 @@ export default defineConfig({
     setupFiles: ['./test/equal-bytes.ts', './test/property-seed.ts'],
     pool: 'forks',
     // Files that run in parallel slow each other down.
-    testTimeout: 120_000,
+    testTimeout: 360_000,
     hookTimeout: 360_000,
     disableConsoleIntercept: true,
     server: { deps: { external: [/\/dist\/(src|commands)\//] } },
@@ -81,8 +81,6 @@ export default defineConfig({
               test: {
                 name: 'beside-minio',
                 include: [besideMinio],
-                // Each test starts both servers several times.
-                testTimeout: 360_000,
                 maxWorkers: maxWorkers - 1,
                 sequence: { groupOrder: 3 },
               },
