@@ -240,7 +240,8 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
 }
 
 /**
- * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full.
+ * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full, and
+ * write-quorum if a pool's space is unknown.
  *
  * @param move for a move out of the pool `except`: the first of the `preferred` pools that has space is chosen
  */
@@ -281,8 +282,10 @@ export async function setWithSpace(
   const isOffline = spaces.some(
     ({ drives }) => drives.filter((drive) => drive !== undefined).length < drives.length / 2,
   );
-  if (isOffline && move !== undefined)
-    throw new StorageError('write-quorum', `Too few drives of the other pools are online for ${bucket}/${key}`);
+  if (isOffline) {
+    const message = `Too few drives are online in the pools that can take ${bucket}/${key}`;
+    throw new StorageError('write-quorum', message, { bucket, key });
+  }
   throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
 }
 

@@ -1,11 +1,12 @@
-/** Transitions and batch jobs while pools are added or closed. */
+/** Writes, transitions and batch jobs while pools are added or closed. */
 import { buffer } from 'node:stream/consumers';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { ExpireDefinition } from '../../../src/batch/definition/definition.js';
 import { Run } from '../../../src/batch/run.js';
+import { StorageError } from '../../../src/base/index.js';
 import type { LockHandle } from '../../../src/cluster/index.js';
 import { tierAloneOf } from '../../../src/format/index.js';
-import { objectRef, type LeavingState } from '../../../src/store/context.js';
+import { objectRef, setWithSpace, type LeavingState } from '../../../src/store/context.js';
 import type { TierTarget } from '../../../src/store/index.js';
 import { TierJournal } from '../../../src/store/tier/journal.js';
 import { transition } from '../../../src/store/tier/transition.js';
@@ -63,4 +64,16 @@ it('a batch job that began with one pool visits each key once after another pool
   await store.jobs.start({ kind: 'walk', params: {}, description: '', sets: deployment.pools[0]!.sets });
   expect(await pools.ended()).toMatchObject({ state: 'completed' });
   expect(visited.sort()).toEqual(keys);
+});
+
+it('a write to a pool whose drives do not respond lacks a quorum, not space', async () => {
+  await using pools = new TwoPools([1, 1]);
+  const leaving = new Map<number, LeavingState>([[0, 'emptying']]);
+  const context = { ...contextOver(pools.undisturbed), leavingPools: () => Promise.resolve(leaving) };
+  const spies = context.deployment.pools[1]!.sets[0]!.drives.map((drive) =>
+    vi.spyOn(drive!, 'info').mockRejectedValue(new StorageError('drive-not-found', 'offline')),
+  );
+  const result = await setWithSpace(context, objectRef(BUCKET, 'key'), 1).catch((error: unknown) => error);
+  for (const spy of spies) spy.mockRestore();
+  expect(result).toMatchObject({ code: 'write-quorum' });
 });
