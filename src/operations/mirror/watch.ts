@@ -235,6 +235,8 @@ async function drainChanges(watching: EventStream, prefix: string, scope: Watche
   let work = Promise.resolve();
   await watching.run(({ key }) => {
     if (key.startsWith(prefix)) work = work.then(() => applyChange(key.slice(prefix.length), scope));
+    // It rejects if the signal aborts, possibly before it is awaited below.
+    work.catch(() => undefined);
   });
   await work;
 }

@@ -274,7 +274,7 @@ describe('there and back', () => {
     for (const key of ['dir/f', 'dir/g', 'file', 'broken']) await s3.put(bucket, key, Buffer.from('new'));
     await s3.delete(bucket, 'dir/f');
     await s3.put(bucket, 'last', Buffer.from('1'));
-    await expect.poll(() => report.copied, WAIT).toContain('last');
+    await expect.poll(() => readdirSync(path('down')), WAIT).toContain('last');
     stop.abort();
     await watching.catch(() => undefined);
     expect([readdirSync(path('outside')), readFileSync(path('outside/f'), 'utf8')]).toEqual([['f'], 'old']);
