@@ -8,6 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
+import ts from 'typescript';
 
 const root = import.meta.dirname;
 const commands = readdirSync('commands', { recursive: true }).filter((file) => file.endsWith('.ts'));
@@ -23,13 +24,32 @@ function requireBuiltins(text) {
   });
 }
 
+/**
+ * In Node.js 20, an object literal that begins with a spread and adds properties gets a new hidden class each time. That
+ * takes ten times as long, fills the old generation and deoptimizes the code that reads the object. A leading spread of
+ * `undefined` has the same result and avoids it.
+ */
+function shareHiddenClasses(text, path) {
+  if (!/\{\s*\.\.\./.test(text)) return text;
+  const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest);
+  const starts = [];
+  const visit = (node) => {
+    if (ts.isObjectLiteralExpression(node) && node.properties.length > 1 && ts.isSpreadAssignment(node.properties[0]))
+      starts.push(node.properties.pos);
+    ts.forEachChild(node, visit);
+  };
+  visit(file);
+  return [0, ...starts].map((start, index) => text.slice(start, starts[index])).join('...undefined,');
+}
+
 /** Paths relative to a module resolve in dist/src, wherever the module's chunk is. */
 const ownModules = {
   name: 'own-modules',
   setup({ onLoad }) {
     onLoad({ filter: /\/(?:src|commands)\/.*\.tsx?$/ }, async ({ path }) => {
       const url = `$moduleUrl("dist/${relative(root, path).replace(/\.tsx?$/, '.js')}")`;
-      const contents = requireBuiltins(await readFile(path, 'utf8')).replaceAll('import.meta.url', url);
+      const text = shareHiddenClasses(await readFile(path, 'utf8'), path);
+      const contents = requireBuiltins(text).replaceAll('import.meta.url', url);
       return { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' };
     });
   },
