@@ -15,6 +15,8 @@ const YOUNG_HEAP_BYTES = 16 * 1024 * 1024;
 /** Limits all heaps of this process, which mts must own. Returns the function that stops it. */
 export function limitHeaps(): () => void {
   setFlagsFromString('--no-optimize-for-size');
+  // In young generations this small, waiting for the helper threads of a busy machine takes longer than the collection.
+  setFlagsFromString('--no-parallel-scavenge');
   setFlagsFromString(`--heap-growing-percent=${GROWING_PERCENT}`);
   // After each collection: V8 sets the factor back whenever a thread starts.
   const observer = new PerformanceObserver(limitYoungHeap);
