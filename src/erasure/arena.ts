@@ -19,8 +19,8 @@ export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE
 /** Slabs of up to this many bytes come from the arena; larger ones get memory of their own. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
-/** The most second slabs in use at once: concurrent uploads keep the drives busy without one. */
-const SPARE_SLABS_MAX = 1;
+/** The most second slabs in use at once. With more transfers than this, the others keep the drives and cores busy. */
+export const SPARE_SLABS_MAX = 8;
 
 const WASM_PAGE_SIZE = 65536;
 const ARENA_SIZE_DEFAULT = 96 * 1024 * 1024;

@@ -4,6 +4,7 @@ import {
   Arena,
   LARGE_SLAB_SIZE,
   SMALL_SLAB_SIZE,
+  SPARE_SLABS_MAX,
   acquireSlab,
   tryAcquireSlab,
   type Slab,
@@ -98,8 +99,9 @@ describe('an arena', () => {
     expect(arena.tryAcquire(LARGE_SLAB_SIZE)).toBeDefined();
   });
 
-  it('spares a second slab for one holder at a time', () => {
-    const arena = arenaOf(3);
+  it('limits the number of second slabs', () => {
+    const arena = arenaOf(SPARE_SLABS_MAX + 2);
+    for (let count = 1; count < SPARE_SLABS_MAX; count++) expect(arena.trySpare(LARGE_SLAB_SIZE)).toBeDefined();
     const spare = arena.trySpare(LARGE_SLAB_SIZE)!;
     expect(arena.trySpare(1)).toBeUndefined();
     spare.release();
