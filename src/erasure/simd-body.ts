@@ -16,17 +16,17 @@ import type { Matrix } from './matrix.js';
  *   0x1000   64       addresses of the inputs, 32 bits each
  *   0x1040   64       addresses of the outputs
  *   0x2000   8 KiB    the plan: 32 bytes of tables for each of at most 16 x 16 coefficients
- *   0x4000   512 KiB  windows: up to 32 shards' pieces of 16 KiB
+ *   0x4000   512 KiB  windows: divided equally among the inputs and outputs, at least 16 KiB each
  */
 const INPUTS_OFFSET = 0x1000;
 const OUTPUTS_OFFSET = 0x1040;
 const PLAN_OFFSET = 0x2000;
 const WINDOWS_OFFSET = 0x4000;
-const WINDOW_SIZE = 16 * 1024;
+const WINDOWS_SIZE = 512 * 1024;
 const SHARD_COUNT_MAX = 16;
 
 /** Bytes at the start of the memory that the kernel needs for itself. */
-export const KERNEL_RESERVED_SIZE = WINDOWS_OFFSET + 2 * SHARD_COUNT_MAX * WINDOW_SIZE;
+export const KERNEL_RESERVED_SIZE = WINDOWS_OFFSET + WINDOWS_SIZE;
 
 const VECTOR_SIZE = 16;
 const TABLES_SIZE = 32;
@@ -98,10 +98,11 @@ class SimdKernel implements Kernel {
   }
 
   #multiplyInWindows(inputs: readonly Uint8Array[], outputs: readonly Uint8Array[], length: number): void {
-    const windowOf = (index: number): number => WINDOWS_OFFSET + index * WINDOW_SIZE;
+    const windowSize = Math.floor(WINDOWS_SIZE / (inputs.length + outputs.length) / VECTOR_SIZE) * VECTOR_SIZE;
+    const windowOf = (index: number): number => WINDOWS_OFFSET + index * windowSize;
     outputs.forEach((_, index) => (this.#outputs[index] = windowOf(inputs.length + index)));
-    for (let start = 0; start < length; start += WINDOW_SIZE) {
-      const size = Math.min(WINDOW_SIZE, length - start);
+    for (let start = 0; start < length; start += windowSize) {
+      const size = Math.min(windowSize, length - start);
       inputs.forEach((input, index) => {
         const isOwn = input.buffer === this.#buffer && size >= VECTOR_SIZE;
         this.#inputs[index] = isOwn ? input.byteOffset + start : windowOf(index);

@@ -36,14 +36,14 @@ export class Md5Kernel {
   /** Bytes of each stream that one call takes at most, a multiple of the block's size. */
   readonly windowSize: number;
   readonly #exports: KernelExports;
-  readonly #memory: Uint8Array;
+  readonly #memory: Buffer;
   readonly #states: Uint32Array;
 
   private constructor(module: WebAssembly.Module) {
     this.#exports = new WebAssembly.Instance(module, {}).exports as KernelExports;
     const { memory, states, windowSize } = this.#exports;
     this.windowSize = windowSize.value;
-    this.#memory = new Uint8Array(memory.buffer);
+    this.#memory = Buffer.from(memory.buffer);
     this.#states = new Uint32Array(memory.buffer, states.value, 4 * MD5_LANES_MAX);
   }
 
@@ -62,7 +62,9 @@ export class Md5Kernel {
     );
     const { windows, windowStride } = this.#exports;
     lanes.forEach(({ state, bytes }, lane) => {
-      this.#memory.set(bytes.subarray(0, byteCount), windows.value + lane * windowStride.value);
+      const window = windows.value + lane * windowStride.value;
+      // Unlike `set`, `fill` copies from shared memory with memcpy.
+      this.#memory.fill(bytes, window, window + byteCount);
       state.forEach((word, index) => (this.#states[placeOf(lane, index)] = word));
     });
     // Lanes without a stream hash what is left over in their windows.

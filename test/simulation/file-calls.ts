@@ -56,6 +56,7 @@ export function fileCalls(files: FileSystems): Record<string, Call> {
   const byDescriptor = [
     'closeSync',
     'readSync',
+    'readvSync',
     'writeSync',
     'writevSync',
     'fstatSync',
@@ -118,6 +119,11 @@ class SimulatedCalls {
     target.set(piece, offset);
     if (position === null) file.position += piece.length;
     return piece.length;
+  }
+
+  /** Fills only the first buffer: the system call may return fewer bytes than requested. */
+  readvSync(descriptor: number, [target]: readonly Uint8Array[], position: number): number {
+    return this.readSync(descriptor, target!, 0, target!.length, position);
   }
 
   writeSync(

@@ -1,5 +1,15 @@
 /** File helpers shared by the calls of the drive's thread. */
-import { closeSync, linkSync, openSync, readdirSync, statSync, unlinkSync, writeSync, writevSync } from 'node:fs';
+import {
+  closeSync,
+  linkSync,
+  openSync,
+  readdirSync,
+  readvSync,
+  statSync,
+  unlinkSync,
+  writeSync,
+  writevSync,
+} from 'node:fs';
 
 import { isErrno } from '../../failures.js';
 import type { Syncs } from './syncs.js';
@@ -32,19 +42,38 @@ export async function syncAndClose(fd: number, syncs: Syncs): Promise<void> {
 
 /** Writes all of the buffers at a position; returns the position after them. */
 export function writeAll(fd: number, buffers: readonly Uint8Array[], position: number): number {
-  const size = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+  const size = totalLength(buffers);
   let written = writevSync(fd, buffers, position);
   // Resume after a short write (a signal, a quota just reached) until it fails or is done.
-  while (written < size) {
-    let skip = written;
-    const rest: Uint8Array[] = [];
-    for (const buffer of buffers) {
-      if (skip < buffer.length) rest.push(buffer.subarray(skip));
-      skip = Math.max(0, skip - buffer.length);
-    }
-    written += writevSync(fd, rest, position + written);
-  }
+  while (written < size) written += writevSync(fd, skipBytes(buffers, written), position + written);
   return position + size;
+}
+
+/** Fills the buffers from a position; returns the position after the last byte read, which may be the end of the file. */
+export function readAll(fd: number, buffers: readonly Uint8Array[], position: number): number {
+  const size = totalLength(buffers);
+  let read = 0;
+  while (read < size) {
+    const count = readvSync(fd, read === 0 ? buffers : skipBytes(buffers, read), position + read);
+    if (count === 0) break;
+    read += count;
+  }
+  return position + read;
+}
+
+export function totalLength(buffers: readonly Uint8Array[]): number {
+  return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+}
+
+/** The buffers without their first `count` bytes. */
+function skipBytes(buffers: readonly Uint8Array[], count: number): Uint8Array[] {
+  let skip = count;
+  const rest: Uint8Array[] = [];
+  for (const buffer of buffers) {
+    if (skip < buffer.length) rest.push(buffer.subarray(skip));
+    skip = Math.max(0, skip - buffer.length);
+  }
+  return rest;
 }
 
 /** Removes a file; true if it existed. */

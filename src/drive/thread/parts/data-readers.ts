@@ -2,12 +2,13 @@
  * Open data dirs in the drive's thread. Each part file stays open, so that it can be read to its end even when an
  * overwrite replaces it. Code that removes a data dir checks here first.
  */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, statSync } from 'node:fs';
 
 import { assert, StorageError } from '../../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../../hash/index.js';
 import { driveFailure, isErrno } from '../../failures.js';
 import { checkFrame } from '../../frame.js';
+import { readAll, totalLength } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import type { DriveRoot } from '../files/root.js';
 import { partFileOf } from '../old/old-objects.js';
@@ -74,17 +75,14 @@ export class DataReaders {
     const reader = this.#readers.get(id);
     assert(reader !== undefined, 'a data directory is read only while it is open');
     if (reader.failure !== undefined) throw reader.failure;
-    let at = offset;
     try {
       // The drive's identity is checked when the file is opened; the descriptor stays with that drive.
       const fd = reader.files.get(partNumber) ?? this.#openPart(reader, partNumber);
-      for (const target of targets) {
-        const count = readFully(fd, target, at);
-        if (count < target.length) {
-          const message = `part.${partNumber} in ${reader.folder} ends at byte ${at + count}, expected at least ${at + target.length}`;
-          throw new StorageError('frame-corrupt', message, { drive: this.root.path });
-        }
-        at += count;
+      const end = readAll(fd, targets, offset);
+      const wantedEnd = offset + totalLength(targets);
+      if (end < wantedEnd) {
+        const message = `part.${partNumber} in ${reader.folder} ends at byte ${end}, expected at least ${wantedEnd}`;
+        throw new StorageError('frame-corrupt', message, { drive: this.root.path });
       }
     } catch (error) {
       throw this.root.failureIn(reader.volume, `read ${reader.folder}/part.${partNumber}`, error);
@@ -163,16 +161,6 @@ export class DataReaders {
     }
     return sizes;
   }
-}
-
-function readFully(fd: number, target: Uint8Array, offset: number): number {
-  let length = 0;
-  while (length < target.length) {
-    const count = readSync(fd, target, length, target.length - length, offset + length);
-    if (count === 0) break;
-    length += count;
-  }
-  return length;
 }
 
 function partSize(file: string): number {

@@ -13,6 +13,7 @@ const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
 /** Read beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
 const READ_AHEAD_BYTES = 32 * 1024;
+const JOINED_BYTES_MAX = 2048;
 
 /** Key of one direction; undefined under TLS. */
 export type SealKey = Uint8Array | undefined;
@@ -28,18 +29,24 @@ export class RecordWriter {
 
   constructor(private readonly key: SealKey) {}
 
-  /** The record with these bytes as body, in pieces to be written one after the other. The pieces are not copied. */
+  /**
+   * The record with these bytes as body, in pieces to be written one after the other. Large pieces are not copied.
+   * Small ones before them are joined, because each piece costs a call of the cipher and of the socket.
+   */
   seal(pieces: readonly Uint8Array[]): Uint8Array[] {
     let length = this.key === undefined ? 0 : TAG_BYTES;
     for (const piece of pieces) length += piece.length;
     const header = Buffer.allocUnsafe(LENGTH_BYTES);
     header.writeUInt32BE(length);
-    if (this.key === undefined) return [header, ...pieces];
+    const firstLarge = pieces.findIndex((piece) => piece.length > JOINED_BYTES_MAX);
+    const smallCount = firstLarge < 0 ? pieces.length : firstLarge;
+    const record = [Buffer.concat([header, ...pieces.slice(0, smallCount)]), ...pieces.slice(smallCount)];
+    if (this.key === undefined) return record;
     const cipher = createCipheriv(CIPHER, this.key, nonceOf(this.#count++), { authTagLength: TAG_BYTES });
-    cipher.setAAD(header);
-    for (const piece of pieces) cipher.setAAD(piece);
+    for (const piece of record) cipher.setAAD(piece);
     cipher.final();
-    return [header, ...pieces, cipher.getAuthTag()];
+    record.push(cipher.getAuthTag());
+    return firstLarge < 0 ? [Buffer.concat(record)] : record;
   }
 }
 
