@@ -20,6 +20,7 @@ export interface Load {
   readonly sizeBytes: number;
   readonly concurrency: number;
   readonly objects: number;
+  readonly warmUpMs?: number;
 }
 
 const LOADS: readonly Load[] = [

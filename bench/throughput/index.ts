@@ -10,13 +10,17 @@ import { fourNodes, oneNode, workers } from './loads.js';
 import { mirror } from './mirror.js';
 import { Table, type BenchContext } from './table.js';
 
+const WARM_UP_SECONDS = 15;
+
 export async function run(durationMs: number): Promise<void> {
   if (!(durationMs > 0)) throw new Error('MTS_BENCH_SECONDS must be a number above 0.');
+  const warmUpMs = 1000 * Number(process.env['MTS_BENCH_WARM_UP'] ?? WARM_UP_SECONDS);
+  if (!(warmUpMs >= 0)) throw new Error('MTS_BENCH_WARM_UP must be a number of seconds, 0 or more.');
   const table = new Table(process.env['MTS_BENCH_ONLY']);
   const inFolder = async <T>(group: (context: BenchContext) => Promise<T>): Promise<T> => {
     const folder = mkdtempSync(join(process.env['MTS_BENCH_DIR'] ?? tmpdir(), 'mts-bench-'));
     try {
-      return await group({ table, folder, durationMs, minio: process.env['MTS_MINIO'] });
+      return await group({ table, folder, durationMs, warmUpMs, minio: process.env['MTS_MINIO'] });
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -31,10 +31,21 @@ async function compare(subjects: readonly Subject[], load: Load, durationMs: num
   return last;
 }
 
-/** JIT compilation takes several seconds of CPU time in each process, which a server in production has behind it. */
-async function warmUp(subject: Subject, durationMs: number): Promise<void> {
-  await compare([subject], small('mixed', 100), durationMs);
-  await compare([subject], large('mixed', 2 * MIB, 16), durationMs);
+/**
+ * JIT compilation takes many seconds of CPU time in each process, which a server in production has behind it. All
+ * subjects get the same load, because it also changes their directories: ext4 is slow where files were just deleted.
+ */
+async function warmUp(subjects: readonly Subject[], { warmUpMs }: BenchContext): Promise<void> {
+  if (warmUpMs === 0) return;
+  await compare(subjects, small('mixed', 100), warmUpMs / 3);
+  await compare(subjects, large('mixed', 2 * MIB, 16), warmUpMs / 3);
+}
+
+async function compareWarm(subjects: readonly Subject[], load: Load, context: BenchContext): Promise<ServerRow> {
+  const { durationMs, warmUpMs } = context;
+  // Deletions use up their objects, so they warm up in a run of their own.
+  if (load.op === 'delete' && warmUpMs > 0) await compare(subjects, load, durationMs);
+  return compare(subjects, { ...load, warmUpMs }, durationMs);
 }
 
 function measurementOf({ load, result, processor }: ServerRow): Measurement {
@@ -55,7 +66,8 @@ function measurementOf({ load, result, processor }: ServerRow): Measurement {
   };
 }
 
-export async function oneNode({ table, folder, durationMs, minio }: BenchContext): Promise<void> {
+export async function oneNode(context: BenchContext): Promise<void> {
+  const { table, folder, durationMs, minio } = context;
   const loads: readonly (readonly [RowId, Load])[] = [
     ['node-get-10m', GET_10M],
     ['node-get-1m', large('get', MIB, 100)],
@@ -72,16 +84,14 @@ export async function oneNode({ table, folder, durationMs, minio }: BenchContext
   if (wanted.length === 0) return;
   await using mts = await BenchServer.start(join(folder, 'mts'));
   await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio);
-  await warmUp(mts, durationMs);
-  for (const [id, load] of wanted) {
-    // The mixed loads call the code of these too rarely to have it compiled.
-    if (id === 'node-get-10m' || id === 'node-put-4k' || id === 'node-delete') await compare([mts], load, durationMs);
-    table.add(id, measurementOf(await compare(other ? [mts, other] : [mts], load, durationMs)));
-  }
+  const subjects = other ? [mts, other] : [mts];
+  await warmUp(subjects, context);
+  for (const [id, load] of wanted) table.add(id, measurementOf(await compareWarm(subjects, load, context)));
 }
 
 /** One drive per node, all on this machine. The load enters through the first node. */
-export async function fourNodes({ table, durationMs, minio }: BenchContext): Promise<void> {
+export async function fourNodes(context: BenchContext): Promise<void> {
+  const { table, minio } = context;
   if (!table.wants('cluster-get-10m', 'cluster-put-10m')) return;
   // In some containers, MinIO waits forever for peers on loopback addresses.
   const network = process.getuid?.() === 0 ? 'namespaces' : 'loopback';
@@ -96,16 +106,17 @@ export async function fourNodes({ table, durationMs, minio }: BenchContext): Pro
   await using other = minio === undefined ? undefined : await TestCluster.start({ ...layout, minio });
   const mts = await entryOf('mts', cluster);
   const subjects = other ? [mts, await entryOf('MinIO', other)] : [mts];
-  await warmUp(mts, durationMs);
+  await warmUp(subjects, context);
   for (const [id, load] of [
     ['cluster-get-10m', GET_10M],
     ['cluster-put-10m', PUT_10M],
   ] as const)
-    if (table.wants(id)) table.add(id, measurementOf(await compare(subjects, load, durationMs)));
+    if (table.wants(id)) table.add(id, measurementOf(await compareWarm(subjects, load, context)));
 }
 
 /** Resolves to the lines of the projection. */
-export async function workers({ table, folder, durationMs }: BenchContext): Promise<string[]> {
+export async function workers(context: BenchContext): Promise<string[]> {
+  const { table, folder } = context;
   const loads: readonly (readonly [Load, RowId, RowId?])[] = [
     [GET_10M, 'workers-get-10m', 'serial-get-10m'],
     [small('get', 1000), 'workers-get-4k'],
@@ -117,11 +128,10 @@ export async function workers({ table, folder, durationMs }: BenchContext): Prom
   await using two = await BenchServer.start(join(folder, 'two'), undefined, { MTS_REQUEST_WORKERS: '2' });
   await using one = await BenchServer.start(join(folder, 'one'), undefined, { MTS_REQUEST_WORKERS: '1' });
   const subjects = [two, { pid: one.pid, endpoint: { ...one.endpoint, name: 'One worker' } }];
-  for (const subject of subjects) await warmUp(subject, durationMs);
+  await warmUp(subjects, context);
   const projections: string[] = [];
   for (const [load, id, serialId] of wanted) {
-    if (load !== PUT_10M) await compare(subjects, load, durationMs);
-    const row = await compare(subjects, load, durationMs);
+    const row = await compareWarm(subjects, load, context);
     const measurement = measurementOf(row);
     table.add(id, measurement);
     const [cpu, single] = row.processor;

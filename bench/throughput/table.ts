@@ -109,6 +109,8 @@ export interface BenchContext {
   readonly folder: string;
   /** Load time per row and server. */
   readonly durationMs: number;
+  /** Unmeasured load time before that. */
+  readonly warmUpMs: number;
   /** Path of a MinIO binary. */
   readonly minio: string | undefined;
 }

@@ -17,6 +17,8 @@ export interface PerfOptions {
   readonly concurrency: number;
   /** Load time per operation and endpoint, milliseconds. */
   readonly durationMs: number;
+  /** Unmeasured load time before that, milliseconds. Deletions have none. */
+  readonly warmUpMs?: number | undefined;
   /** Objects to read, list or delete. */
   readonly objects: number;
   /** An existing or new bucket; only objects under `perf/` are touched and removed. A bucket of its own when undefined. */
@@ -102,7 +104,8 @@ async function runOp(
   const sliceCount = Math.max(SLICE_COUNT_MIN, Math.ceil(options.durationMs / SLICE_MS));
   // Deletions use up their objects, so they neither warm up nor run longer than the objects last.
   if (op !== 'delete') {
-    for (const station of stations) await runSlice(station, op, payload, WARM_UP_MS, new Tally(), options.signal);
+    const { warmUpMs = WARM_UP_MS, signal } = options;
+    for (const station of stations) await runSlice(station, op, payload, warmUpMs, new Tally(), signal);
   }
   for (let slice = 0; slice < sliceCount; slice += 1) {
     // A B, B A, A B ...: a steady drift of the machine favours neither.
