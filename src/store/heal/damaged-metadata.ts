@@ -1,6 +1,7 @@
 /**
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
  */
+import type { LockHandle } from '../../cluster/index.js';
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './heal-version.js';
@@ -13,12 +14,13 @@ import { removeUnreadable } from './unreadable.js';
  * Replaces an unreadable xl.meta with all versions at once: written one by one, the remaining versions would appear
  * absent. Defers to a later heal if any version is undecided. Returns true if anything was written.
  */
-export async function rewriteDamaged(subject: HealSubject, look: Survey): Promise<boolean> {
+export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: LockHandle): Promise<boolean> {
   const { set, volume, path } = subject;
   const damaged = look.answers.flatMap((answer, slot) => (answer.kind === 'corrupt' ? [slot] : []));
   const agreed = look.versions.filter(({ state }) => state.kind === 'agreed');
   if (damaged.length === 0 || agreed.length < 2 || look.versions.some(({ state }) => state.kind === 'undecided'))
     return false;
+  await lock.check();
   const written = await Promise.all(
     damaged.map(async (slot) => {
       const meta = wholeMeta(agreed, slot);
@@ -91,5 +93,5 @@ export async function healRemnants(
     };
   const holders = slots.filter((slot) => missedBy?.has(slot) !== true);
   if (holders.length === 0) return { outcome: 'healed', reason: 'the orphaned data of the deleted object was removed' };
-  return onRemnant === undefined ? REMNANT : onRemnant({ subject, holders, verdict: REMNANT });
+  return onRemnant === undefined ? REMNANT : onRemnant({ subject, lock, holders, verdict: REMNANT });
 }

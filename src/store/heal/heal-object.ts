@@ -53,7 +53,7 @@ interface Healed {
 async function healLocked(subject: HealSubject, options: LockedHealOptions): Promise<Healed> {
   const before = await survey(subject, options.scan);
   const remnant = await healRemnants(subject, options, before);
-  const isChanged = remnant !== undefined || (await rewriteDamaged(subject, before));
+  const isChanged = remnant !== undefined || (await rewriteDamaged(subject, before, options.lock));
   const now = isChanged ? await survey(subject, options.scan) : before;
   const results: VersionResult[] = remnant === undefined ? [] : [remnant];
   let isDamaged = false;
@@ -108,7 +108,7 @@ async function healVersion(
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
   if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onDangling === undefined) return verdict;
   const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));
-  return options.onDangling({ subject, entry, holders, isCertain: isCertain(version), verdict });
+  return options.onDangling({ subject, lock: options.lock, entry, holders, isCertain: isCertain(version), verdict });
 }
 
 function holds(answer: MetaResponse, { header }: XlVersionEntry): boolean {

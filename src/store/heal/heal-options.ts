@@ -27,6 +27,8 @@ export interface ObjectHealOptions {
 /** A version that too few drives have, whole or in parts. */
 export interface DanglingVersion {
   readonly subject: HealSubject;
+  /** The object's lock, to be checked before each change. */
+  readonly lock: LockHandle;
   readonly entry: XlVersionEntry;
   /** Slots that hold its metadata. */
   readonly holders: readonly number[];
@@ -39,6 +41,7 @@ export interface DanglingVersion {
 /** Unreadable metadata of an object that all other drives confirm as deleted. */
 export interface Remnant {
   readonly subject: HealSubject;
+  readonly lock: LockHandle;
   /** Slots of the drives that have it. */
   readonly holders: readonly number[];
   readonly verdict: Pick<VersionResult, 'outcome' | 'reason'>;

@@ -20,7 +20,7 @@ import {
 } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { stageOver } from '../write/stage-over.js';
+import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from './heal-options.js';
 import type { HealSubject } from './survey.js';
 import type { Quarantine, QuarantinedObject } from './types.js';
@@ -81,7 +81,7 @@ export class DriveQuarantine implements Quarantine {
       reason: stray.verdict.reason,
     };
     this.#seen.delete(id);
-    return this.#moveAll(stray, id, about, (drive) => this.#move(subject, drive, entry.header.versionId, id, about));
+    return this.#moveAll(stray, id, about, (drive) => this.#move(stray, drive, entry.header.versionId, id, about));
   }
 
   /** Quarantines a deletion's remnant. The caller holds the object's lock. */
@@ -100,7 +100,7 @@ export class DriveQuarantine implements Quarantine {
       reason: verdict.reason,
     };
     const id = hashOf(`${volume}/${path}\0\0${quarantinedMs}`);
-    return this.#moveAll(remnant, id, about, (drive) => this.#moveUnreadable(remnant.subject, drive, id, about));
+    return this.#moveAll(remnant, id, about, (drive) => this.#moveUnreadable(remnant, drive, id, about));
   }
 
   async #moveAll(
@@ -150,9 +150,9 @@ export class DriveQuarantine implements Quarantine {
         );
       }
       const subject = { volume: about.bucket, path: encodeObjectPath(about.object) };
-      await withLock(this.context, `${subject.volume}/${subject.path}`, async () => {
+      await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
         await refuseWhereThere(set, subject, about, { id, drives });
-        for (const drive of drives) await this.#putBack(subject, drive, id);
+        for (const drive of drives) await this.#putBack({ subject, lock }, drive, id);
       });
       return;
     }
@@ -181,16 +181,13 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
-  async #move(
-    { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
-    drive: Drive,
-    versionId: string,
-    id: string,
-    about: About,
-  ): Promise<void> {
+  async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, about: About): Promise<void> {
+    const { volume, path } = locked.subject;
     const meta = parseXlMeta(await drive.readXlMeta(volume, path, { inline: true }));
     const entry = meta.versions.find(({ header }) => header.versionId === versionId);
     if (entry === undefined) return;
+    // Without the lock, what was just read may be a newer object.
+    await locked.lock.check();
     const inline = meta.inline.get(versionId);
     const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[versionId, inline]]) };
     await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, serializeXlMeta(own));
@@ -201,18 +198,21 @@ export class DriveQuarantine implements Quarantine {
       const moved = await outcomeOf(drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`));
       if (!moved.ok && !isStorageError(moved.error, 'file-not-found')) throw moved.error;
     }
-    await this.#change(drive, volume, path, { kind: 'remove', versionId });
+    await changeDrive(drive, this.context.random.uuid(), locked, { kind: 'remove', versionId });
   }
 
-  async #moveUnreadable({ volume, path }: HealSubject, drive: Drive, id: string, about: About): Promise<void> {
+  async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, about: About): Promise<void> {
+    const { volume, path } = subject;
     await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
     await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/about.json`, Buffer.from(JSON.stringify(about)));
-    for (const dataDir of await dataDirsBeside(drive, volume, path))
-      await drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`);
+    const dataDirs = await dataDirsBeside(drive, volume, path);
+    await lock.check();
+    for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`);
+    await lock.check();
     await drive.remove(volume, `${path}/xl.meta`);
   }
 
-  async #putBack({ volume, path }: Pick<HealSubject, 'volume' | 'path'>, drive: Drive, id: string): Promise<void> {
+  async #putBack(locked: LockedObject, drive: Drive, id: string): Promise<void> {
     const folder = `${FOLDER}/${id}`;
     const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${folder}/xl.meta`));
     const [entry] = versions;
@@ -220,7 +220,7 @@ export class DriveQuarantine implements Quarantine {
       const data = inline.get(entry.header.versionId);
       const dataDir = entryDataDir(entry);
       const hasParts = dataDir !== undefined && (await drive.listDir(SYSTEM_VOLUME, folder)).includes(`${dataDir}/`);
-      await this.#change(drive, volume, path, {
+      await changeDrive(drive, this.context.random.uuid(), locked, {
         kind: 'put',
         entry,
         ...(data && { inline: data }),
@@ -228,16 +228,6 @@ export class DriveQuarantine implements Quarantine {
       });
     }
     await drive.remove(SYSTEM_VOLUME, folder);
-  }
-
-  async #change(drive: Drive, volume: string, path: string, change: Parameters<Drive['stage']>[3]): Promise<void> {
-    const transaction = this.context.random.uuid();
-    try {
-      await stageOver(drive, transaction, volume, path, change);
-      await drive.commit(transaction);
-    } finally {
-      await outcomeOf(drive.settle(transaction));
-    }
   }
 }
 

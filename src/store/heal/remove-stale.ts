@@ -1,17 +1,18 @@
 /** Removes versions from drives that missed their removal. */
 import { outcomeOf } from '../outcomes.js';
-import { stageOver } from '../write/stage-over.js';
+import { changeDrive } from './change-drive.js';
 import type { VersionResult } from './heal-items.js';
 import type { DanglingVersion } from './heal-options.js';
 
 /** The caller holds the object's lock, and knows that exactly these drives missed what happened to it. */
 export async function removeStale({
   subject,
+  lock,
   entry,
   holders,
   verdict,
 }: DanglingVersion): Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>> {
-  const { context, set, volume, path } = subject;
+  const { context, set } = subject;
   const transaction = context.random.uuid();
   const { versionId } = entry.header;
   const failures = new Map<number, unknown>();
@@ -20,11 +21,8 @@ export async function removeStale({
       const drive = set.drives[slot];
       if (drive === undefined) return;
       const removed = await outcomeOf(
-        stageOver(drive, transaction, volume, path, { kind: 'remove', versionId }).then(() =>
-          drive.commit(transaction),
-        ),
+        changeDrive(drive, transaction, { subject, lock }, { kind: 'remove', versionId }),
       );
-      await outcomeOf(drive.settle(transaction));
       if (!removed.ok) failures.set(slot, removed.error);
     }),
   );

@@ -1,0 +1,28 @@
+/** A change of an object on a single drive, outside a transaction of its set. */
+import type { LockHandle } from '../../cluster/index.js';
+import type { Drive, VersionChange } from '../../drive/index.js';
+import { outcomeOf } from '../outcomes.js';
+import { stageOver } from '../write/stage-over.js';
+import type { HealSubject } from './survey.js';
+
+/** An object whose lock the caller holds. */
+export interface LockedObject {
+  readonly subject: Pick<HealSubject, 'volume' | 'path'>;
+  readonly lock: LockHandle;
+}
+
+/** Changes nothing if the lock is lost before the commit: another writer may have replaced the version. */
+export async function changeDrive(
+  drive: Drive,
+  transaction: string,
+  { subject: { volume, path }, lock }: LockedObject,
+  change: VersionChange,
+): Promise<void> {
+  try {
+    await stageOver(drive, transaction, volume, path, change, () => lock.signal.aborted);
+    await lock.check();
+    await drive.commit(transaction);
+  } finally {
+    await outcomeOf(drive.settle(transaction));
+  }
+}
