@@ -11,9 +11,11 @@ import { silentLog } from '../../src/base/index.js';
 import type { S3 } from '../../src/client/index.js';
 import { Session, type RemotePlace } from '../../src/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
+import { ensureBucket } from '../../src/offline/content/bucket.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource } from '../../src/offline/convert/open-drives.js';
+import { openServerTarget } from '../../src/offline/convert/server-target.js';
 import { etagOf } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
@@ -183,6 +185,32 @@ it('what the server has under the same name is not overwritten, and everything e
   expect(report.doneCount).toBe(report.versionCount - 1);
   const { body } = await place.s3.get('lsdgys-photos', 'docs.txt');
   expect(Buffer.concat((await body.toArray()) as Buffer[]).toString()).toBe('somebody else wrote this');
+});
+
+it.each([
+  { source: 'enabled', present: 'Suspended', after: 'Suspended' },
+  { source: 'enabled', present: 'Enabled', after: 'Enabled' },
+  { source: 'suspended', present: undefined, after: 'Suspended' },
+] as const)('versioning $source on the source and $present on the server ends $after', async (row) => {
+  const { s3 } = exactPlace;
+  const excludedPrefixes = row.present === 'Enabled' ? ['cache/'] : [];
+  await ensureBucket(s3, 'photos', false);
+  if (row.present !== undefined) await s3.setVersioning('photos', row.present, { excludedPrefixes });
+  const source = await openSource(unpackFixture('2021-xl4', root).layout, silentLog);
+  try {
+    const [first] = await source.store.listBuckets();
+    const settings = { ...(await source.store.bucketSettings(first!.name)), documents: new Map() };
+    const options = { keysFor: contentKeys({}), signal: new AbortController().signal };
+    const target = await openServerTarget(source.store, exactPlace, options);
+    const notes = await target.beginBucket('photos', { ...settings, versioning: row.source });
+    expect(await s3.versioningOf('photos')).toBe('Enabled');
+    await target.endBucket('photos');
+    expect(await s3.versioningState('photos')).toMatchObject({ status: row.after, excludedPrefixes });
+    const isDifferent = row.after.toLowerCase() !== row.source;
+    expect(notes.map(({ document }) => document)).toEqual(isDifferent ? ['VersioningConfigXML'] : []);
+  } finally {
+    await source.close();
+  }
 });
 
 it('a file put on an FS drive by hand comes with the ETag that its bytes have, and the report says so', async () => {

@@ -114,7 +114,7 @@ export async function convert(
     }
     await Promise.all(running);
     if (mishaps.length > 0) throw mishaps[0];
-    await target.endBucket(name, settings);
+    await target.endBucket(name);
   }
   return outcome;
 }

@@ -15,20 +15,33 @@ const RESOURCES: Readonly<Record<string, string>> = {
   NotificationConfigXML: 'notification',
   ObjectLockConfigXML: 'object-lock',
 };
-/** Applied by separate requests. */
-const SET_ELSEWHERE = new Set(['VersioningConfigXML']);
+const VERSIONING = 'VersioningConfigXML';
 
 /** An unconfigured bucket also has notification and object lock documents, but without any of these elements. */
 const HAS_ENTRIES = /^\s*\{|<(?:Rule|Tag|(?:Queue|Topic|CloudFunction|EventBridge)Configuration)[\s/>]/;
 
+interface PreparedBucket {
+  readonly notes: SettingNote[];
+  /** Versioning is enabled for the copy only, and must be suspended afterwards. */
+  readonly endsSuspended: boolean;
+}
+
 /** Creates the bucket unless it exists, and applies the settings that it does not have. */
-export async function prepareBucket(s3: S3, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
+export async function prepareBucket(s3: S3, bucket: string, settings: BucketSettings): Promise<PreparedBucket> {
   const isNew = await ensureBucket(s3, bucket, settings.objectLockEnabled);
-  // Even if the source's versioning is suspended: versions can be created only while it is enabled.
-  if (settings.versioning !== 'unversioned') await s3.setVersioning(bucket, 'Enabled');
   const notes: SettingNote[] = [];
+  let endsSuspended = false;
+  if (settings.versioning !== 'unversioned') {
+    const present = isNew ? '' : await s3.versioningOf(bucket);
+    // Versions can be created only while versioning is enabled.
+    if (present !== 'Enabled') await s3.setVersioning(bucket, 'Enabled');
+    // Enabled versioning is not kept as a setting of the target, because an interrupted run leaves it so too.
+    endsSuspended = present === 'Suspended' || settings.versioning === 'suspended';
+    if (present === 'Suspended' && settings.versioning === 'enabled')
+      notes.push({ bucket, document: VERSIONING, reason: ALREADY_CONFIGURED });
+  }
   for (const [document, bytes] of settings.documents) {
-    if (bytes.length === 0 || SET_ELSEWHERE.has(document)) continue;
+    if (bytes.length === 0 || document === VERSIONING) continue;
     const resource = RESOURCES[document];
     const reason =
       resource === undefined
@@ -36,7 +49,7 @@ export async function prepareBucket(s3: S3, bucket: string, settings: BucketSett
         : await bring(s3, { bucket, resource, isNew }, bytes);
     if (reason !== undefined) notes.push({ bucket, document, reason });
   }
-  return notes;
+  return { notes, endsSuspended };
 }
 
 /** Returns the reason if the document was not applied. */

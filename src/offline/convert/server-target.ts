@@ -42,11 +42,16 @@ export async function openServerTarget(
   const { headers, body } = await s3.request({ method: 'GET', signal });
   body.resume();
   const isExact = /^(?:minio|mts\b)/i.test(String(headers['server'] ?? ''));
+  const toSuspend = new Set<string>();
   return {
     isExact,
-    beginBucket: (bucket, settings) => prepareBucket(s3, bucket, settings),
-    async endBucket(bucket, settings) {
-      if (settings.versioning === 'suspended') await s3.setVersioning(bucket, 'Suspended');
+    async beginBucket(bucket, settings) {
+      const { notes, endsSuspended } = await prepareBucket(s3, bucket, settings);
+      if (endsSuspended) toSuspend.add(bucket);
+      return notes;
+    },
+    async endBucket(bucket) {
+      if (toSuspend.delete(bucket)) await s3.setVersioning(bucket, 'Suspended');
     },
     async key(bucket, settings, versions) {
       const key = versions[0]?.key ?? '';

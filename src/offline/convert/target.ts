@@ -30,7 +30,7 @@ export interface ConvertTarget {
   /** Creates the bucket unless it exists, with its settings. Never overwrites a setting on the target. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;
   /** Called after all versions are copied. */
-  endBucket(bucket: string, settings: BucketSettings): Promise<void>;
+  endBucket(bucket: string): Promise<void>;
   /** @param versions all of the key, newest first */
   key(bucket: string, settings: BucketSettings, versions: readonly VersionInfo[]): KeyTarget | Promise<KeyTarget>;
 }
