@@ -165,6 +165,11 @@ export interface DeleteOptions {
   readonly precondition?: (current: VersionInfo | undefined) => void | Promise<void>;
 }
 
+export interface SetLockOptions extends Pick<DeleteOptions, 'versionId' | 'mayBypass'> {
+  /** Called under the object's lock; throws to refuse. */
+  readonly precondition?: (current: ObjectInfo) => Promise<void>;
+}
+
 export interface ReplicaUpdateOptions {
   readonly versionId: string;
   /** Whether a retention in governance mode may be shortened or removed. */
@@ -285,12 +290,7 @@ export interface ObjectStore {
    * Replaces a version's retention or legal hold, whichever is given; undefined removes a retention. Throws as `stat`
    * does, lock-unavailable, retention-past, and object-locked if the current lock forbids the change.
    */
-  setLock(
-    bucket: string,
-    key: string,
-    options: Pick<DeleteOptions, 'versionId' | 'mayBypass'>,
-    lock: VersionLock,
-  ): Promise<ObjectInfo>;
+  setLock(bucket: string, key: string, options: SetLockOptions, lock: VersionLock): Promise<ObjectInfo>;
   /**
    * Applies a metadata-only change from a replication source in place: the version keeps its id, time and data.
    * Throws as `stat` does, lock-unavailable and object-locked.

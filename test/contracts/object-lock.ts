@@ -1,7 +1,7 @@
 /** What every ObjectStore must do about object lock, whoever asks and by whatever way. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import type { StorageError } from '../../src/base/index.js';
+import { StorageError } from '../../src/base/index.js';
 import { lockOf, NEW_VERSIONING_DOCUMENTS, objectLockDocument, type Retention } from '../../src/bucket/index.js';
 import type { ObjectInfo, ObjectStore, PutOptions } from '../../src/store/index.js';
 import { HandClock } from '../doubles/hand-clock.js';
@@ -72,6 +72,11 @@ export function describeLocks(
       await refusal(store.delete(bucket, 'key', { versionId, mayBypass: true }), 'object-locked');
       await store.setLock(bucket, 'key', { versionId }, { retention: days('GOVERNANCE', 1) });
       expect(await lockOn('key', versionId)).toEqual({ legalHold: 'ON', retention: days('GOVERNANCE', 1) });
+      const precondition = (): Promise<void> => Promise.reject(new StorageError('precondition-failed', 'refused'));
+      await refusal(
+        store.setLock(bucket, 'key', { versionId, precondition }, { legalHold: 'OFF' }),
+        'precondition-failed',
+      );
       await store.setLock(bucket, 'key', { versionId }, { legalHold: 'OFF' });
       await store.delete(bucket, 'key', { versionId, mayBypass: true });
     });

@@ -177,21 +177,20 @@ export class MemoryStore implements store.ObjectStore {
     return info;
   }
 
-  setLock(
+  async setLock(
     bucket: string,
     key: string,
-    { versionId, mayBypass }: Pick<store.DeleteOptions, 'versionId' | 'mayBypass'>,
+    { versionId, mayBypass, precondition }: store.SetLockOptions,
     change: VersionLock,
   ): Promise<ObjectInfo> {
-    return attempt(() => {
-      if (!this.#bucket(bucket).objectLock) throw new StorageError('lock-unavailable', 'no locks', { bucket });
-      const kept = this.#find(bucket, key, versionId);
-      const current = kept.info as ObjectInfo;
-      const lock = changedLock(lockOf(current.metaUser), change, { nowMs: this.nowMs(), mayBypass });
-      const info = { ...current, metaUser: withLock(current.metaUser, lock) };
-      kept.info = info;
-      return info;
-    });
+    if (!this.#bucket(bucket).objectLock) throw new StorageError('lock-unavailable', 'no locks', { bucket });
+    const kept = this.#find(bucket, key, versionId);
+    const current = kept.info as ObjectInfo;
+    await precondition?.(current);
+    const lock = changedLock(lockOf(current.metaUser), change, { nowMs: this.nowMs(), mayBypass });
+    const info = { ...current, metaUser: withLock(current.metaUser, lock) };
+    kept.info = info;
+    return info;
   }
 
   updateReplica(

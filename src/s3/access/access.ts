@@ -27,11 +27,22 @@ import { versionOf, type RequestDetails } from './request-keys.js';
 
 /** The requester's permissions. Bucket and key default to those of the request. */
 export interface Permission {
-  readonly may: (action: string, bucket?: string, key?: string, details?: RequestDetails) => Promise<boolean>;
-  /** Like `may`, for a version that was already read: conditions use its tags. */
-  readonly mayOn: (action: string, bucket: string, found: ObjectInfo, details: RequestDetails) => Promise<boolean>;
+  /** Conditions use the tags of `found` if it is given, and otherwise read those of the stored version. */
+  readonly may: (
+    action: string,
+    bucket?: string,
+    key?: string,
+    details?: RequestDetails,
+    found?: ObjectInfo,
+  ) => Promise<boolean>;
   /** True only for an explicit Deny: some actions are implied by others unless a policy denies them. */
-  readonly isDenied: (action: string, bucket: string, key: string, details?: RequestDetails) => Promise<boolean>;
+  readonly isDenied: (
+    action: string,
+    bucket: string,
+    key: string,
+    details?: RequestDetails,
+    found?: ObjectInfo,
+  ) => Promise<boolean>;
   /**
    * Throws AccessDenied unless the action (default GetObject) is allowed on the version that was found. The object may
    * have been replaced since its tags were read for the decision.
@@ -43,7 +54,6 @@ export interface Permission {
 
 export const OWNER: Permission = {
   may: () => Promise.resolve(true),
-  mayOn: () => Promise.resolve(true),
   isDenied: () => Promise.resolve(false),
   confirm: () => Promise.resolve(),
   dependsOnTags: () => false,
@@ -91,15 +101,19 @@ export class Access {
       return context.decide(evaluate, details, tags);
     };
     return {
-      may: async (action, bucket = target.bucket, key = ofBucket(action) ? '' : trimKey(target.key), details) => {
-        const decision = await decide(action, bucket, key, details);
+      may: async (
+        action,
+        bucket = target.bucket,
+        key = ofBucket(action) ? '' : trimKey(target.key),
+        details,
+        found,
+      ) => {
+        const decision = await decide(action, bucket, key, details, found);
         const other = IMPLIED[action];
         if (decision === 'allowed' || other === undefined) return decision === 'allowed';
         return (await decide(other, bucket, key)) === 'allowed';
       },
-      mayOn: async (action, bucket, found, details) =>
-        (await decide(action, bucket, trimKey(found.key), details, found)) === 'allowed',
-      isDenied: async (action, bucket, key, details) => (await decide(action, bucket, key, details)) === 'denied',
+      isDenied: async (...question) => (await decide(...question)) === 'denied',
       dependsOnTags: () => dependsOnTags,
       confirm: async (bucket, opened, details, action = 'GetObject') => {
         if (dependsOnTags && (await decide(action, bucket, opened.key, details, opened)) !== 'allowed')
@@ -194,6 +208,8 @@ export async function refuseVersionDeletion(
   bucket: string,
   key: string,
   versionId: string,
+  found?: ObjectInfo,
 ): Promise<void> {
-  if (await permission.isDenied('DeleteObjectVersion', bucket, key, { versionId })) throw new S3Error('AccessDenied');
+  if (await permission.isDenied('DeleteObjectVersion', bucket, key, { versionId }, found))
+    throw new S3Error('AccessDenied');
 }

@@ -129,14 +129,21 @@ async function deleteOne(
   const { bucket, permission } = request;
   const { key, versionId, conditions } = target;
   checkKey(key);
+  const mayBypass = bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { versionId }));
   const precondition = async (current: VersionInfo | undefined): Promise<void> => {
-    checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
+    if (current?.kind === 'object') {
+      await permission.confirm(bucket, current, { versionId }, 'DeleteObject');
+      if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId, current);
+      if (mayBypass) await permission.confirm(bucket, current, { versionId }, 'BypassGovernanceRetention');
+    }
+    if (isConditional(conditions))
+      checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
   };
   try {
     const deleted = await context.store.delete(bucket, key, {
-      mayBypass: bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { versionId })),
+      mayBypass,
       ...(versionId !== undefined && { versionId }),
-      ...(isConditional(conditions) && { precondition }),
+      ...((isConditional(conditions) || permission.dependsOnTags()) && { precondition }),
     });
     await request.tell(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
     return deleted;

@@ -7,6 +7,7 @@ import type { S3Request } from '../handler.js';
 import { checksumOf, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import type { EntryOptions } from '../parameters/list.js';
 import { etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY, USER_METADATA } from '../parameters/metadata.js';
+import { trimKey } from '../parameters/values.js';
 import { encodePath } from '../request/query.js';
 
 /** Everything belongs to one owner; id and name are those that MinIO shows. */
@@ -115,8 +116,9 @@ export async function metadataElements(
   info: ObjectInfo,
   versionId?: string,
 ): Promise<string> {
-  const mayRead = await permission.mayOn('GetObject', bucket, info, { versionId });
-  const mayReadTags = await permission.mayOn('GetObjectTagging', bucket, info, { versionId });
+  const key = trimKey(info.key);
+  const mayRead = await permission.may('GetObject', bucket, key, { versionId }, info);
+  const mayReadTags = await permission.may('GetObjectTagging', bucket, key, { versionId }, info);
   const tags = mayReadTags ? element('UserTags', metaValue(info, TAGGING_KEY) ?? '') : '';
   if (!mayRead) return tags;
   let user = '';

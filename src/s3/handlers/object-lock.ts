@@ -11,6 +11,7 @@ import {
   type EventName,
   type VersionLock,
 } from '../../bucket/index.js';
+import type { ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import type { PutVersionDocumentParameters, PutRetentionParameters } from '../parameters/bucket.js';
@@ -78,20 +79,26 @@ export const putObjectRetention: Handler<PutRetentionParameters> = async (contex
   const versionId = namedVersion(parameters.version);
   const mayBypass =
     parameters.bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { retention }));
+  const precondition = async (current: ObjectInfo): Promise<void> => {
+    await permission.confirm(bucket, current, { retention }, 'PutObjectRetention');
+    if (mayBypass) await permission.confirm(bucket, current, { retention }, 'BypassGovernanceRetention');
+  };
   const info = await context.store
-    .setLock(bucket, key, { mayBypass, ...(versionId !== undefined && { versionId }) }, { retention })
+    .setLock(bucket, key, { mayBypass, precondition, ...(versionId !== undefined && { versionId }) }, { retention })
     .catch(asMethodNotAllowed(versionId));
   await request.tell('s3:ObjectCreated:PutRetention', info);
   return { status: 200 };
 };
 
 export const putObjectLegalHold: Handler<PutVersionDocumentParameters> = async (context, request, parameters) => {
-  const legalHold = parseLegalHold(await readDocument(request.body, parameters.claims));
-  if (!(await request.permission.may('PutObjectLegalHold', request.bucket, request.key, { legalHold })))
-    throw new S3Error('AccessDenied');
+  const { bucket, key, body, permission } = request;
+  const legalHold = parseLegalHold(await readDocument(body, parameters.claims));
+  if (!(await permission.may('PutObjectLegalHold', bucket, key, { legalHold }))) throw new S3Error('AccessDenied');
   const versionId = namedVersion(parameters.version);
+  const precondition = (current: ObjectInfo): Promise<void> =>
+    permission.confirm(bucket, current, { legalHold }, 'PutObjectLegalHold');
   const info = await context.store
-    .setLock(request.bucket, request.key, versionId === undefined ? {} : { versionId }, { legalHold })
+    .setLock(bucket, key, { precondition, ...(versionId !== undefined && { versionId }) }, { legalHold })
     .catch(asMethodNotAllowed(versionId));
   await request.tell('s3:ObjectCreated:PutLegalHold', info);
   return { status: 200 };

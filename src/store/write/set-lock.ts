@@ -3,7 +3,7 @@ import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } fro
 import { msToNs } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
-import type { DeleteOptions, ObjectInfo } from '../types.js';
+import type { ObjectInfo, SetLockOptions } from '../types.js';
 import { updateMetadata } from './update-metadata.js';
 
 /** Throws as `updateMetadata` does, retention-past, object-locked. */
@@ -11,10 +11,11 @@ export function setLock(
   context: StoreContext,
   bucket: string,
   key: string,
-  { mayBypass, ...options }: Pick<DeleteOptions, 'versionId' | 'mayBypass'> & { readonly recorder?: ChangeRecorder },
+  { mayBypass, precondition, ...options }: SetLockOptions & { readonly recorder?: ChangeRecorder },
   change: VersionLock,
 ): Promise<ObjectInfo> {
-  return updateMetadata(context, bucket, key, options, (current) => {
+  return updateMetadata(context, bucket, key, options, async (current) => {
+    await precondition?.(current);
     const { metaUser } = current;
     const lock = changedLock(lockOf(metaUser), change, { nowMs: context.lockTime.earliestMs(), mayBypass });
     let { metaSys } = current;
