@@ -283,7 +283,9 @@ export async function setWithSpace(
     ({ drives }) => drives.filter((drive) => drive !== undefined).length < drives.length / 2,
   );
   if (isOffline) {
-    const message = `Too few drives are online in the pools that can take ${bucket}/${key}`;
+    const message =
+      `Too few drives are online in the pools that can take ${bucket}/${key}: ` +
+      'bring the offline drives back (`mts cluster status` lists them) and retry';
     throw new StorageError('write-quorum', message, { bucket, key });
   }
   throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
