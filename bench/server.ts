@@ -5,11 +5,11 @@
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/operations/index.js';
+import { reservePort } from '../test/ports.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
 export const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };
@@ -53,7 +53,7 @@ export class BenchServer {
     settings: NodeJS.ProcessEnv = {},
     drives = [1, 2, 3, 4].map((n) => join(folder, `d${n}`)),
   ): Promise<BenchServer> {
-    const port = await freePort();
+    const port = await reservePort();
     const program = minio === undefined ? [process.execPath, join(import.meta.dirname, '../bin/run.js')] : [minio];
     const [command = '', ...args] = [...program, 'server', '--quiet', '--address', `127.0.0.1:${port}`, ...drives];
     const child = spawn(command, args, {
@@ -96,14 +96,6 @@ export class BenchServer {
     this.#child.kill('SIGTERM');
     await gone;
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 export function endpointOf(name: string, url: URL, keys: typeof KEYS): PerfEndpoint {

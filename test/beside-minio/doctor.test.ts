@@ -6,7 +6,8 @@ import { readZip } from '../../src/zip/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
 import { TestCluster } from '../e2e/cluster/harness.js';
-import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 import { MINIO } from './servers.js';
 
 it('diagnoses MinIO and lists the features that it uses', async () => {
@@ -18,7 +19,7 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
     MINIO_LOG_DIR: root,
     MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_idle: 'a-secret-token',
   };
-  const flags = ['--ftp', `address=127.0.0.1:${await freePort()}`];
+  const flags = ['--ftp', `address=127.0.0.1:${await reservePort()}`];
   await using minio = await ServerProcess.start([drives], environment, { program: MINIO, flags });
   await minio.mts('mb', '--with-lock', 'srv/locked');
   await minio.mts('mb', 'srv/open');

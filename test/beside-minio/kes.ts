@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { API_KEY, IDENTITY } from '../doubles/kes-server.js';
-import { freePort } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 import { one } from '../net/test-certificates.js';
 
 export const KES = process.env['MTS_KES'];
@@ -18,7 +18,7 @@ export interface RealKes extends AsyncDisposable {
 
 /** Keeps its keys in the folder. */
 export async function startKes(program: string, folder: string): Promise<RealKes> {
-  const port = await freePort();
+  const port = await reservePort();
   const at = (name: string): string => join(folder, name);
   mkdirSync(at('keys'), { recursive: true });
   writeFileSync(at('kes.crt'), one.cert);

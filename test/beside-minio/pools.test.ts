@@ -13,7 +13,8 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import type { PoolInfo, RebalanceInfo } from '../../src/client/index.js';
 import { startServer } from '../../src/server/index.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, freePort, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 import { MINIO } from './servers.js';
 
 const MIB = 1024 * 1024;
@@ -279,7 +280,7 @@ it(
   'the first pool is decommissioned; mts and MinIO then serve everything without it',
   { timeout: 400_000 },
   async () => {
-    await using site = new Site(await freePort());
+    await using site = new Site(await reservePort());
     const { s3, old, fresh } = site;
     const webhook = await startWebhook();
     const hook = { MINIO_NOTIFY_WEBHOOK_ENABLE_HOOK: 'on', MINIO_NOTIFY_WEBHOOK_ENDPOINT_HOOK: webhook.url };
@@ -340,7 +341,7 @@ it(
 );
 
 it('a rebalance survives a kill of mts, and MinIO reads its result', { timeout: 400_000 }, async () => {
-  await using site = new Site(await freePort());
+  await using site = new Site(await reservePort());
   const { s3, old, fresh } = site;
   await site.serve('mts', [old]);
   await fill(site);
@@ -380,7 +381,7 @@ for (const [first, second] of [
   ['mts', 'MinIO'],
 ] as const)
   it(`${second} finishes a decommission that ${first} began`, { timeout: 600_000, tags: ['exhaustive'] }, async () => {
-    await using site = new Site(await freePort());
+    await using site = new Site(await reservePort());
     const { s3, old, fresh } = site;
     await site.serve(first, [old]);
     await fillPlain(s3, 500, 1000);
@@ -399,7 +400,7 @@ for (const [first, second] of [
   });
 
 it('the pool commands of mts work with MinIO', { timeout: 400_000, tags: ['exhaustive'] }, async () => {
-  await using site = new Site(await freePort());
+  await using site = new Site(await reservePort());
   const { s3, old, fresh } = site;
   const refusal = (...words: string[]): Promise<unknown> =>
     site.mts('admin', ...words).catch(({ stdout, stderr }: { stdout: string; stderr: string }) => stdout + stderr);
@@ -420,7 +421,7 @@ it('the pool commands of mts work with MinIO', { timeout: 400_000, tags: ['exhau
 });
 
 it('MinIO finishes a rebalance that mts began', { timeout: 400_000, tags: ['exhaustive'] }, async () => {
-  await using site = new Site(await freePort());
+  await using site = new Site(await reservePort());
   const { s3, old, fresh } = site;
   await site.serve('mts', [old]);
   await fillPlain(s3, 200, 100_000);

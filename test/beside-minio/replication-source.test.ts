@@ -3,8 +3,9 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { Link, Site, WAIT } from '../replication/site.js';
+import { reservePort } from '../ports.js';
 import { MINIO } from './servers.js';
 
 const bucket = 'papers';
@@ -18,7 +19,7 @@ const ENV = {
 it('rules and pending work continue from MinIO to mts and back, and mc manages them', async () => {
   using folder = temporaryFolder('replication-source');
   const root = folder.toString();
-  const port = await freePort();
+  const port = await reservePort();
   const drives = [join(root, 'source{1...4}')];
   await using first = await ServerProcess.start(drives, ENV, { port, program: MINIO });
   await using remote = await ServerProcess.start([join(root, 'target')], ENV, { program: MINIO });

@@ -1,10 +1,10 @@
 import { createServer as createHttpServer } from 'node:http';
-import { createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import { ConnectionError, S3Error } from '../../src/client/errors.js';
 import { S3 } from '../../src/client/s3.js';
+import { reservePort } from '../ports.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const error = (code: string, more = ''): string =>
@@ -222,10 +222,7 @@ test('a bulk delete tells of each key what became of it', async () => {
 });
 
 test('a refused connection is told in words, at once', async () => {
-  const closed = createServer();
-  await new Promise<void>((resolve) => closed.listen(0, '127.0.0.1', resolve));
-  const { port } = closed.address() as AddressInfo;
-  await new Promise((resolve) => closed.close(resolve));
+  const port = await reservePort();
   const s3 = new S3({
     name: 'x',
     url: `http://127.0.0.1:${port}`,

@@ -2,8 +2,9 @@
 /** Who is told of changes of a bucket, and what changes at the moment, from the command line. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { WebAddress } from '../events/services/web-address.js';
+import { reservePort } from '../ports.js';
 import { runMts, spawnMts, type Ended } from './mts.js';
 
 const folder = temporaryFolder('event-commands');
@@ -71,7 +72,7 @@ it('a target is tried when it is set up, and looked after', async () => {
       ['admin', 'config', 'set', 'srv', 'notify_webhook:second', `endpoint=${address}`, `auth_token=${token}`],
       alias(),
     );
-  const refused = await set(`http://127.0.0.1:${await freePort()}/`);
+  const refused = await set(`http://127.0.0.1:${await reservePort()}/`);
   expect(refused.stderr).toMatch(
     /notify_webhook:second failed its connection test: .*ECONNREFUSED.*nothing was changed/,
   );

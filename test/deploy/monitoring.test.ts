@@ -13,9 +13,10 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Admin } from '../../src/client/admin/admin.js';
 import { S3 } from '../../src/client/s3.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../e2e/service-process.js';
 import { one } from '../net/test-certificates.js';
+import { reservePort } from '../ports.js';
 
 const POLL = { timeout: 100_000, interval: 250 };
 const shipped = (name: string): string => readFileSync(join(import.meta.dirname, '../../deploy', name), 'utf8');
@@ -79,9 +80,9 @@ beforeAll(async () => {
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4g,nr_inodes=1m', 'tmpfs', drives]);
   kes = await KesServer.start();
   writeFileSync(join(String(folder), 'ca.crt'), one.cert);
-  const webhookPort = await freePort();
+  const webhookPort = await reservePort();
   await once(webhook.listen(webhookPort, '127.0.0.1'), 'listening');
-  const ports = [await freePort(), await freePort(), await freePort()];
+  const ports = [await reservePort(), await reservePort(), await reservePort()];
   const layout = [0, 0, 1, 2].map((node, index) => `http://127.0.0.1:${ports[node]}${drives}/d${index}`);
   const env = {
     MINIO_CI_CD: 'on',
@@ -99,7 +100,7 @@ beforeAll(async () => {
   nodes = await Promise.all(ports.map((port) => ServerProcess.start(layout, env, { port })));
   const keys = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
   token = new Admin(new S3({ name: 'x', url: url(''), ...keys, api: 's3v4', path: 'auto', source: '' })).metricsToken();
-  prometheus = new Prometheus('prometheus', await freePort());
+  prometheus = new Prometheus('prometheus', await reservePort());
   prometheus.configure(`127.0.0.1:${ports[0]}`, token);
   await prometheus.listen();
   for (const bucket of ['data', 'small'])

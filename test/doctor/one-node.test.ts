@@ -18,9 +18,10 @@ import { startServer } from '../../src/server/index.js';
 import { SystemDocuments } from '../../src/server/node/system-documents.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { LoopDrive } from '../e2e/loop-drive.js';
-import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';
 import { clientOf, hostOf } from '../tiers/clients.js';
+import { reservePort } from '../ports.js';
 import { doctor, lineOf, mtsOn, WAIT } from './run-doctor.js';
 
 const folder = temporaryFolder('doctor');
@@ -209,7 +210,7 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
   await using kes = await KesServer.start();
   const authority = join(root, 'kes.crt');
   writeFileSync(authority, one.cert);
-  const hookPort = await freePort();
+  const hookPort = await reservePort();
   const rejecting = createServer((request, response) =>
     response.writeHead(request.method === 'HEAD' ? 200 : 400).end(),
   );

@@ -2,10 +2,10 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { one } from '../net/test-certificates.js';
+import { reservePort } from '../ports.js';
 
 /** An API key, and the name by which policies know who has it: both as `kes identity new` shows them. */
 export const API_KEY = 'kes:v1:AJkhk0Za96mYPlcAyZjx8wMMwKfYa7nV1QAqtf9aTPP6';
@@ -26,11 +26,15 @@ export class KesServer implements AsyncDisposable {
   isHanging = false;
   /** Closes the connection that brings the next question. */
   breaksNext = false;
-  #port = 0;
+  readonly #port: number;
   #server: Server | undefined;
 
+  private constructor(port: number) {
+    this.#port = port;
+  }
+
   static async start(): Promise<KesServer> {
-    const server = new KesServer();
+    const server = new KesServer(await reservePort());
     await server.start();
     return server;
   }
@@ -45,7 +49,6 @@ export class KesServer implements AsyncDisposable {
     const server = createServer(options, (request, response) => void this.#answer(request, response));
     server.on('secureConnection', () => this.connections++);
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
-    this.#port = (server.address() as AddressInfo).port;
     this.#server = server;
   }
 

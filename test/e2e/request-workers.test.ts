@@ -23,10 +23,10 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { reservePort } from '../ports.js';
 import { unfinishedPut } from './cluster/s3.js';
 import {
   ACCESS_KEY,
-  freePort,
   SECRET_KEY,
   ServerProcess,
   stagedOn,
@@ -214,7 +214,7 @@ it('audits the requests that workers hold during startup', async () => {
   onTestFinished(() => void webhook.close());
   await new Promise<void>((resolve) => webhook.listen(0, '127.0.0.1', resolve));
   using folder = temporaryFolder('early-audit');
-  const port = await freePort();
+  const port = await reservePort();
   const sendEarly = async (key: string): Promise<void> => {
     const response = await fetch(`http://127.0.0.1:${port}/${BUCKET}/${key}`, { method: 'HEAD' });
     expect(response.status).not.toBe(503);

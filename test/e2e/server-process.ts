@@ -1,10 +1,10 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { reservePort } from '../ports.js';
 
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
@@ -13,15 +13,8 @@ export const MTS = join(import.meta.dirname, '../../bin/run.js');
 export const WITHOUT_ROOT_FILE_ACCESS: readonly string[] =
   process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override,-dac_read_search'] : [];
 
-/** A port that was free a moment ago: a server that is killed and started again must keep its address. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
-}
+/** MinIO picks an ephemeral port for its console and listens later, on all addresses. It exits if the port is taken. */
+export const NO_MINIO_CONSOLE = { MINIO_BROWSER: 'off' };
 
 /** A folder that is removed with the test. */
 export function temporaryFolder(name: string): string & Disposable {
@@ -98,7 +91,7 @@ export class ServerProcess implements AsyncDisposable {
   ): Promise<ServerProcess> {
     const server = new ServerProcess(
       drives,
-      port ?? (await freePort()),
+      port ?? (await reservePort()),
       env,
       program === undefined ? [process.execPath, MTS] : [program],
       certificates,
@@ -127,7 +120,13 @@ export class ServerProcess implements AsyncDisposable {
     const flags = ['--address', `127.0.0.1:${this.port}`, ...this.flags];
     if (this.certificates !== undefined) flags.push('--certs-dir', this.certificates);
     const child = spawn(command, [...args, 'server', ...flags, ...this.drives], {
-      env: { ...process.env, MINIO_ROOT_USER: ACCESS_KEY, MINIO_ROOT_PASSWORD: SECRET_KEY, ...this.env },
+      env: {
+        ...process.env,
+        MINIO_ROOT_USER: ACCESS_KEY,
+        MINIO_ROOT_PASSWORD: SECRET_KEY,
+        ...(command !== process.execPath && NO_MINIO_CONSOLE),
+        ...this.env,
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#child = child;

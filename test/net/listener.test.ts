@@ -17,6 +17,7 @@ import {
   type ListenerLimits,
   type RequestHandler,
 } from '../../src/net/index.js';
+import { reservePort } from '../ports.js';
 import { one, two } from './test-certificates.js';
 
 const cleanups: (() => Promise<void> | void)[] = [];
@@ -198,7 +199,7 @@ describe('a listener that is closed', () => {
   it('finishes what is in flight, then closes its connections, and takes no new ones', async () => {
     let onRequest: ((response: ServerResponse) => void) | undefined;
     const started = new Promise<ServerResponse>((resolve) => (onRequest = resolve));
-    const listener = await open((_, response) => onRequest?.(response));
+    const listener = await open((_, response) => onRequest?.(response), {}, { port: await reservePort() });
     const { answer } = await raw(listener, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     const response = await started;
     const { port } = listener;

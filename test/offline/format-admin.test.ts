@@ -7,9 +7,10 @@ import { decodeFormatJson } from '../../src/format/index.js';
 import { sealChunks } from '../../src/wire/index.js';
 import { writeZip } from '../../src/zip/index.js';
 import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
 import { withServer, type Reply } from '../client/fake-server.js';
 import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';
+import { reservePort } from '../ports.js';
 import { FIXTURES, formatFile, prepare, tagsOf, treeOf, type Wish } from './rebuild-harness.js';
 
 const NOW_MS = Date.UTC(2026, 10, 27, 3);
@@ -34,7 +35,7 @@ async function loseMachine(fixture: string): Promise<LostMachine> {
   const others = drives.slice(0, -1);
   const formats = [...others, lost].map((drive) => readFileSync(formatFile(drive)).toString());
   emptyDrive(lost);
-  const port = await freePort();
+  const port = await reservePort();
   const layout = [...others.map((drive) => `http://127.0.0.1:${port}${drive}`), `http://127.0.0.2:${port}${lost}`];
   const server = await ServerProcess.start(layout, manifest.env, { port });
   const dispose = async (): Promise<void> => {
@@ -101,7 +102,7 @@ describe('format rebuild from the admin API of a running server', () => {
     ],
     [
       'a server that is down',
-      async () => ({ from: [`http://127.0.0.1:${await freePort()}`] }),
+      async () => ({ from: [`http://127.0.0.1:${await reservePort()}`] }),
       /the server request failed: .*connection refused/,
     ],
     [

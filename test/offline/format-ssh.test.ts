@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { SshOptions } from '../../src/operations/index.js';
 import { applyRebuild } from '../../src/offline/index.js';
-import { freePort } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, tagsOf, treeOf } from './rebuild-harness.js';
 import { SshAgent, SshServer } from './ssh-server.js';
@@ -191,7 +191,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     ],
     [
       'a host that is down',
-      async () => ({ from: [`ssh://127.0.0.1:${await freePort()}/mnt/drive1`] }),
+      async () => ({ from: [`ssh://127.0.0.1:${await reservePort()}/mnt/drive1`] }),
       /127\.0\.0\.1:\d+ cannot be reached over SSH: .*ECONNREFUSED.*; check the host, its port and the network/,
     ],
   ])('says of %s what is wrong, and writes nothing', async (_, arrange, message) => {

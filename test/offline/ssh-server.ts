@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 
 const SSHD = '/usr/sbin/sshd';
 
@@ -69,7 +69,7 @@ export class SshServer implements AsyncDisposable {
 
   static async start(folder: string, options: SshServerOptions = {}): Promise<SshServer> {
     mkdirSync(folder, { recursive: true });
-    const server = new SshServer(folder, await freePort(), options);
+    const server = new SshServer(folder, await reservePort(), options);
     const deadline = Date.now() + 10_000;
     while (Date.now() < deadline && server.#child.exitCode === null) {
       if (await isOpen(server.port)) return server;

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/server/index.js';
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 import { Link, Site, WAIT } from './site.js';
 
 const bucket = 'papers';
@@ -99,7 +100,7 @@ it(
 
 it('another node sends the backlog when the sending node is lost', { tags: ['long'], timeout: 240_000 }, async () => {
   using folder = temporaryFolder('lost-sender');
-  const ports = [await freePort(), await freePort(), await freePort()];
+  const ports = [await reservePort(), await reservePort(), await reservePort()];
   const drives = ports.flatMap((port) =>
     ['a', 'b'].map((name) => `http://127.0.0.1:${port}${join(folder.toString(), `${port}${name}`)}`),
   );

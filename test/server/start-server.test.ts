@@ -14,7 +14,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { openServer } from '../../src/server/server.js';
-import { freePort, wipe } from '../e2e/server-process.js';
+import { wipe } from '../e2e/server-process.js';
+import { reservePort } from '../ports.js';
 
 function clientOf(server: RunningServer): S3Client & Disposable {
   const client = new S3Client({
@@ -144,7 +145,7 @@ describe('health probes', () => {
   });
 
   it('say that a server is still starting; S3 requests wait for it', async () => {
-    const port = await freePort();
+    const port = await reservePort();
     const drives = [1, 2, 3, 4].map((number) => join(root, `starting${number}`));
     drives.forEach((drive) => mkdirSync(drive));
     const opening = openServer({ drives, address: `127.0.0.1:${port}`, ...SETTINGS });
@@ -162,7 +163,7 @@ describe('health probes', () => {
   });
 
   it('and S3 requests are refused within ten seconds while a server waits for others', async () => {
-    const port = await freePort();
+    const port = await reservePort();
     const drives = [1, 2, 3].map((host) => `http://127.0.0.${host}:${port}${join(root, `alone${host}`)}`);
     let stop = (): void => {};
     const opening = openServer({

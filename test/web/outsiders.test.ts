@@ -3,9 +3,10 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { ACCESS_KEY, freePort, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
+import { reservePort } from '../ports.js';
 import { barriers, logIn, openBrowser, openConsole } from './browser.js';
 import { ROOT, Visitor } from './visitor.js';
 
@@ -17,7 +18,7 @@ let provider: OpenIdProvider;
 let browser: Browser;
 let server: ServerProcess;
 beforeAll(async () => {
-  const port = await freePort();
+  const port = await reservePort();
   folder = temporaryFolder('outsiders');
   ldap = await LdapServer.start();
   provider = await OpenIdProvider.start(PEOPLE, ['app'], `http://127.0.0.1:${port}/oauth_callback`);

@@ -8,8 +8,9 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer } from '../../src/server/index.js';
 import { publicUrls } from '../../src/server/settings/index.js';
-import { freePort, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
+import { reservePort } from '../ports.js';
 import { openBrowser } from './browser.js';
 import { Nginx } from './nginx.js';
 import { Visitor } from './visitor.js';
@@ -88,10 +89,10 @@ it.each(Object.entries(SET_UPS))(
   '%s: a user in 300 groups logs in, uploads, downloads and shares',
   async (_, setUp) => {
     const ports = {
-      public: await freePort(),
-      publicConsole: await freePort(),
-      s3: await freePort(),
-      console: await freePort(),
+      public: await reservePort(),
+      publicConsole: await reservePort(),
+      s3: await reservePort(),
+      console: await reservePort(),
     };
     const { site: config, env, root, callback } = setUp(ports);
     const groups = Array.from({ length: 300 }, (__, index) => `department-of-something-${index}`);

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { freePort } from '../server-process.js';
+import { reservePort } from '../../ports.js';
 import { until } from './harness.js';
 
 const SHIPPED = join(import.meta.dirname, '../../../deploy/nginx.conf');
@@ -39,7 +39,7 @@ export class Balancer implements AsyncDisposable {
 
   static async start(options: BalancerOptions): Promise<Balancer> {
     const folder = mkdtempSync(join(tmpdir(), 'mts-test-balancer-'));
-    const address = `127.0.0.1:${await freePort()}`;
+    const address = `127.0.0.1:${await reservePort()}`;
     writeFileSync(join(folder, 'nginx.conf'), mainConfig(folder));
     writeFileSync(join(folder, 'mts.conf'), siteConfig(options, address));
     const balancer = new Balancer(folder, `http://${address}`);

@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../../net/test-certificates.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, freePort, wipe, workersOf } from '../server-process.js';
+import { ACCESS_KEY, MTS, NO_MINIO_CONSOLE, SECRET_KEY, wipe, workersOf } from '../server-process.js';
+import { reservePort } from '../../ports.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
 
 export interface ClusterOptions {
@@ -92,7 +93,7 @@ export class TestCluster implements AsyncDisposable {
   /** Nodes that do not run yet. */
   static async prepare(options: ClusterOptions): Promise<TestCluster> {
     const hosts = options.network === 'namespaces' ? new NamespaceHosts(options.nodes) : new LoopbackHosts();
-    return new TestCluster(options, hosts, await freePort());
+    return new TestCluster(options, hosts, await reservePort());
   }
 
   async startAll(): Promise<void> {
@@ -203,6 +204,7 @@ export class TestNode {
         MINIO_ROOT_USER: ACCESS_KEY,
         MINIO_ROOT_PASSWORD: SECRET_KEY,
         MINIO_CI_CD: '1',
+        ...(minio !== undefined && NO_MINIO_CONSOLE),
         ...this.cluster.options.env,
         ...more.env,
       },

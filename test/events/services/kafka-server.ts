@@ -6,7 +6,7 @@ import { Consumer } from '@platformatic/kafka';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -44,7 +44,12 @@ export class KafkaServer extends ServiceProcess implements EventService {
   }
 
   static async start(): Promise<KafkaServer> {
-    const [client, tls, inner, controller] = [await freePort(), await freePort(), await freePort(), await freePort()];
+    const [client, tls, inner, controller] = [
+      await reservePort(),
+      await reservePort(),
+      await reservePort(),
+      await reservePort(),
+    ];
     const server = new KafkaServer({ client, tls, inner, controller });
     const { folder } = server;
     writeFileSync(join(folder, 'identity.pem'), one.key + one.cert);

@@ -7,7 +7,7 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -15,7 +15,7 @@ const PASSWORD = 'p:a/s@s(w)ord';
 
 export class MariadbServer extends ServiceProcess implements EventService {
   static async start(): Promise<MariadbServer> {
-    const server = new MariadbServer('mariadb', await freePort());
+    const server = new MariadbServer('mariadb', await reservePort());
     server.#prepare();
     await server.listen();
     return server;

@@ -6,7 +6,7 @@ import { connectAsync, type MqttClient } from 'mqtt';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -23,7 +23,7 @@ export class Mosquitto extends ServiceProcess implements EventService {
   }
 
   static async start(): Promise<Mosquitto> {
-    const broker = new Mosquitto(await freePort(), await freePort(), await freePort());
+    const broker = new Mosquitto(await reservePort(), await reservePort(), await reservePort());
     const { folder, port, tlsPort, webPort } = broker;
     const files = {
       'mosquitto.conf': `

@@ -6,14 +6,14 @@ import { connect, type NatsConnection } from '@nats-io/transport-node';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
 export class NatsServer extends ServiceProcess implements EventService {
   /** @param isTls takes connections over TLS only */
   static async start(isTls = false): Promise<NatsServer> {
-    const server = new NatsServer('nats', await freePort());
+    const server = new NatsServer('nats', await reservePort());
     const { folder, port } = server;
     writeFileSync(join(folder, 'public.crt'), one.cert);
     writeFileSync(join(folder, 'private.key'), one.key);
@@ -43,7 +43,7 @@ authorization {
 
   /** Starts a server without JetStream whose authentication is configured by `lines`. */
   static async startWith(lines: string): Promise<NatsServer> {
-    const server = new NatsServer('nats', await freePort());
+    const server = new NatsServer('nats', await reservePort());
     writeFileSync(join(server.folder, 'server.conf'), `listen: "127.0.0.1:${server.port}"\n${lines}\n`);
     await server.listen();
     return server;

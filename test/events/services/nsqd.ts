@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -31,7 +31,7 @@ export class Nsqd extends ServiceProcess implements EventService {
   }
 
   static async start(isTls = false): Promise<Nsqd> {
-    const server = new Nsqd(await freePort(), await freePort(), isTls);
+    const server = new Nsqd(await reservePort(), await reservePort(), isTls);
     writeFileSync(join(server.folder, 'public.crt'), one.cert);
     writeFileSync(join(server.folder, 'private.key'), one.key);
     await server.listen();

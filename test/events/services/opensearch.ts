@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 
 /** From test/install-tools.sh. */
@@ -29,7 +29,7 @@ export class OpenSearch extends ServiceProcess implements EventService {
   }
 
   static async start(): Promise<OpenSearch> {
-    const server = new OpenSearch(await freePort(), await freePort());
+    const server = new OpenSearch(await reservePort(), await reservePort());
     // Whoever runs it may see nothing of this folder.
     cpSync(PROGRAM, join(server.folder, 'program'), { recursive: true });
     if (UNPRIVILEGED !== undefined)

@@ -7,7 +7,7 @@ import pg from 'pg';
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -16,7 +16,7 @@ const PASSWORD = String.raw`it's \ 1`;
 
 export class PostgresServer extends ServiceProcess implements EventService {
   static async start(): Promise<PostgresServer> {
-    const server = new PostgresServer('postgres', await freePort());
+    const server = new PostgresServer('postgres', await reservePort());
     server.#prepare();
     await server.listen();
     return server;

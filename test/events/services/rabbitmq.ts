@@ -6,7 +6,7 @@ import { connect, type Channel } from 'amqplib';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -48,7 +48,7 @@ export class RabbitMq extends ServiceProcess implements EventService {
   }
 
   static async start(): Promise<RabbitMq> {
-    const broker = new RabbitMq(await freePort(), await freePort(), await freePort(), await freePort());
+    const broker = new RabbitMq(await reservePort(), await reservePort(), await reservePort(), await reservePort());
     const { folder, port, tlsPort } = broker;
     const files = {
       'rabbitmq.conf': `

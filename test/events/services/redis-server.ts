@@ -4,14 +4,14 @@ import { Redis } from 'ioredis';
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
 import type { KeptObjects } from '../../contracts/kept-objects.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 
 const PASSWORD = 'pass "word" 1';
 
 export class RedisServer extends ServiceProcess implements EventService {
   static async start(): Promise<RedisServer> {
-    const server = new RedisServer('redis', await freePort());
+    const server = new RedisServer('redis', await reservePort());
     await server.listen();
     return server;
   }

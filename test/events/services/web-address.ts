@@ -1,9 +1,9 @@
 /** A webhook receiver. */
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 import type { EventRecord } from '../../../src/events/index.js';
+import { reservePort } from '../../ports.js';
 import type { EventService } from './event-service.js';
 
 export class WebAddress implements EventService {
@@ -11,10 +11,14 @@ export class WebAddress implements EventService {
   /** Events that contain this text get HTTP 400. */
   rejects: string | undefined;
   #server: Server | undefined;
-  #port = 0;
+  readonly #port: number;
+
+  private constructor(port: number) {
+    this.#port = port;
+  }
 
   static async start(): Promise<WebAddress> {
-    const address = new WebAddress();
+    const address = new WebAddress(await reservePort());
     await address.listen();
     return address;
   }
@@ -35,7 +39,6 @@ export class WebAddress implements EventService {
     });
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
     this.#server = server;
-    this.#port = (server.address() as AddressInfo).port;
   }
 
   async end(): Promise<void> {

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
 
@@ -71,7 +71,7 @@ export class LdapServer extends ServiceProcess {
   }
 
   static async start(): Promise<LdapServer> {
-    const server = new LdapServer(await freePort(), await freePort());
+    const server = new LdapServer(await reservePort(), await reservePort());
     await server.listen();
     return server;
   }

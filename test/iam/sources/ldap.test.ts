@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { LdapSource } from '../../../src/iam/sources/ldap.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { one } from '../../net/test-certificates.js';
 import { LdapServer } from './ldap-server.js';
 
@@ -75,7 +75,7 @@ describe('a directory', () => {
 
   it('that is down or talks nonsense lets nobody in', async () => {
     const babbling = createServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
-    for (const port of [await freePort(), await listening(babbling)])
+    for (const port of [await reservePort(), await listening(babbling)])
       expect(await refusal(sourceWith({ server_addr: `127.0.0.1:${port}` }), 'ada', 'ada-secret')).toMatch(NO_ANSWER);
     babbling.close();
   });

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { OpenIdSource } from '../../../src/iam/sources/openid.js';
-import { freePort } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
 import { CALLBACK, OpenIdProvider } from './openid-provider.js';
 
 const PEOPLE = {
@@ -104,7 +104,9 @@ describe('a provider', () => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const source = sourceWith({ config_url: url });
     const away = /^outsider-refused: The OpenID provider is unreachable/;
-    expect(await refusal(sourceWith({ config_url: `http://127.0.0.1:${await freePort()}/` }), ada.token)).toMatch(away);
+    expect(await refusal(sourceWith({ config_url: `http://127.0.0.1:${await reservePort()}/` }), ada.token)).toMatch(
+      away,
+    );
     for (answer of ['<html>', '[]', '{}', '{"jwks_uri":"no address"}', JSON.stringify({ jwks_uri: url })])
       expect(await refusal(source, ada.token), answer).toMatch(away);
     server.closeAllConnections();
