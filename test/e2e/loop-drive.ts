@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -46,6 +46,10 @@ export class LoopDrive implements Disposable {
   /** Replays the journal. */
   remount(): void {
     execFileSync('umount', [this.path]);
+    // A mount namespace that a parallel test created has a copy of the mount, which keeps the shut-down file system in
+    // use. Removing the mount point detaches it in every namespace.
+    rmdirSync(this.path);
+    mkdirSync(this.path);
     execFileSync('mount', [this.#device, this.path]);
   }
 
