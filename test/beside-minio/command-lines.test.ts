@@ -55,10 +55,12 @@ const withSortedParts = (row: string): string =>
     .sort()
     .join();
 
-/** mc draws the progress of `pipe` as often as there is time for. */
-const withoutBar = ({ code, output }: Outcome): Outcome => ({
+/** Removes what depends on timing in mc: how often `pipe` draws its progress, and the total of a dry run. */
+const withoutTiming = ({ code, output }: Outcome, words: readonly string[]): Outcome => ({
   code,
-  output: output.map((row) => row.replace(/(?:\r *\d+ B \/ \?(?: *SPEED)?)+ */g, '')),
+  output: output
+    .map((row) => row.replace(/(?:\r *\d+ B \/ \?(?: *SPEED)?)+ */g, ''))
+    .map((row) => (words.includes('--dry-run') ? row.replace(/^│ \d+ B │/, '│ TOTAL │') : row)),
 });
 
 async function outcomesOf(program: keyof typeof programs, serverProgram?: string): Promise<Outcome[]> {
@@ -122,11 +124,11 @@ describe('mc does to a server of mts what it does to MinIO', () => {
   }, 600_000);
   const isFailure = (outcome: Outcome | undefined): boolean => outcome?.output.join().includes('<ERROR>') === true;
 
-  it.each(lines)('$text', ({ index, onMts: difference }) => {
+  it.each(lines)('$text', ({ index, words, onMts: difference }) => {
     const [real, own] = [outcomes.mc?.[index], onMts[index]];
     if (difference !== undefined) expect(own).not.toEqual(real);
     // Why something failed is said in words of its own.
     else if (isFailure(real) && isFailure(own)) expect(own?.code).toBe(real?.code);
-    else expect(own && withoutBar(own)).toEqual(real && withoutBar(real));
+    else expect(own && withoutTiming(own, words)).toEqual(real && withoutTiming(real, words));
   });
 });
