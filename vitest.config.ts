@@ -29,8 +29,8 @@ const maxWorkers = availableParallelism() + 2;
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
-// The same servers on every machine. MTS_REQUEST_WORKERS=2 runs all tests that start `mts server` with request workers.
-process.env['MTS_REQUEST_WORKERS'] ??= '1';
+// `mts server` runs with request workers on every machine, as it does in production. A test of one process sets 1.
+process.env['MTS_REQUEST_WORKERS'] ??= '2';
 
 export default defineConfig({
   resolve: { alias: built },
@@ -50,6 +50,7 @@ export default defineConfig({
         name: 'system',
         description: 'Needs root, a service, a browser or another language; runs in `npm run test:all`.',
       },
+      { name: 'soak', description: 'Repeats another test at greater depth; runs only in `npm run test:soak`.' },
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
     ],
     reporters: process.env['CI'] ? ['default', './test/closing-line.ts'] : ['default'],

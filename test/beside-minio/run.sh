@@ -18,7 +18,7 @@ if [ -z "${MTS_MINIO:-}" ] || [ -z "${MTS_MC:-}" ]; then
 fi
 # MinIO and mc must not look for updates.
 export MINIO_UPDATE=off MC_UPDATE=off
-filter=(--tags-filter='!exhaustive')
+filter=(--tags-filter='!exhaustive && !soak')
 if [ "${1:-}" = --all ]; then
   filter=()
   shift
