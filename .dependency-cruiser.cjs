@@ -31,7 +31,7 @@ const layers = {
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],
   cluster: [...base, 'hash', 'erasure', 'net', 'format', 'drive'],
-  jobs: [...base, 'format', 'cluster'],
+  jobs: [...base, 'schema', 'format', 'cluster'],
   store: belowStore,
   client: [...base, 'wire', 'zip', 'xml'],
   operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],

@@ -74,6 +74,7 @@ const OBJECT_ERROR_CODES = [
   'document-unserved',
   'tag-invalid',
   'tags-too-many',
+  'state-unreadable',
   'not-initialized',
   'timed-out',
   'aborted',

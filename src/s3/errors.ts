@@ -92,6 +92,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'outsider-refused': 'InvalidParameterValue',
   'outsider-denied': 'AccessDenied',
   'certificate-refused': 'InvalidClientCertificate',
+  'state-unreadable': 'InternalError',
   'not-initialized': 'XMinioServerNotInitialized',
   'timed-out': 'ServiceUnavailable',
   aborted: 'RequestTimeout',

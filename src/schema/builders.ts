@@ -12,7 +12,7 @@ export function valibot(): typeof Valibot {
   return load('valibot') as typeof Valibot;
 }
 
-type Schema<Output> = Valibot.GenericSchema<unknown, Output>;
+export type Schema<Output> = Valibot.GenericSchema<unknown, Output>;
 type Members = Record<string, unknown>;
 
 interface NameOptions {
@@ -20,7 +20,7 @@ interface NameOptions {
   readonly ignoreCase?: boolean;
 }
 
-const strictBuilders = { fields, dictionary, oneOf, oneOrMany };
+const strictBuilders = { fields, openFields, dictionary, recordOf, oneOf, oneOrMany };
 
 export type SchemaBuilders = Omit<typeof Valibot, 'object' | 'strictObject' | 'looseObject' | 'record' | 'picklist'> &
   typeof strictBuilders;
@@ -55,6 +55,28 @@ function fields<Entries extends Valibot.ObjectEntries>(
     'required field is missing',
   );
   return v.pipe(declared, object);
+}
+
+/** An object with these fields. Others are kept unchecked: a later release may have added them to a stored document. */
+function openFields<Entries extends Valibot.ObjectEntries>(
+  entries: Entries,
+): Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> {
+  const v = valibot();
+  const members: Schema<unknown> = plainObject();
+  const object: Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> = v.looseObject(
+    entries,
+    'required field is missing',
+  );
+  return v.pipe(members, object);
+}
+
+/** As `dictionary`, but the output is an object again. */
+function recordOf<Value>(value: Schema<Value>): Schema<Record<string, Value>> {
+  const v = valibot();
+  return v.pipe(
+    dictionary(v.string(), value),
+    v.transform((members) => Object.fromEntries(members)),
+  );
 }
 
 /** An object with arbitrary field names, as a Map. */
