@@ -19,6 +19,8 @@ const FORMAT_PATH = 'format.json';
 const TRACKER_PATH = 'buckets/.healing.bin';
 /** Backup of an old release's format.json, made before it is rewritten. Only mts uses this path. */
 const KEPT_PATH = 'mts/format.json.before';
+/** Where RustFS keeps its users and bucket settings. */
+const RUSTFS_VOLUME = '.rustfs.sys';
 const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
@@ -26,6 +28,7 @@ const FS_HINT =
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const isRootDevice = (await drive.info()).isRootDevice;
+    if (await hasRustFsData(drive)) return { kind: 'rustfs' };
     const bytes = await readIfThere(drive, FORMAT_PATH);
     if (bytes === undefined) return { kind: 'unformatted', isRootDevice };
     const answer = formatResponseOf(bytes, isRootDevice);
@@ -35,6 +38,16 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   } catch (error) {
     if (isStorageError(error, 'drive-not-found')) return { kind: 'missing' };
     return { kind: 'offline', reason: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+async function hasRustFsData(drive: Drive): Promise<boolean> {
+  try {
+    await drive.statVolume(RUSTFS_VOLUME);
+    return true;
+  } catch (error) {
+    if (isStorageError(error, 'volume-not-found')) return false;
+    throw error;
   }
 }
 

@@ -47,6 +47,7 @@ export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[
 
 /** Plans one pool from the responses in argument order. Throws a UsageError if the pool must not be started. */
 export function planPool(layout: NamedLayout, given: readonly FormatResponse[], options: PlanOptions): PoolPlan {
+  refuseRustFs(layout, given);
   const answers = unifyOldFormats(given);
   const readable = answers.filter((answer) => answer.kind === 'formatted');
   if (readable.length === 0) {
@@ -66,6 +67,17 @@ export function planPool(layout: NamedLayout, given: readonly FormatResponse[], 
     );
   if (!isFirstFormatting && agreeing.length < layout.drives.length / 2) refuseQuorum(layout, answers, agreeing.length);
   return { kind: 'start', format, drives: planDrives(layout, answers, format, options), isFirstFormatting };
+}
+
+/** One drive is enough: RustFS has then served the pool, also if other drives were offline. */
+function refuseRustFs(layout: NamedLayout, answers: readonly FormatResponse[]): void {
+  const path = layout.drives.find((_, index) => answers[index]?.kind === 'rustfs');
+  if (path === undefined) return;
+  throw new UsageError(
+    `drive ${path} was used by RustFS, which keeps users, policies and bucket settings in .rustfs.sys; serving it ` +
+      'would lose those, and restore outdated ones from .minio.sys',
+    'start RustFS on these drives and mts on empty ones, then copy the data with `mts mirror`; nothing was written',
+  );
 }
 
 function refuseUnlessAllNew(layout: NamedLayout, answers: readonly FormatResponse[]): void {
@@ -167,6 +179,8 @@ function stateOf(answer: FormatResponse): string {
       return 'the directory does not exist';
     case 'old':
       return `uses ${answer.generation}`;
+    case 'rustfs':
+      return 'was used by RustFS';
     case 'damaged':
       return `format.json is corrupted (${answer.reason})`;
     case 'offline':

@@ -32,6 +32,8 @@ export type FormatResponse =
   | { readonly kind: 'missing' }
   /** format.json of a drive without erasure coding, e.g. "FS format version 1 (2016 to 2018)". */
   | { readonly kind: 'old'; readonly generation: string; readonly hint: string }
+  /** RustFS has taken the drive over, so its `.minio.sys` is outdated. */
+  | { readonly kind: 'rustfs' }
   | { readonly kind: 'damaged'; readonly reason: string }
   | { readonly kind: 'offline'; readonly reason: string };
 

@@ -175,6 +175,8 @@ function judge(
       );
     case 'old':
       return out('old', `drive ${path} uses ${answer.generation} and is ignored: specify the correct drive`);
+    case 'rustfs':
+      return out('foreign', `drive ${path} was used by RustFS (it has .rustfs.sys) and is ignored: use an empty drive`);
     case 'damaged':
       return out(
         'damaged',
