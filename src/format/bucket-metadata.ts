@@ -29,7 +29,7 @@ const DOCUMENTS = [
   'LoggingConfigXML',
   'ServicePolicyJSON',
 ] as const;
-/** MinIO 2025-10 does not know these and skips them. They are written only if set. */
+/** MinIO 2025-10 does not know these and skips them. They are written only if they were ever set. */
 const OPTIONAL: ReadonlySet<BucketDocumentName> = new Set([
   'CorsConfigXML',
   'PublicAccessBlockXML',
@@ -122,8 +122,7 @@ export function decodeBucketMetadata(bytes: Uint8Array): BucketMetadata {
 export function encodeBucketMetadata(metadata: BucketMetadata): Uint8Array {
   const { documents, unknown = new Map<string, Uint8Array>() } = metadata;
   const writer = new MsgpackWriter(1024);
-  const isWritten = (name: BucketDocumentName): boolean =>
-    !OPTIONAL.has(name) || (documents.get(name)?.bytes.length ?? 0) > 0;
+  const isWritten = (name: BucketDocumentName): boolean => !OPTIONAL.has(name) || documents.has(name);
   writer.raw(HEAD);
   writer.mapLength(3 + 2 * DOCUMENTS.filter(isWritten).length + unknown.size);
   writer.text('Name');

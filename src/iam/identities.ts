@@ -4,7 +4,7 @@
  */
 import { isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
 import { Directory } from './accounts/directory.js';
-import { parseDocument, pathOf, type Document } from './accounts/documents.js';
+import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
 import type { PolicyListener } from './policy/source-ip-warning.js';
 
@@ -214,7 +214,7 @@ export class Identities {
       .catch(() => false)
       .then(async () => {
         const bytes = await this.documents.read(path);
-        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocument(bytes));
+        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
         if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
         else this.#tags.set(path, tag);
         if (isUsable) this.#reportPolicy(path);

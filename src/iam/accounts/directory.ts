@@ -11,6 +11,8 @@ import {
   type Document,
   type Group,
 } from './documents.js';
+import { Revocations } from './revocations.js';
+import { isTombstone } from './silo-records.js';
 
 const BUILT_IN = builtInPolicies();
 
@@ -45,12 +47,16 @@ class DocumentMap<T> {
   /** Returns false if the document is missing or unusable. */
   put(path: string, document: Document | undefined): boolean {
     const name = path.slice(this.folder.length, -this.end.length);
-    const before = this.values.get(name);
     const now = document === undefined ? undefined : this.read(document, name);
+    this.set(name, now);
+    return now !== undefined;
+  }
+
+  set(name: string, now: T | undefined): void {
+    const before = this.values.get(name);
     if (now === undefined) this.values.delete(name);
     else this.values.set(name, now);
     this.onChange(name, before, now);
-    return now !== undefined;
   }
 }
 
@@ -103,8 +109,20 @@ export class Directory {
     this.#ofGroups,
   ];
 
+  readonly revocations: Revocations = new Revocations(this, {
+    document: (path) => void this.#put(path, undefined),
+    members: (name, group) => this.#groups.set(name, group),
+  });
+
   /** Applies a document's current content; undefined means deleted. Returns false if it is missing or unusable. */
   learn(path: string, document: Document | undefined): boolean {
+    const isDeleted = document !== undefined && isTombstone(document);
+    const isUsable = this.#put(path, isDeleted ? undefined : document);
+    this.revocations.learn(path, document);
+    return isUsable || isDeleted;
+  }
+
+  #put(path: string, document: Document | undefined): boolean {
     const shelf = this.#shelves.find((one) => one.holds(path));
     return shelf === undefined || shelf.put(path, document);
   }

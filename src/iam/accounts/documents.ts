@@ -2,6 +2,8 @@
  * Identities as stored on the drives, below `.minio.sys/config/iam/`. Unknown fields are ignored, and older releases
  * wrote fewer fields.
  */
+import { isTombstone, memberGrantsOf } from './silo-records.js';
+
 export interface Account {
   readonly accessKey: string;
   readonly secretKey: string;
@@ -23,6 +25,8 @@ export interface Account {
 export interface Group {
   readonly isEnabled: boolean;
   readonly members: readonly string[];
+  /** When each member was added. Only Silo stores it. */
+  readonly grants?: ReadonlyMap<string, unknown> | undefined;
   readonly updatedAt: string;
 }
 
@@ -64,8 +68,13 @@ export const SITE_ACCESS_KEY = 'site-replicator-0';
 /** The default for a document without a timestamp: the zero time of the servers that write them. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-/** Returns undefined unless the bytes are a JSON object. */
+/** Returns undefined for a tombstone, and unless the bytes are a JSON object. */
 export function parseDocument(bytes: Uint8Array): Document | undefined {
+  const document = parseDocumentOrTombstone(bytes);
+  return document === undefined || isTombstone(document) ? undefined : document;
+}
+
+export function parseDocumentOrTombstone(bytes: Uint8Array): Document | undefined {
   try {
     return objectOf(JSON.parse(Buffer.from(bytes).toString('utf8')));
   } catch {
@@ -109,6 +118,7 @@ export function groupOf(document: Document): Group {
   return {
     isEnabled: !isOff(document['status']),
     members: textsOf(document['members']),
+    grants: memberGrantsOf(document),
     updatedAt: timeOf(document['updatedAt']),
   };
 }

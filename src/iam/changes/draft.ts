@@ -3,6 +3,7 @@ import type { Clock } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
+import { completeRevocations } from './silo-cleanup.js';
 
 /** The operations available to a change while it holds the exclusive lock. */
 export interface Draft {
@@ -82,19 +83,21 @@ export class Changes {
         await apply();
         await identities.learn([path]);
       };
+      const draft: Draft = {
+        directory,
+        root,
+        nowMs,
+        updatedAt: new Date(nowMs).toISOString(),
+        async read(path) {
+          const bytes = await documents.read(path);
+          return bytes === undefined ? undefined : parseDocument(bytes);
+        },
+        write: (path, document) => change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)))),
+        remove: (path) => change(path, () => documents.remove(path)),
+      };
       try {
-        return await work({
-          directory,
-          root,
-          nowMs,
-          updatedAt: new Date(nowMs).toISOString(),
-          async read(path) {
-            const bytes = await documents.read(path);
-            return bytes === undefined ? undefined : parseDocument(bytes);
-          },
-          write: (path, document) => change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)))),
-          remove: (path) => change(path, () => documents.remove(path)),
-        });
+        await completeRevocations(draft, identities);
+        return await work(draft);
       } finally {
         if (changed.size > 0) await announce([...changed]);
       }

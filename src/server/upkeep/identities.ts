@@ -33,6 +33,17 @@ export function startIdentityCleanup(authority: Authority, changes: Changes, log
       log.warn(`${task} failed; retrying in 5 minutes`, { reason: reasonOf(error) });
       return false;
     });
+  // Credentials cannot be issued to a user whom Silo created again until a first change has completed its revocations.
+  let completing: Promise<unknown> = Promise.resolve();
+  changes.directory().then(
+    ({ revocations }) => {
+      if (revocations.records.length === 0 || closing.signal.aborted) return;
+      completing = attempt('removing the identities that Silo revoked', () =>
+        changes.make(() => Promise.resolve(true)),
+      );
+    },
+    () => undefined,
+  );
   const done = (async () => {
     for (let waitMs = SOON_MS; ;) {
       await pause(waitMs, closing.signal);
@@ -44,9 +55,9 @@ export function startIdentityCleanup(authority: Authority, changes: Changes, log
       waitMs = results.includes(false) ? SOON_MS : HOUR_MS;
     }
   })();
-  return () => {
+  return async () => {
     closing.abort();
-    return done;
+    await Promise.all([done, completing]);
   };
 }
 
