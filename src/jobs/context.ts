@@ -2,6 +2,7 @@
 import { isStorageError, type Clock, type Log } from '../base/index.js';
 import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
+import type { StoredDocument } from '../schema/index.js';
 import type { Schedule } from './timers.js';
 
 /** Small objects below `.minio.sys`. */
@@ -25,18 +26,18 @@ export interface JobContext {
 
 export const JOBS_PREFIX = 'mts/jobs/';
 
-/** Undefined if the document does not exist. */
-export async function readJson<T>({ objects }: JobContext, path: string): Promise<T | undefined> {
+/** Undefined if the document does not exist. Throws state-unreadable, read-quorum. */
+export async function readStored<T>(
+  objects: Pick<JobDocuments, 'read'>,
+  path: string,
+  document: StoredDocument<T>,
+): Promise<T | undefined> {
   try {
-    return JSON.parse(Buffer.from(await objects.read(path)).toString()) as T;
+    return document.decode(await objects.read(path), path);
   } catch (error) {
     if (isStorageError(error, 'object-not-found')) return undefined;
     throw error;
   }
-}
-
-export function writeJson({ objects }: JobContext, path: string, value: unknown): Promise<void> {
-  return objects.write(path, Buffer.from(JSON.stringify(value)));
 }
 
 const LEASE_WAIT_MS = 1000;

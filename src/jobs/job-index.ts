@@ -1,21 +1,10 @@
 /** The list of a deployment's jobs: one document, changed under a cluster-wide lock. */
 import type { Deployment } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
-import { JOBS_PREFIX, readJson, writeJson, type JobContext } from './context.js';
-import type { JobHeader } from './status.js';
+import { JOBS_PREFIX, readStored, type JobContext } from './context.js';
+import { indexDocument, type JobEntry } from './documents.js';
 import { taskPath, type GroupSet } from './task-group.js';
-
-export interface JobEntry extends JobHeader {
-  /** Unique, and names the job's documents. */
-  readonly run: string;
-  /** How often the job was resumed. */
-  readonly attempt: number;
-  readonly exclusive: string | undefined;
-  readonly restartsOnResume?: boolean | undefined;
-  /** The drive arguments of all pools when the job started. */
-  readonly pools: readonly string[];
-  readonly sets: readonly (readonly [poolIndex: number, setIndex: number])[];
-}
+import type { JobHeader } from './types.js';
 
 const INDEX_PATH = `${JOBS_PREFIX}index.json`;
 const LOCK_WAIT_MS = 60_000;
@@ -26,9 +15,9 @@ export const paramsPath = (run: string): string => `${JOBS_PREFIX}${run}/params.
 
 export const isActive = ({ state }: JobHeader): boolean => state === 'running' || state === 'canceling';
 
-/** Newest first. */
+/** Newest first. Throws state-unreadable, read-quorum. */
 export async function readIndex(context: JobContext): Promise<readonly JobEntry[]> {
-  return (await readJson<{ readonly jobs: readonly JobEntry[] }>(context, INDEX_PATH))?.jobs ?? [];
+  return (await readStored(context.objects, INDEX_PATH, indexDocument))?.jobs ?? [];
 }
 
 /** Stores the entry that `change` returns in place of the one with its ID, and drops the oldest ended jobs. */
@@ -47,7 +36,7 @@ export async function changeIndex(
     const expired = all.filter((one) => !isActive(one)).slice(HISTORY_MAX);
     const jobs = all.filter((one) => !expired.includes(one));
     await lock.check();
-    await writeJson(context, INDEX_PATH, { version: 1, jobs });
+    await context.objects.write(INDEX_PATH, indexDocument.encode({ jobs }));
     for (const dropped of before.filter(({ run }) => !jobs.some((kept) => kept.run === run)))
       await removeDocuments(context, dropped);
     return entry;

@@ -1,8 +1,9 @@
 /** Starts, cancels and resumes jobs, and runs this node's share of them. */
-import { pause, type Random } from '../base/index.js';
+import { isStorageError, pause, type Random } from '../base/index.js';
 import { allSets } from '../cluster/index.js';
-import { isTransient, readJson, reasonOf, tryLease, writeJson, JOBS_PREFIX, type JobContext } from './context.js';
-import { changeIndex, isActive, paramsPath, readIndex, setsOf, type JobEntry } from './job-index.js';
+import { isTransient, readStored, reasonOf, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
+import { paramsDocument, type JobEntry } from './documents.js';
+import { changeIndex, isActive, paramsPath, readIndex, setsOf } from './job-index.js';
 import { hasFailed, jobStatus, type SetRecord } from './status.js';
 import { TaskGroup } from './task-group.js';
 import { NOTHING, plus } from './task.js';
@@ -36,6 +37,8 @@ export class JobManager implements Jobs {
   readonly #ended = new Map<string, JobStatus>();
   readonly #runner: PeriodicTask;
   #isRoundMissed = false;
+  /** The last failure that was logged. An unreadable index fails every round in the same way. */
+  #reported = '';
 
   constructor(
     private readonly context: JobContext & {
@@ -84,7 +87,7 @@ export class JobManager implements Jobs {
     await this.#change(async (entries) => {
       refuseConflicts(entries, entry);
       await implementation.begin?.({ id: entry.id, params });
-      await writeJson(context, paramsPath(run), { params });
+      await context.objects.write(paramsPath(run), paramsDocument().encode({ params }));
       return entry;
     });
     context.log.info(`job ${entry.id} started`, { description: entry.description });
@@ -160,18 +163,35 @@ export class JobManager implements Jobs {
     return load();
   }
 
-  async #job({ id, run }: JobEntry): Promise<Job> {
-    const stored = await readJson<{ readonly params: unknown }>(this.context, paramsPath(run));
+  async #job(entry: JobEntry): Promise<Job> {
+    const { id } = entry;
+    const stored = await this.#readParams(entry);
     if (stored === undefined)
       throw new JobError('job-invalid', `The definition of job ${id} is missing; start it again`);
     return { id, params: stored.params };
+  }
+
+  async #readParams({ kind, run }: JobEntry): Promise<{ readonly params?: unknown } | undefined> {
+    const implementation = await this.#kinds.get(kind)?.();
+    return readStored(this.context.objects, paramsPath(run), paramsDocument(implementation?.paramsSchema));
+  }
+
+  /** An active job whose definition cannot be read waits, with the reason as its error. */
+  async #header(entry: JobEntry): Promise<JobEntry> {
+    try {
+      if (isActive(entry)) await this.#readParams(entry);
+      return entry;
+    } catch (error) {
+      return isStorageError(error, 'state-unreadable') ? { ...entry, error: error.message } : entry;
+    }
   }
 
   async #status(entry: JobEntry): Promise<JobStatus> {
     const known = this.#groups.get(entry.run);
     const group = known?.options.attempt === entry.attempt ? known : this.#group(entry);
     const key = `${entry.run}/${entry.attempt}`;
-    const status = this.#ended.get(key) ?? jobStatus(entry, await group.records(), this.context.clock.now());
+    const status =
+      this.#ended.get(key) ?? jobStatus(await this.#header(entry), await group.records(), this.context.clock.now());
     if (this.#ended.size >= ENDED_CACHE_MAX) this.#ended.clear();
     if (status.endedMs !== undefined) this.#ended.set(key, status);
     return status;
@@ -187,16 +207,27 @@ export class JobManager implements Jobs {
       restartsOnResume: entry.restartsOnResume,
       sets: setsOf(context.deployment, entry),
       throttle,
-      isCurrent: async () =>
-        (await readIndex(context)).some((one) => one.run === run && one.attempt === attempt && one.state === 'running'),
+      stateSchema: async () => (await this.#kinds.get(entry.kind)?.())?.stateSchema,
+      isCurrent: async () => {
+        // Throws before the task starts, so that it waits for a repair or an upgraded node instead of failing.
+        await this.#readParams(entry);
+        const entries = await readIndex(context);
+        return entries.some((one) => one.run === run && one.attempt === attempt && one.state === 'running');
+      },
       work: async (task) => (await this.#kind(entry.kind)).run(task, await this.#job(entry)),
       onEnded: () => this.wake(),
     });
   }
 
   async #round(): Promise<void> {
+    const entries = await readIndex(this.context).catch((error: unknown) => {
+      if (!isStorageError(error, 'state-unreadable')) throw error;
+      // Any job may have been canceled, so all of them stop.
+      this.#report(error);
+      return [];
+    });
     // A node of an older release leaves kinds that it does not know to the others.
-    const active = (await readIndex(this.context)).filter((entry) => isActive(entry) && this.#kinds.has(entry.kind));
+    const active = entries.filter((entry) => isActive(entry) && this.#kinds.has(entry.kind));
     for (const [run, group] of this.#groups) {
       if (active.some((entry) => entry.run === run && entry.attempt === group.options.attempt)) continue;
       await group.stop();
@@ -261,7 +292,10 @@ export class JobManager implements Jobs {
 
   /** Missing quorums are reported where they are detected. */
   #report(error: unknown): void {
-    if (!isTransient(error)) this.context.log.warn('running background jobs failed', { reason: reasonOf(error) });
+    const reason = reasonOf(error);
+    if (isTransient(error) || (isStorageError(error, 'state-unreadable') && reason === this.#reported)) return;
+    this.#reported = reason;
+    this.context.log.warn('running background jobs failed', { reason });
   }
 }
 

@@ -1,11 +1,6 @@
 /** Sums the records of a job's tasks into its status. */
 import { FAILURES_MAX, NOTHING, plus, type TaskRecord } from './task.js';
-import type { Amount, JobStatus, TaskStatus } from './types.js';
-
-export type JobHeader = Pick<
-  JobStatus,
-  'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
->;
+import type { Amount, JobHeader, JobStatus, TaskStatus } from './types.js';
 
 export interface SetRecord<State = unknown> {
   readonly poolIndex: number;

@@ -2,7 +2,9 @@
 import { setMaxListeners } from 'node:events';
 import { isStorageError } from '../base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
-import { JOBS_PREFIX, isTransient, readJson, reasonOf, tryLease, writeJson, type JobContext } from './context.js';
+import type { StoredDocument, StoredSchema } from '../schema/index.js';
+import { JOBS_PREFIX, isTransient, readStored, reasonOf, tryLease, type JobContext } from './context.js';
+import { checkpointDocument } from './documents.js';
 import type { SetRecord } from './status.js';
 import { TaskRun, newRecord, type TaskRecord } from './task.js';
 import type { Throttle } from './throttle.js';
@@ -24,6 +26,7 @@ interface TaskGroupOptions<State> {
   readonly restartsOnResume?: boolean | undefined;
   readonly sets: readonly GroupSet[];
   readonly throttle: Throttle;
+  readonly stateSchema: () => Promise<StoredSchema<State> | undefined>;
   /** Checked under a task's lease, because this node may have missed the end of the run. */
   readonly isCurrent: () => Promise<boolean>;
   /** This node runs all tasks without waiting for other nodes. */
@@ -51,6 +54,9 @@ export class TaskGroup<State = unknown> {
   readonly #ended = new Map<GroupSet, TaskRecord<State>>();
   /** How this node's tasks stopped. It outlasts a failed save. */
   readonly #last = new Map<GroupSet, TaskRecord<State>>();
+  /** Why tasks could not start. Each reason is logged once. */
+  readonly #reported = new Set<string>();
+  #document: StoredDocument<TaskRecord<State>> | undefined;
   #rounds = 0;
 
   constructor(
@@ -60,13 +66,17 @@ export class TaskGroup<State = unknown> {
     setMaxListeners(0, this.#stopped.signal);
   }
 
-  /** The current record of every task. Throws read-quorum. */
+  /** The current record of every task. One with an unreadable checkpoint waits, with the reason. Throws read-quorum. */
   records(): Promise<SetRecord<State>[]> {
+    const ifUnreadable = (error: unknown): TaskRecord<State> => {
+      if (!isStorageError(error, 'state-unreadable')) throw error;
+      return { ...newRecord<State>(this.options.run, this.options.attempt), error: error.message };
+    };
     return Promise.all(
       this.options.sets.map(async (one) => ({
         poolIndex: one.poolIndex,
         setIndex: one.setIndex,
-        record: this.#live.get(one)?.record() ?? (await this.#read(one)),
+        record: this.#live.get(one)?.record() ?? (await this.#read(one).catch(ifUnreadable)),
       })),
     );
   }
@@ -113,11 +123,16 @@ export class TaskGroup<State = unknown> {
     return `${taskPath(this.options.name, one)}.lease`;
   }
 
+  async #checkpoints(): Promise<StoredDocument<TaskRecord<State>>> {
+    return (this.#document ??= checkpointDocument(await this.options.stateSchema()));
+  }
+
+  /** Throws state-unreadable, read-quorum. */
   async #read(one: GroupSet): Promise<TaskRecord<State>> {
     const { name, run, attempt } = this.options;
     const ended = this.#ended.get(one);
     if (ended !== undefined) return ended;
-    const stored = await readJson<TaskRecord<State>>(this.context, taskPath(name, one));
+    const stored = await readStored(this.context.objects, taskPath(name, one), await this.#checkpoints());
     const [latest = newRecord<State>(run, attempt)] = [this.#last.get(one), stored]
       .filter((record): record is TaskRecord<State> => record?.run === run)
       .sort((a, b) => b.updatedMs - a.updatedMs);
@@ -142,7 +157,8 @@ export class TaskGroup<State = unknown> {
       if (from.phase === 'ended' || set === undefined || !(await this.options.isCurrent())) return;
       const write = async (record: () => TaskRecord<State>): Promise<void> => {
         if ((await beforeSave?.()) === false) return;
-        await writeJson(context, taskPath(name, one), record());
+        const document = await this.#checkpoints();
+        await context.objects.write(taskPath(name, one), document.encode(record()));
       };
       const task = new TaskRun({ ...context, set, lease, signal, throttle, from, write });
       this.#live.set(one, task);
@@ -153,7 +169,10 @@ export class TaskGroup<State = unknown> {
       await task.save().catch(() => undefined);
       if (record.phase === 'ended') this.#ended.set(one, record);
     } catch (error) {
-      if (!isTransient(error)) context.log.warn('a job checkpoint cannot be read', { name, reason: reasonOf(error) });
+      const reason = reasonOf(error);
+      if (isTransient(error) || this.#reported.has(reason)) return;
+      this.#reported.add(reason);
+      context.log.warn('a background job cannot continue', { name, reason });
     } finally {
       this.#live.delete(one);
       lease.release();

@@ -1,5 +1,6 @@
 /** The API of background jobs. See docs/internals/jobs.md. */
 import type { ErasureSet } from '../cluster/index.js';
+import type { StoredSchema } from '../schema/index.js';
 
 /** An amount of work. `objects` counts versions. */
 export interface Amount {
@@ -52,6 +53,9 @@ export interface Job<Params = unknown> {
 
 /** The implementation of one kind of job. Every method may be called again after a crash, on any node. */
 export interface JobKind<Params = unknown, State = unknown> {
+  /** Validate the stored `params` and `Task.state`. No task runs from a document that does not match. */
+  readonly paramsSchema?: StoredSchema<Params>;
+  readonly stateSchema?: StoredSchema<State>;
   /**
    * Called by `start` and `resume` before the job is recorded as running, while no other job can start. An error
    * rejects that call. Must not call `start`, `cancel` or `resume`.
@@ -131,13 +135,22 @@ export interface JobStatus {
   readonly tasks: readonly TaskStatus[];
 }
 
+/** The part of a status that the job index holds. */
+export type JobHeader = Pick<
+  JobStatus,
+  'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
+>;
+
 export interface JobFilter {
   readonly kind?: string | undefined;
   /** Omits the jobs that ended before this time. */
   readonly activeAfterMs?: number | undefined;
 }
 
-/** The jobs of a deployment. Every method works on any node. They throw JobError, and quorum errors. */
+/**
+ * The jobs of a deployment. Every method works on any node. They throw JobError, quorum errors and
+ * state-unreadable.
+ */
 export interface Jobs {
   /** `load` is first called when a job of this kind is started or found. */
   register<Params, State>(kind: string, load: () => Promise<JobKind<Params, State>>): void;

@@ -74,6 +74,7 @@ const STATES = {
 export class Resync {
   constructor(private readonly options: ResyncOptions) {
     const kind: JobKind<Params> = {
+      paramsSchema: (v) => v.openFields({ bucket: v.string(), arn: v.string(), id: v.string(), beforeMs: v.number() }),
       run: (task, { params }) => this.#run(task, params),
       finish: ({ params }, status) =>
         this.#record(params, (record) => (record?.id === params.id ? withProgress(record, status) : undefined)),

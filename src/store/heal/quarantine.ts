@@ -18,6 +18,7 @@ import {
   serializeXlMeta,
   type XlVersionEntry,
 } from '../../format/index.js';
+import { storedDocument } from '../../schema/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
@@ -42,6 +43,25 @@ interface About {
   readonly quarantinedMs: number;
   readonly reason: string;
 }
+
+const aboutDocument = storedDocument<About>({
+  name: 'quarantine record',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      bucket: v.pipe(v.string(), v.nonEmpty()),
+      object: v.pipe(v.string(), v.nonEmpty()),
+      versionId: v.string(),
+      size: v.number(),
+      quarantinedMs: v.number(),
+      reason: v.string(),
+    }),
+});
+
+/** Listed for an entry whose record cannot be read. */
+const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs: 0 };
+
+const aboutPath = (id: string): string => `${FOLDER}/${id}/about.json`;
 
 type Judgement = DanglingVersion['verdict'];
 
@@ -109,6 +129,13 @@ export class DriveQuarantine implements Quarantine {
     about: About,
     move: (drive: Drive) => Promise<void>,
   ): Promise<Judgement> {
+    // A retry continues the entry that has its ID.
+    const earlier = await aboutOf(
+      holders.flatMap((slot) => subject.set.drives[slot] ?? []),
+      id,
+    );
+    if (isStorageError(earlier, 'state-unreadable'))
+      return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${earlier.message}` };
     for (const slot of holders) {
       const drive = subject.set.drives[slot];
       const moved = drive && (await outcomeOf(move(drive)));
@@ -124,10 +151,10 @@ export class DriveQuarantine implements Quarantine {
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
         const about = await aboutOf(drives, id);
-        if (typeof about === 'string') continue;
+        if (about === undefined) continue;
         found.push({
+          ...(about instanceof Error ? { ...UNKNOWN, reason: about.message } : about),
           id,
-          ...about,
           poolIndex: set.poolIndex,
           setIndex: set.setIndex,
           drives: drives.map(({ endpoint }) => endpoint),
@@ -141,7 +168,8 @@ export class DriveQuarantine implements Quarantine {
     for (const set of allSets(this.context.deployment)) {
       const drives = (await entriesOf(set)).get(id);
       const about = drives && (await aboutOf(drives, id));
-      if (drives === undefined || about === undefined || typeof about === 'string') continue;
+      if (drives === undefined || about === undefined) continue;
+      if (about instanceof Error) throw about;
       if (about.versionId === '') {
         throw new StorageError(
           'precondition-failed',
@@ -167,12 +195,12 @@ export class DriveQuarantine implements Quarantine {
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
         const about = await aboutOf(drives, id);
-        // An unreadable entry may be recent.
-        if (
-          about === 'unreadable' ||
-          (about !== 'absent' && this.context.clock.now() - about.quarantinedMs < olderThanMs)
-        )
+        if (about instanceof Error) {
+          // It may be recent.
+          this.context.log.warn('a quarantine entry was not deleted', { id, reason: about.message });
           continue;
+        }
+        if (about !== undefined && this.context.clock.now() - about.quarantinedMs < olderThanMs) continue;
         await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${FOLDER}/${id}`)));
         count++;
       }
@@ -191,7 +219,7 @@ export class DriveQuarantine implements Quarantine {
     const inline = meta.inline.get(versionId);
     const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[versionId, inline]]) };
     await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, serializeXlMeta(own));
-    await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/about.json`, Buffer.from(JSON.stringify(about)));
+    await drive.writeFile(SYSTEM_VOLUME, aboutPath(id), aboutDocument.encode(about));
     const dataDir = entryDataDir(entry);
     const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
     if (dataDir !== undefined && !isShared && inline === undefined) {
@@ -204,7 +232,7 @@ export class DriveQuarantine implements Quarantine {
   async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, about: About): Promise<void> {
     const { volume, path } = subject;
     await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
-    await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/about.json`, Buffer.from(JSON.stringify(about)));
+    await drive.writeFile(SYSTEM_VOLUME, aboutPath(id), aboutDocument.encode(about));
     const dataDirs = await dataDirsBeside(drive, volume, path);
     await lock.check();
     for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`);
@@ -270,19 +298,22 @@ async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
   return entries;
 }
 
-/** `absent` if no drive has about.json: the entry is from a crash before anything was moved. */
-async function aboutOf(drives: readonly Drive[], id: string): Promise<About | 'absent' | 'unreadable'> {
-  let isAbsent = true;
+/**
+ * The first readable copy, or else why there is none. Undefined if no drive has about.json: the entry is from a crash
+ * before anything was moved.
+ */
+async function aboutOf(drives: readonly Drive[], id: string): Promise<About | Error | undefined> {
+  const path = aboutPath(id);
+  let failure: Error | undefined;
   for (const drive of drives) {
     const read = await outcomeOf(
-      drive
-        .readFile(SYSTEM_VOLUME, `${FOLDER}/${id}/about.json`)
-        .then((bytes) => JSON.parse(Buffer.from(bytes).toString()) as About),
+      drive.readFile(SYSTEM_VOLUME, path).then((bytes) => aboutDocument.decode(bytes, path)),
     );
     if (read.ok) return read.value;
-    isAbsent &&= isStorageError(read.error, 'file-not-found');
+    if (isStorageError(read.error, 'file-not-found') || isStorageError(failure, 'state-unreadable')) continue;
+    failure = read.error instanceof Error ? read.error : new Error(String(read.error));
   }
-  return isAbsent ? 'absent' : 'unreadable';
+  return failure;
 }
 
 async function refuseWhereThere(

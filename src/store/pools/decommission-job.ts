@@ -60,6 +60,8 @@ export function isRunning({ decommission }: PoolState): boolean {
 
 export function decommissionJob(context: MoveContext): JobKind<DecommissionParams, TaskState> {
   return {
+    paramsSchema: (v) => v.openFields({ pools: v.array(v.string()) }),
+    stateSchema: (v) => v.string(),
     begin: ({ id, params }) => closePools(context, params.pools, context.adopting.has(id)),
     run: (task) => drainSet(context, task),
     async finish({ params }, status) {

@@ -17,7 +17,6 @@ import type { SetKey } from '../list/set-keys.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { isRunning } from './decommission-job.js';
-import type { RebalanceGoal } from './move-plan.js';
 import { listedBytes } from './pool-contents.js';
 import { readNewestPoolList, readRebalance, updateRebalance } from './pool-list.js';
 import {
@@ -37,7 +36,12 @@ export interface RebalanceParams {
   /** By pool index: the raw bytes that this job has to move; -1 for a pool that is not a source. */
   readonly remainingBytes: readonly number[];
   /** What a new rebalance starts from. Absent for one that MinIO began. */
-  readonly goal?: Pick<RebalanceGoal, 'freeGoal' | 'capacities'>;
+  readonly goal?: StartingPoint | undefined;
+}
+
+interface StartingPoint {
+  readonly freeGoal: number;
+  readonly capacities: readonly { readonly totalBytes: number; readonly freeBytes: number }[];
 }
 
 /** The raw bytes that a task has moved. */
@@ -50,6 +54,18 @@ class GoalReached extends Error {}
 
 export function rebalanceJob(context: MoveContext): JobKind<RebalanceParams, TaskState> {
   return {
+    paramsSchema: (v) =>
+      v.openFields({
+        id: v.string(),
+        remainingBytes: v.array(v.number()),
+        goal: v.optional(
+          v.openFields({
+            freeGoal: v.number(),
+            capacities: v.array(v.openFields({ totalBytes: v.number(), freeBytes: v.number() })),
+          }),
+        ),
+      }),
+    stateSchema: (v) => v.number(),
     begin: ({ id, params }) => begin(context, params, context.adopting.has(id)),
     run: (task, { params }) => rebalanceSet(context, task, params),
     finish: ({ params }, { state }) => recordRebalanceEnd(context, params.id, state),

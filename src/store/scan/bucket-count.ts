@@ -10,6 +10,7 @@ import {
   type TierUsage,
   type XlVersionEntry,
 } from '../../format/index.js';
+import type { StoredSchema } from '../../schema/index.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 
@@ -22,8 +23,22 @@ export interface BucketCount {
   readonly sizes: Record<string, number>;
   readonly versionCounts: Record<string, number>;
   /** The share of each tier. */
-  tiers?: Record<string, TierUsage>;
+  tiers?: Record<string, TierUsage> | undefined;
 }
+
+export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
+  const totals = { size: v.number(), objects: v.number(), versions: v.number() };
+  return v.array(
+    v.openFields({
+      bucket: v.string(),
+      ...totals,
+      deleteMarkers: v.number(),
+      sizes: v.recordOf(v.number()),
+      versionCounts: v.recordOf(v.number()),
+      tiers: v.optional(v.recordOf(v.openFields(totals))),
+    }),
+  );
+};
 
 export function emptyCount(bucket: string): BucketCount {
   return { bucket, size: 0, objects: 0, versions: 0, deleteMarkers: 0, sizes: {}, versionCounts: {} };

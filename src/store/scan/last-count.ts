@@ -2,11 +2,10 @@
 import { isStorageError } from '../../base/index.js';
 import { decodeUsageJson, type BucketUsage } from '../../format/index.js';
 import type { SystemObjects } from '../system-objects.js';
+import { readScanState } from './scan-state.js';
 
 /** Rewritten only when the count differs from the one before. */
 export const USAGE_PATH = 'buckets/.usage.json';
-/** Rewritten after every cycle. */
-export const STATE_PATH = 'mts/scanner.json';
 
 export interface LastCount {
   readonly buckets: ReadonlyMap<string, BucketUsage>;
@@ -17,7 +16,7 @@ export interface LastCount {
 /** Throws read-quorum. */
 export async function readLastCount(objects: SystemObjects): Promise<LastCount> {
   // The scanner writes the state last: read in this order, the count is never older than the state.
-  const state = await optional(objects.read(STATE_PATH).then(parseState));
+  const state = await optional(readScanState(objects));
   const usage = await optional(objects.read(USAGE_PATH).then(decodeUsageJson));
   return {
     buckets: usage?.buckets ?? new Map(),
@@ -25,15 +24,12 @@ export async function readLastCount(objects: SystemObjects): Promise<LastCount> 
   };
 }
 
-function parseState(bytes: Uint8Array): { readonly finishedMs?: number } {
-  return JSON.parse(Buffer.from(bytes).toString()) as { finishedMs?: number };
-}
-
+/** The scanner reports a state that cannot be read. The count then has only its own time. */
 async function optional<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {
-    if (error instanceof SyntaxError || isStorageError(error, 'object-not-found', 'metadata-corrupt')) return undefined;
+    if (isStorageError(error, 'object-not-found', 'metadata-corrupt', 'state-unreadable')) return undefined;
     throw error;
   }
 }

@@ -1,6 +1,8 @@
 /** The scanner's state in `mts/scanner.json`: the cycles that have finished, and the one in progress. */
 import type { Log } from '../../base/index.js';
-import type { JobStatus } from '../../jobs/index.js';
+import { jobStatusSchema, readStored, type JobStatus } from '../../jobs/index.js';
+import { storedDocument } from '../../schema/index.js';
+import type { SystemObjects } from '../system-objects.js';
 import type { CyclePlan } from './drive-check.js';
 
 export interface RunningCycle {
@@ -32,6 +34,47 @@ export interface ScanState {
 }
 
 export const NOTHING_SCANNED: ScanState = { cycle: 0, finishedMs: 0, deepMs: 0, deepStep: 0 };
+
+/** Rewritten after every cycle. */
+const STATE_PATH = 'mts/scanner.json';
+
+const stateDocument = storedDocument<ScanState>({
+  name: 'scanner state',
+  version: 1,
+  schema: (v) => {
+    const count = v.pipe(v.number(), v.integer(), v.minValue(0));
+    return v.openFields({
+      cycle: count,
+      finishedMs: v.number(),
+      deepMs: v.number(),
+      deepStep: count,
+      doubtMs: v.optional(v.number()),
+      running: v.optional(
+        v.openFields({
+          run: v.string(),
+          startedMs: v.number(),
+          plan: v.openFields({ cycle: count, firstDeep: count, deepCount: count }),
+          deepMs: v.number(),
+          doubtMs: v.optional(v.number()),
+          layout: v.string(),
+        }),
+      ),
+      last: v.optional(jobStatusSchema(v)),
+      history: v.optional(v.array(v.number())),
+    });
+  },
+});
+
+/** Throws state-unreadable, read-quorum. */
+export async function readScanState(objects: Pick<SystemObjects, 'read'>): Promise<ScanState> {
+  return (await readStored(objects, STATE_PATH, stateDocument)) ?? NOTHING_SCANNED;
+}
+
+/** Throws state-unreadable instead of replacing such a state: a cycle can last for days after it was read. */
+export async function writeScanState(objects: Pick<SystemObjects, 'read' | 'write'>, state: ScanState): Promise<void> {
+  await readScanState(objects);
+  await objects.write(STATE_PATH, stateDocument.encode(state));
+}
 
 export const DAY_MS = 24 * 3_600_000;
 /** Cycles run twice a day, so a clock that is further ahead of the last one may be wrong. */

@@ -19,11 +19,20 @@ import {
 } from '../../jobs/index.js';
 import type { DataUsage, ScannerStatus } from '../heal/types.js';
 import { outcomeOf } from '../outcomes.js';
-import { usageOf, type BucketCount } from './bucket-count.js';
+import { bucketCountsSchema, usageOf, type BucketCount } from './bucket-count.js';
 import { changeMark, isSingleNode } from './change-mark.js';
 import { DEEP_STEPS } from './drive-check.js';
-import { STATE_PATH, USAGE_PATH } from './last-count.js';
-import { DAY_MS, NOTHING_SCANNED, canResume, clockDoubt, type RunningCycle, type ScanState } from './scan-state.js';
+import { USAGE_PATH } from './last-count.js';
+import {
+  DAY_MS,
+  NOTHING_SCANNED,
+  canResume,
+  clockDoubt,
+  readScanState,
+  writeScanState,
+  type RunningCycle,
+  type ScanState,
+} from './scan-state.js';
 import { ScanStatistics } from './scan-statistics.js';
 import { RETRY_COUNTER, SetScan, type ScanActivity, type SetScanOptions } from './set-scan.js';
 import { noScanTotals } from './totals.js';
@@ -75,6 +84,8 @@ export class Scanner {
   #startedMs: number | undefined;
   #seenChanges = '';
   #tookMs = 0;
+  /** Why the stored state cannot be used, as last logged. */
+  #unreadable = '';
   /** Aborted to check the tasks without delay. */
   #woken = new AbortController();
 
@@ -125,7 +136,12 @@ export class Scanner {
   async job(): Promise<JobStatus | undefined> {
     const current = this.#current;
     if (current !== undefined) return this.#statusOf(current.cycle, await current.group.records());
-    const { running, last } = this.#isLeader ? this.#state : await this.#readState();
+    const stored = await outcomeOf(this.#isLeader ? Promise.resolve(this.#state) : readScanState(this.options.objects));
+    if (!stored.ok) {
+      if (!isStorageError(stored.error, 'state-unreadable')) throw stored.error;
+      return this.#stoppedStatus(stored.error.message);
+    }
+    const { running, last } = stored.value;
     return running === undefined ? last : this.#statusOf(running, await this.#groupOf(running, false).records());
   }
 
@@ -144,11 +160,21 @@ export class Scanner {
         await this.#runCycle(AbortSignal.any([signal, lock.signal]));
     } catch (error) {
       if (!(error instanceof StorageError) || signal.aborted) throw error;
-      this.options.log.warn('the scanner stopped and will restart later', { reason: error.message });
+      if (error.code === 'state-unreadable') this.#standDown(error.message);
+      else this.options.log.warn('the scanner stopped and will restart later', { reason: error.message });
     } finally {
       this.#current = undefined;
       this.#activity.bucket = '';
     }
+  }
+
+  /** Leaves the scan to a node that can read the state. */
+  #standDown(reason: string): void {
+    this.#lock?.release();
+    this.#lock = undefined;
+    if (reason !== this.#unreadable)
+      this.options.log.error('the scanner is stopped: nothing expires, and usage is not counted', { reason });
+    this.#unreadable = reason;
   }
 
   get #isLeader(): boolean {
@@ -255,6 +281,7 @@ export class Scanner {
       attempt: 0,
       sets: allSets(options.deployment).map((set) => ({ poolIndex: set.poolIndex, setIndex: set.setIndex, set })),
       throttle: options.throttle,
+      stateSchema: () => Promise.resolve(bucketCountsSchema),
       isAlone,
       beforeSave: isAlone ? isWorthStoring : undefined,
       isCurrent: async () => isAlone || this.#isStored(cycle),
@@ -333,8 +360,14 @@ export class Scanner {
     return jobStatus(header, records, this.options.clock.now());
   }
 
+  #stoppedStatus(error: string): JobStatus {
+    const nowMs = this.options.clock.now();
+    const header = { id: SCANNER_JOB, kind: SCANNER_JOB, description: 'stopped', total: totalOf(this.#usage) };
+    return jobStatus({ ...header, state: 'failed', startedMs: nowMs, endedMs: nowMs, error }, [], nowMs);
+  }
+
   async #isStored({ run }: RunningCycle): Promise<boolean> {
-    return (await this.#readState()).running?.run === run;
+    return (await readScanState(this.options.objects)).running?.run === run;
   }
 
   async #store(cycle: RunningCycle): Promise<void> {
@@ -343,23 +376,19 @@ export class Scanner {
 
   async #load(): Promise<void> {
     // The usage is written first, so in this order it is never older than the state.
-    const state = await this.#readState();
+    const state = await outcomeOf(readScanState(this.options.objects));
+    if (!state.ok && !isStorageError(state.error, 'state-unreadable')) throw state.error;
     const usage = await outcomeOf(this.options.objects.read(USAGE_PATH).then(decodeUsageJson));
     if (usage.ok) this.#usage = usage.value;
     else if (!isStorageError(usage.error, 'object-not-found', 'metadata-corrupt')) throw usage.error;
-    this.#state = state;
-  }
-
-  async #readState(): Promise<ScanState> {
-    const stored = await outcomeOf(this.options.objects.read(STATE_PATH));
-    if (stored.ok) return JSON.parse(Buffer.from(stored.value).toString()) as ScanState;
-    if (isStorageError(stored.error, 'object-not-found')) return NOTHING_SCANNED;
-    throw stored.error;
+    if (!state.ok) throw state.error;
+    this.#state = state.value;
+    this.#unreadable = '';
   }
 
   async #writeState(state: ScanState): Promise<void> {
     await this.#lock?.check();
-    await this.options.objects.write(STATE_PATH, Buffer.from(JSON.stringify(state)));
+    await writeScanState(this.options.objects, state);
     this.#state = state;
   }
 

@@ -3,7 +3,8 @@
  * `.minio.sys/mts/tier-journal/`.
  */
 import { SYSTEM_VOLUME, type PlaceOnTier } from '../../format/index.js';
-import { orUndefined } from '../buckets/old-bucket-files.js';
+import { readStored } from '../../jobs/index.js';
+import { storedDocument } from '../../schema/index.js';
 import type { StoreContext } from '../context.js';
 import { TIER_JOURNAL_PREFIX } from '../heal/system-prefixes.js';
 import { listObjects } from '../list/list.js';
@@ -26,13 +27,30 @@ export type JournalEntry = { readonly bucket: string } &
     | { readonly kind: 'restore'; readonly key: string }
   );
 
+const entryDocument = storedDocument<JournalEntry>({
+  name: 'tier journal entry',
+  version: 1,
+  schema: (v) => {
+    const name = v.pipe(v.string(), v.nonEmpty());
+    const remote = { key: name, place: v.openFields({ tier: v.string(), object: v.string(), versionId: v.string() }) };
+    return v.union(
+      [
+        v.openFields({ kind: v.literal('upload'), bucket: name, size: v.number(), ...remote }),
+        v.openFields({ kind: v.literal('bucket'), bucket: name, objects: v.array(v.openFields(remote)) }),
+        v.openFields({ kind: v.literal('restore'), bucket: name, key: name }),
+      ],
+      'expected a complete entry of the kind upload, bucket or restore',
+    );
+  },
+});
+
 export class TierJournal {
   constructor(private readonly context: StoreContext) {}
 
   /** Resolves to the entry's path when it is durable. */
   async add(entry: JournalEntry): Promise<string> {
     const path = TIER_JOURNAL_PREFIX + this.context.random.uuid();
-    await systemObjects(this.context).write(path, Buffer.from(JSON.stringify(entry)));
+    await systemObjects(this.context).write(path, entryDocument.encode(entry));
     return path;
   }
 
@@ -40,10 +58,9 @@ export class TierJournal {
     await deleteObject(this.context, SYSTEM_VOLUME, path, { versioning: 'unversioned' });
   }
 
-  /** Undefined if it has been removed. */
-  async read(path: string): Promise<JournalEntry | undefined> {
-    const bytes = await orUndefined(systemObjects(this.context).read(path));
-    return bytes && (JSON.parse(Buffer.from(bytes).toString()) as JournalEntry);
+  /** Undefined if it has been removed. Throws state-unreadable. */
+  read(path: string): Promise<JournalEntry | undefined> {
+    return readStored(systemObjects(this.context), path, entryDocument);
   }
 
   async *paths(): AsyncGenerator<string, void> {

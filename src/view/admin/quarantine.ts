@@ -8,9 +8,14 @@ export async function quarantineTable(items: readonly QuarantinedItem[]): Promis
   if (items.length === 0) return 'The quarantine is empty.';
   const rows = items.map(({ id, bucket, object, versionId, size, quarantined, drives, reason }) => [
     id,
-    `${bucket}/${object}${versionId === '' || versionId === 'null' ? '' : ` (${versionId})`}`,
-    formatSize(size),
-    formatTime(new Date(quarantined)),
+    // An entry whose record cannot be read has only a reason.
+    ...(bucket === ''
+      ? ['unknown', '', '']
+      : [
+          `${bucket}/${object}${versionId === '' || versionId === 'null' ? '' : ` (${versionId})`}`,
+          formatSize(size),
+          formatTime(new Date(quarantined)),
+        ]),
     String(drives.length),
     reason,
   ]);

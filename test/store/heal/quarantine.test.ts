@@ -78,7 +78,7 @@ describe('the quarantine', () => {
     },
   );
 
-  it('keeps an entry whose age cannot be read, and lists the others all the same', async () => {
+  it('lists and keeps an entry whose age cannot be read', async () => {
     await using stuck = await stranded();
     const { life, quarantine, clock, heal } = stuck;
     await heal();
@@ -89,7 +89,7 @@ describe('the quarantine', () => {
     const right = readFileSync(about);
     clock.aheadMs = 1000 * MINUTE_MS;
     writeFileSync(about, right.subarray(0, 20));
-    expect(await quarantine.list()).toEqual([]);
+    expect(await quarantine.list()).toMatchObject([{ bucket: '', object: '' }]);
     expect(await quarantine.empty({ olderThanMs: MINUTE_MS })).toBe(0);
     writeFileSync(about, right);
     life.naughty[3]!.misbehave('readFile', { fail: 'drive-timeout' });
