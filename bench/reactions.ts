@@ -7,7 +7,7 @@ import { closeSync, constants, existsSync, linkSync, openSync, renameSync, rmSyn
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { TestCluster, timed, type TestNode } from '../test/e2e/cluster/harness.js';
+import { TestCluster, outcomeOf, type TestNode } from '../test/e2e/cluster/harness.js';
 import { LARGE, get, makeBucket, put } from '../test/e2e/cluster/s3.js';
 
 /** Timeout for a response, or for healing missed writes. */
@@ -66,8 +66,9 @@ class FailureScenarios {
   }
 
   async #time(what: string, work: Promise<unknown>): Promise<void> {
-    const { tookMs, status } = await timed(work);
-    this.#note(what, status === 200 ? tookMs : Infinity);
+    const startedMs = performance.now();
+    const { status } = await outcomeOf(work);
+    this.#note(what, status === 200 ? performance.now() - startedMs : Infinity);
   }
 
   /** Stops after a minute, because each read may take 30 seconds. */
@@ -108,7 +109,7 @@ class FailureScenarios {
   async #takeOver(what: string, { nodes: [first, second] }: TestCluster, how: 'kill' | 'stop'): Promise<void> {
     let isOver = false;
     const writers = Array.from({ length: 8 }, async () => {
-      while (!isOver) await timed(put(second!, 'locked', LARGE.subarray(0, 200_000)));
+      while (!isOver) await outcomeOf(put(second!, 'locked', LARGE.subarray(0, 200_000)));
     });
     await sleep(1000);
     const gone = second![how]();
@@ -147,7 +148,7 @@ async function whole({ hosts, nodes }: TestCluster): Promise<void> {
 /** Retries, because MinIO rejects some PUTs for a while after a node goes down. */
 async function putAtLast(by: TestNode, key: string): Promise<void> {
   const endMs = Date.now() + LIMIT_MS;
-  while ((await timed(put(by, key, LARGE))).status !== 200) {
+  while ((await outcomeOf(put(by, key, LARGE))).status !== 200) {
     if (Date.now() > endMs) throw new Error(`no PUT of ${key} succeeded within ${LIMIT_MS / 1000} s`);
     await sleep(100);
   }

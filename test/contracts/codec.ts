@@ -49,15 +49,15 @@ export function describeCodec<T>(name: string, contract: CodecContract<T>): void
       let slowestMs = 0;
       for (let i = 0; i < count; i++) {
         const input = mutator.next();
-        const startedMs = performance.now();
+        const started = process.cpuUsage();
         try {
           attempt(decode, use, input);
         } catch (error) {
           throw new Error(`input ${i}, seed ${0x5eed}: ${Buffer.from(input).toString('hex')}`, { cause: error });
         }
-        slowestMs = Math.max(slowestMs, performance.now() - startedMs);
+        slowestMs = Math.max(slowestMs, process.cpuUsage(started).user / 1000);
       }
-      // Generous, as a busy machine may take the processor away at any time: a length bomb would take far longer.
+      // CPU time, which other processes do not affect. A decoder that trusted a length field would take far longer.
       expect(slowestMs).toBeLessThan(5000);
     });
 }

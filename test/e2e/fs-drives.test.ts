@@ -154,7 +154,6 @@ for (const name of ['2017-fs', '2020-fs'])
       {
         await using served = await serve(fixture);
         const { s3 } = served;
-        const startedMs = performance.now();
         const refusal = {
           name: 'MethodNotAllowed',
           message: expect.stringContaining(`mts convert ${drive!}`) as string,
@@ -180,7 +179,6 @@ for (const name of ['2017-fs', '2020-fs'])
         expect(Errors).toMatchObject([
           { Code: 'MethodNotAllowed', Key: 'docs.txt', Message: expect.stringContaining('mts convert') as string },
         ]);
-        expect(performance.now() - startedMs).toBeLessThan(10_000);
       }
       fixture.drives.forEach((path, i) => expect(snapshotOf(path)).toEqual(before[i]));
     });

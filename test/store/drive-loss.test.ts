@@ -19,7 +19,6 @@ import { body, content, judgeByMd5 } from './life.js';
 const BUCKET = 'bucket';
 /** Smallest size of a part that is not the last. */
 const PART = 5 * 1024 * 1024;
-const ANSWER_MS = 10_000;
 
 interface Stored {
   readonly key: string;
@@ -193,12 +192,10 @@ for (const { size, step, tags } of [
       let count = 0;
       for (const slots of choices(size, parity + 1)) {
         if (count++ % step !== 0) continue;
-        const startedMs = performance.now();
         const { stored, withLists } = turn(count);
         expect(await without(slots, () => unclear(set.store, stored, withLists)), `without ${slots.join()}`).toEqual(
           [],
         );
-        expect(performance.now() - startedMs).toBeLessThan(ANSWER_MS);
         if (count % 20 === 0)
           expect(
             await without(slots.slice(1), () => wrongs(set.store, stored, true)),

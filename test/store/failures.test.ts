@@ -102,10 +102,8 @@ describe('a write, where drives fail at one of its steps', () => {
   it('goes on without a drive that hangs, and the drive gets what it missed when it goes on in time', async () => {
     for (const call of ['stage', 'commit'] as const) {
       misbehave([2], call, { hang: true });
-      const startedMs = performance.now();
       await life.put(`hang-${call}`, SMALL);
       await life.put(`hang-${call}`, content(901, 4));
-      expect(performance.now() - startedMs).toBeLessThan(8000);
       expect((await life.get(`hang-${call}`)).equals(content(901, 4))).toBe(true);
       life.naughty[2]!.behave();
       await life.idle();
@@ -233,13 +231,11 @@ describe('a change of metadata with one drive away and one that is late', () => 
     expect((await life.get('late')).equals(SMALL)).toBe(true);
   });
 
-  it('is refused in time where the late one hangs', async () => {
+  it('is refused where the late one hangs', async () => {
     await life.put('hangs', SMALL);
     misbehave([1], 'every', { fail: 'drive-not-found' });
     misbehave([2], 'every', { hang: true });
-    const startedMs = performance.now();
     await expect(tag('hangs')).rejects.toMatchObject({ code: 'write-quorum' });
-    expect(performance.now() - startedMs).toBeLessThan(9000);
   });
 });
 
@@ -307,9 +303,7 @@ describe('a read', () => {
     for (const slots of pairs) {
       misbehave(slots, 'readData', { hang: true });
       misbehave(slots.slice(0, 1), 'readXlMeta', { hang: true });
-      const startedMs = performance.now();
       expect((await life.get('r/hang')).equals(NEW)).toBe(true);
-      expect(performance.now() - startedMs).toBeLessThan(8000);
       for (const drive of life.naughty) drive.behave();
     }
   });

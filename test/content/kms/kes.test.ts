@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { kmsSettings, openKms, type Kms } from '../../../src/content/index.js';
 import { API_KEY, IDENTITY, KesServer } from '../../doubles/kes-server.js';
@@ -126,9 +126,8 @@ it(
     const late = { code: 'kms-away', message: expect.stringContaining('no response within') as string };
     await expect(kms.newDataKey(context)).rejects.toMatchObject(late);
     await sleep(3500);
-    const startedMs = performance.now();
-    await expect(kms.newDataKey(context)).rejects.toMatchObject(late);
-    expect(performance.now() - startedMs).toBeLessThan(1000);
+    const failure = Promise.resolve(kms.newDataKey(context)).catch((error: unknown) => error);
+    expect(await Promise.race([failure, setImmediate('still waiting')])).toMatchObject(late);
     kes.isHanging = false;
     await kms.close();
   },

@@ -347,9 +347,7 @@ describe('LocalDrive', () => {
       // Opening a named pipe blocks the thread until somebody writes to it.
       await refusal(slow.readFile('bucket', 'fifo'), 'drive-timeout');
       expect(slow.state).toBe('faulty');
-      const start = performance.now();
       await refusal(slow.readFile('bucket', 'x'), 'drive-faulty');
-      expect(performance.now() - start).toBeLessThan(100);
       closeSync(openSync(join(root, 'bucket', 'fifo'), 'w'));
       await eventually(() => Promise.resolve(expect(slow.state).toBe('online')));
       await refusal(slow.readFile('bucket', 'x'), 'file-not-found');

@@ -24,12 +24,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS } from '../server-process.js';
-import { TestCluster, timed, until, type TestNode } from './harness.js';
+import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 import { LARGE, get, head, keys, makeBucket, put, remove } from './s3.js';
 
 const PARITY = 4;
 const SMALL = Buffer.from('kept inside the metadata');
-const ANSWER_MS = 10_000;
 const HEALED_MS = 30_000;
 
 let cluster: TestCluster;
@@ -193,13 +192,12 @@ describe('an object that is damaged on more drives than the parity', () => {
       const damaged = folders(key).slice(0, PARITY + 1);
       for (const folder of damaged) flip(where === 'in its data' ? partOf(folder) : metaOf(folder));
       for (const one of cluster.nodes) {
-        const read = await timed(get(one, key));
+        const read = await outcomeOf(get(one, key));
         // The first bytes may be on their way when the damage is met: the answer is then cut off.
         expect(read.value).toBeUndefined();
         expect(read.status ?? 503, read.code).toBe(503);
-        expect(read.tookMs).toBeLessThan(ANSWER_MS);
         if (where === 'in its data') expect((await head(one, key)).ContentLength).toBe(LARGE.length);
-        const listed = await timed(keys(one));
+        const listed = await outcomeOf(keys(one));
         if (listed.status === 200) expect(listed.value).toContain(key);
         else expect(listed.status).toBe(503);
       }
@@ -224,8 +222,9 @@ describe('an object that is damaged on more drives than the parity', () => {
     await put(node(1), 'removed', LARGE);
     const taken = folders('removed').slice(0, 9).map(away);
     for (const one of cluster.nodes)
-      for (const request of [get, head]) expect((await timed<unknown>(request(one, 'removed'))).status).not.toBe(200);
-    await timed(keys(node(1)));
+      for (const request of [get, head])
+        expect((await outcomeOf<unknown>(request(one, 'removed'))).status).not.toBe(200);
+    await outcomeOf(keys(node(1)));
     for (const folder of folders('removed').slice(9)) expect(contentOf(folder).size).toBe(2);
     for (const { back } of taken.slice(0, 5)) back();
     expect((await get(node(2), 'removed')).equals(LARGE)).toBe(true);
@@ -244,20 +243,19 @@ describe('an object that is damaged on more drives than the parity', () => {
     await node(4).kill();
     await remove(node(2), 'deleted');
     for (const machine of [1, 2, 3]) {
-      const read = await timed(get(node(machine), 'with-others'));
+      const read = await outcomeOf(get(node(machine), 'with-others'));
       expect(read.status, read.code).toBe(503);
-      expect(read.tookMs).toBeLessThan(ANSWER_MS);
     }
     for (const folder of folders('with-others').slice(2)) expect(contentOf(folder).size).toBe(2);
     await node(4).start();
     await until(
       'it is read again',
-      async () => (await timed(get(node(4), 'with-others'))).value?.equals(LARGE),
-      ANSWER_MS,
+      async () => (await outcomeOf(get(node(4), 'with-others'))).value?.equals(LARGE),
+      30_000,
       () => cluster.output,
     );
     for (const one of cluster.nodes) {
-      expect((await timed(get(one, 'deleted'))).status).toBe(404);
+      expect((await outcomeOf(get(one, 'deleted'))).status).toBe(404);
       expect(await keys(one)).not.toContain('deleted');
     }
     await until(

@@ -43,20 +43,15 @@ export async function until<T>(
   }
 }
 
-/** How long something took, and what came of it: its value, or the name of S3's error. */
-export async function timed<T>(
+/** The value of a request, or the status and code of its S3 error. */
+export async function outcomeOf<T>(
   work: Promise<T>,
-): Promise<{ readonly tookMs: number; readonly value?: T; readonly status?: number; readonly code?: string }> {
-  const startedMs = Date.now();
+): Promise<{ readonly value?: T; readonly status?: number; readonly code?: string }> {
   try {
-    return { value: await work, tookMs: Date.now() - startedMs, status: 200 };
+    return { value: await work, status: 200 };
   } catch (error) {
     const { name, $metadata } = error as { name: string; $metadata?: { httpStatusCode?: number } };
-    return {
-      tookMs: Date.now() - startedMs,
-      code: name,
-      ...($metadata?.httpStatusCode !== undefined && { status: $metadata.httpStatusCode }),
-    };
+    return { code: name, ...($metadata?.httpStatusCode !== undefined && { status: $metadata.httpStatusCode }) };
   }
 }
 

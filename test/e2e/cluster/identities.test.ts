@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { Identities } from '../../../src/client/identities/index.js';
 import { S3 } from '../../../src/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
-import { TestCluster, timed, until, type TestNode } from './harness.js';
+import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 
 /** More than a node has workers: each request comes on a connection of its own, and none may be left out. */
 const REQUESTS = 8;
@@ -20,7 +20,7 @@ async function answers({ url }: TestNode, accessKeyId: string, secretAccessKey: 
     credentials: { accessKeyId, secretAccessKey },
     requestHandler: { httpAgent: new Agent({ keepAlive: false }) },
   });
-  const asked = Array.from({ length: REQUESTS }, () => timed(client.send(new ListBucketsCommand())));
+  const asked = Array.from({ length: REQUESTS }, () => outcomeOf(client.send(new ListBucketsCommand())));
   const all = await Promise.all(asked);
   client.destroy();
   return new Set(all.map(({ code = 'served' }) => code));

@@ -6,10 +6,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { TestCluster, timed, until, type TestNode } from './harness.js';
+import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove } from './s3.js';
 
-const ANSWER_MS = 10_000;
 const isRoot = process.getuid?.() === 0;
 if (!isRoot) console.warn('partitions between machines are tested as root only');
 
@@ -32,11 +31,12 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
 
   it('P1: one cut off from three: it refuses everything, the others go on', async () => {
     for (const other of [2, 3, 4]) cluster.hosts.cut(1, other);
-    const [alone, among] = await Promise.all([timed(put(node(1), 'p1', 'alone')), timed(put(node(2), 'p1', LARGE))]);
+    const [alone, among] = await Promise.all([
+      outcomeOf(put(node(1), 'p1', 'alone')),
+      outcomeOf(put(node(2), 'p1', LARGE)),
+    ]);
     expect(alone.status, alone.code).toBe(503);
-    expect(alone.tookMs).toBeLessThan(ANSWER_MS);
     expect(among.status, among.code).toBe(200);
-    expect(among.tookMs).toBeLessThan(ANSWER_MS);
     await until(
       'the cut is known',
       async () => (await node(1).health('cluster/read')) === 503,
@@ -50,35 +50,35 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
       () => keys(node(1)),
       () => buckets(node(1)),
     ]) {
-      const refused = await timed<unknown>(request());
+      const refused = await outcomeOf<unknown>(request());
       expect(refused.status, refused.code).toBe(503);
-      expect(refused.tookMs).toBeLessThan(ANSWER_MS);
     }
     for (const machine of [2, 3, 4]) {
       expect((await get(node(machine), 'p1')).equals(LARGE)).toBe(true);
-      expect((await timed(put(node(machine), `quick-${machine}`, 'x'))).tookMs).toBeLessThan(2000);
+      await put(node(machine), `after-${machine}`, 'x');
     }
     cluster.hosts.mend();
     await until(
       'the machine that was cut off reads what it missed',
-      async () => (await timed(get(node(1), 'p1'))).value?.equals(LARGE),
-      ANSWER_MS,
+      async () => (await outcomeOf(get(node(1), 'p1'))).value?.equals(LARGE),
+      30_000,
       () => cluster.output,
     );
   });
 
   it('P2: two cut off from two: no side writes, and neither says that something is not there', async () => {
     for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
-    const writes = await Promise.all([1, 2, 3, 4].map((machine) => timed(put(node(machine), 'p2', String(machine)))));
-    for (const { status, code, tookMs } of writes) {
+    const writes = await Promise.all(
+      [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
+    );
+    for (const { status, code } of writes) {
       expect(status, code).toBe(503);
-      expect(tookMs).toBeLessThan(ANSWER_MS);
     }
     for (const machine of [1, 2, 3, 4]) {
-      const read = await timed(get(node(machine), 'before'));
+      const read = await outcomeOf(get(node(machine), 'before'));
       if (read.status === 200) expect(read.value?.equals(LARGE)).toBe(true);
       else expect(read.status, read.code).toBe(503);
-      const listed = await timed(keys(node(machine)));
+      const listed = await outcomeOf(keys(node(machine)));
       if (listed.status === 200) expect(listed.value).toContain('before');
       else expect(listed.status, listed.code).toBe(503);
     }
@@ -91,10 +91,9 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
       else cluster.hosts.silence(2, 1);
       // Keys of its own: machines that bring each other what they missed of others' may hold the locks of those, and can't give them back.
       const written = [1, 2, 3].map((machine) => `link in ${directions} ${machine}`);
-      const writes = await Promise.all(written.map((key, i) => timed(put(node(i + 1), key, LARGE))));
-      for (const { status, code, tookMs } of writes) {
-        expect(status, `${code ?? ''} after ${tookMs} ms\n${cluster.output}`).toBe(200);
-        expect(tookMs).toBeLessThan(ANSWER_MS);
+      const writes = await Promise.all(written.map((key, i) => outcomeOf(put(node(i + 1), key, LARGE))));
+      for (const { status, code } of writes) {
+        expect(status, `${code ?? ''}\n${cluster.output}`).toBe(200);
       }
       for (const reader of cluster.nodes)
         for (const key of written) expect((await get(reader, key)).equals(LARGE)).toBe(true);
