@@ -42,7 +42,7 @@ export function describeCodec<T>(name: string, contract: CodecContract<T>): void
 
   for (const { count, tags } of [
     { count: fuzzCount / 20, tags: [] },
-    { count: fuzzCount, tags: ['long'] },
+    { count: fuzzCount, tags: ['soak'] },
   ])
     it(`${name}: ${count} mutated inputs are read or refused, never worse`, { tags }, () => {
       const mutator = new Mutator(samples, 0x5eed);

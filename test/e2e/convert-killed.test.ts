@@ -9,6 +9,7 @@ import { startServer } from '../../src/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { clientOf, countVersions, expectEverything, writeTimes } from '../fixtures/served.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
+import { scaled } from '../soak.js';
 import { MTS, temporaryFolder } from './server-process.js';
 
 interface Report {
@@ -19,8 +20,8 @@ interface Report {
   readonly completed?: string;
 }
 
-/** Of each fixture; MTS_TEST_KILLS=20 for a long run by hand. */
-const KILLS = Number(process.env['MTS_TEST_KILLS'] ?? 2);
+/** Of each fixture. */
+const KILLS = scaled(2, 20);
 const KILLS_PER_TARGET = 3;
 
 /** Ends it by SIGKILL once the first drive has so many objects more than before; gives its report where it was done before. */

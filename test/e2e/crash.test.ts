@@ -151,8 +151,8 @@ describe('kill -9 under load', () => {
 
   for (const { rounds, tags, env = {}, name = '' } of [
     { rounds: 3, tags: [] },
-    { rounds: 25, tags: ['long'] },
-    { rounds: 2, tags: ['long'], env: { MTS_REQUEST_WORKERS: '2' }, name: ', with request workers' },
+    { rounds: 25, tags: ['soak'] },
+    { rounds: 2, tags: ['long'], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
   ])
     it(
       `loses no acknowledged write, shows no partial one and leaves no litter in ${rounds} crashes${name}`,

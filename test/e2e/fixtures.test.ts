@@ -1,7 +1,7 @@
 // @module-tag long
 import { ListPartsCommand, type S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
-import { emptyDrive, flipBits, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
 import { isHealed, until } from './drive-states.js';
@@ -49,7 +49,7 @@ async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void>
 }
 
 for (const { name, first = [], next = [] } of SHAPES)
-  describe(`drives of a real MinIO: ${name}`, ofFixture(name), () => {
+  describe(`drives of a real MinIO: ${name}`, () => {
     it(`come back whole, read only, with a bit flipped in every file of ${first.length} drives, and keep every byte and time`, async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString(), { isWhole: true });

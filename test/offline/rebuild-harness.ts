@@ -21,7 +21,7 @@ export const FIXTURES = [
 ];
 
 /** For ways on which a format.json comes: which one it is matters little to them. */
-export const tagsOf = (name: string): { readonly tags: string[] } => ({ tags: name === '2017-xl4' ? [] : ['long'] });
+export const tagsOf = (name: string): { readonly tags: string[] } => ({ tags: name === '2017-xl4' ? [] : ['soak'] });
 
 export interface Wish {
   readonly drives: readonly string[];

@@ -41,7 +41,7 @@ function fuzz(
 
 for (const { rounds, tags } of [
   { rounds: 5000, tags: [] },
-  { rounds: 100_000, tags: ['long'] },
+  { rounds: 100_000, tags: ['soak'] },
 ])
   describe(`${rounds} mutated inputs`, { tags }, () => {
     it('of the XML reader is parsed or refused', () => {

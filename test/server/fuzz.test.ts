@@ -104,7 +104,7 @@ function mutateZip(original: Buffer, random: Random): Buffer {
 
 for (const { rounds, tags } of [
   { rounds: 40, tags: [] },
-  { rounds: 400, tags: ['long'] },
+  { rounds: 400, tags: ['soak'] },
 ])
   describe(`${rounds} mutations`, { tags }, () => {
     /** The unchanged sample must be accepted, or the mutations would test nothing. */

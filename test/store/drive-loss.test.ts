@@ -121,9 +121,9 @@ for (const { size, step, tags } of [
   { size: 8, step: 7, tags: [] },
   { size: 12, step: 31, tags: [] },
   { size: 16, step: 101, tags: [] },
-  { size: 8, step: 1, tags: ['long'] },
-  { size: 12, step: 1, tags: ['long'] },
-  { size: 16, step: 7, tags: ['long'] },
+  { size: 8, step: 1, tags: ['soak'] },
+  { size: 12, step: 1, tags: ['soak'] },
+  { size: 16, step: 1, tags: ['soak'] },
 ])
   describe(`a set of ${size} drives, in ${step === 1 ? 'every pattern' : `one of ${step} patterns`}`, { tags }, () => {
     const parity = defaultParity(size);

@@ -26,7 +26,7 @@ describe('clients that others wrote', () => {
 
   const trees = [
     { what: 'a folder', from: 'folder 1', tags: [] },
-    { what: 'a tree of 1,100 files', from: '', tags: ['long'] },
+    { what: 'a tree of 1,100 files', from: '', tags: ['soak'] },
   ];
   for (const { what, from, tags } of trees)
     it(`rclone copies ${what}, finds no difference, and brings it back`, { tags, timeout: 240_000 }, async () => {

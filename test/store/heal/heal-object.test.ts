@@ -29,7 +29,7 @@ const rotate = (damages: readonly Damage[], slots: readonly number[], turn: numb
   slots.map((slot, i) => [slot, damages[(turn + i * (1 + (turn % 3))) % damages.length]!]);
 
 describe('healing an object', () => {
-  it('mends every pair of damages on 4 drives, byte for byte', { tags: ['long'] }, async () => {
+  it('mends every pair of damages on 4 drives, byte for byte', { tags: ['soak'] }, async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();

@@ -39,4 +39,4 @@ async function run(sequences: number): Promise<void> {
 
 it('a bucket keeps what its model keeps, whatever comes in whatever order', () => run(100));
 
-it('the same, two thousand times', { tags: ['long'], timeout: 600_000 }, () => run(2000));
+it('the same, two thousand times', { tags: ['soak'], timeout: 600_000 }, () => run(2000));
