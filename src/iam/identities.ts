@@ -34,9 +34,8 @@ const READY_MS = 10_000;
 const WHOLE_MS = 60_000;
 /** Limits concurrent lookups, so that guessing access keys does not cause a drive read for every guess. */
 const LOOKS_MAX = 16;
-/** Placeholder tags. They match no listed tag, so the next refresh reads the document or detects its deletion. */
+/** A placeholder. It matches no listed tag, so the next refresh reads the document or detects its deletion. */
 const UNLISTED = 'unlisted';
-const UNREADABLE = 'unreadable';
 
 export class Identities {
   readonly #directory = new Directory();
@@ -51,6 +50,8 @@ export class Identities {
   /** Set while the KMS cannot decrypt the documents. That may last, so requests fail instead of waiting. */
   #locked: StorageError | undefined;
   #looks = 0;
+  /** Documents whose latest reload failed. */
+  readonly #unreadable = new Set<string>();
 
   constructor(
     private readonly documents: IamDocuments,
@@ -118,7 +119,7 @@ export class Identities {
 
   /** The paths under a prefix whose latest reload failed. */
   unreadable(folder: string): readonly string[] {
-    return [...this.#tags].flatMap(([path, tag]) => (tag === UNREADABLE && path.startsWith(folder) ? [path] : []));
+    return [...this.#unreadable].filter((path) => path.startsWith(folder));
   }
 
   /** Resolves when the document is durable and loaded in this process. */
@@ -133,6 +134,11 @@ export class Identities {
     return this.#reload(paths);
   }
 
+  /** Like `learn`, and also retries the documents whose latest reload failed. */
+  reload(paths: readonly string[]): Promise<void> {
+    return this.#reload([...new Set([...paths, ...this.#unreadable])]);
+  }
+
   /** @param listed the tags of a listing that preceded this call */
   async #reload(paths: readonly string[], listed?: ReadonlyMap<string, string>): Promise<void> {
     await inTurns(paths, async (path) => {
@@ -140,7 +146,9 @@ export class Identities {
         await this.#learn(path, listed?.get(path));
       } catch (error) {
         if (path.endsWith('/identity.json')) this.#directory.learn(path, undefined);
-        this.#tags.set(path, UNREADABLE);
+        this.#tags.set(path, UNLISTED);
+        if (this.#unreadable.has(path)) return;
+        this.#unreadable.add(path);
         this.log.warn(`the changed IAM document ${path} cannot be read; it will be retried`, {
           path,
           reason: reasonOf(error),
@@ -215,6 +223,7 @@ export class Identities {
       .then(async () => {
         const bytes = await this.documents.read(path);
         const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
+        this.#unreadable.delete(path);
         if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
         else this.#tags.set(path, tag);
         if (isUsable) this.#reportPolicy(path);
@@ -230,8 +239,7 @@ export class Identities {
 
   /** A listed tag is kept, so that the next refresh also reports the change to the request workers. */
   #trackUnlisted(path: string, exists: boolean): void {
-    const known = this.#tags.get(path) ?? UNLISTED;
-    if (known !== UNLISTED && known !== UNREADABLE) return;
+    if ((this.#tags.get(path) ?? UNLISTED) !== UNLISTED) return;
     if (exists) this.#tags.set(path, UNLISTED);
     else this.#tags.delete(path);
   }

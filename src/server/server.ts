@@ -33,9 +33,11 @@ import { lifecycleListeners, openEventDispatcher } from './endpoints/events.js';
 import { openConsole, type ConsoleSettings } from './endpoints/console.js';
 import { RequestRouter } from './endpoints/request-router.js';
 import { openS3, type S3Settings } from './endpoints/s3.js';
+import type { CacheSync } from './node/cache-sync.js';
 import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
 import { NodeDrives } from './node/drives.js';
 import { keysOf } from './node/identities.js';
+import { openCaches } from './node/node-caches.js';
 import { openNodeSettings } from './node/node-settings.js';
 import { ServedSettings } from './node/served-settings.js';
 import { followClasses } from './node/storage-classes.js';
@@ -160,7 +162,7 @@ async function openServices(
   front: RequestRouter,
   services: Closing,
 ): Promise<Omit<OpenServer, 'close'>> {
-  const { accessKey, secretKey, certificate, environment = {}, standardClass, reducedClass, allowRootDrive } = config;
+  const { certificate, environment = {}, standardClass, reducedClass, allowRootDrive } = config;
   const address = parseListenAddress(config.address);
   const scheme = certificate === undefined ? 'http' : 'https';
   const clock = new SystemClock();
@@ -177,8 +179,7 @@ async function openServices(
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
 
-  const peers =
-    layout.nodes.length === 0 ? undefined : new Peers({ layout, accessKey, secretKey, former: s3.former, ...tools });
+  const peers = layout.nodes.length === 0 ? undefined : new Peers({ ...s3, ...tools, layout });
   const leave = async (): Promise<void> => peers?.close();
   services.defer(leave);
   const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });
@@ -215,7 +216,8 @@ async function openServices(
   await store.recover();
   if (isFirst(layout)) await store.rememberPools();
   const documents = new SystemDocuments(store, keysOf(s3, kms));
-  const own = { ...tools, ...node, documents, served, deploymentId: deployment.id };
+  const caches = await openCaches({ ...tools, ...node, documents }, services);
+  const own = { ...tools, ...node, documents, served, caches, deploymentId: deployment.id };
   const settings = await openNodeSettings({ ...own, oldConfig: config.oldConfig });
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
   const endpoint = `${scheme}://${self}`;
@@ -224,6 +226,7 @@ async function openServices(
   const { close, onPolicy, clientStore, ...identities } = openNodeIdentities(s3, { ...own, store, replication });
   const { sites } = identities;
   services.defer(close);
+  caches.start();
   await served.loadedSoon();
   const queues = await pools.openQueues();
   const targets = await EventTargets.open(served.atStart, { ...tools, ...queues });
@@ -232,7 +235,7 @@ async function openServices(
   services.defer(() => records.close());
   // Workers release the requests that they hold, so the event and audit targets must be open by now.
   await workers?.serve(
-    { layout, standardClass, reducedClass, allowRootDrive, endpoint },
+    { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
     { opened, drives, locker, store, announceBucket, targets, replication, sites },
   );
 
@@ -259,7 +262,7 @@ async function openServices(
   services.defer(() => admin.close());
   const place = { endpoint, region, deploymentId: deployment.id };
   const events = (later.events = openEventDispatcher({ ...tools, ...place, targets, store, admin }));
-  const endpoints = { ...tools, ...identities, events, served, config, s3, store, deployment, admin, listener };
+  const endpoints = { ...tools, ...identities, events, served, caches, config, s3, store, deployment, admin, listener };
   const web = await openEndpoints(front, { ...endpoints, store: clientStore, replication, isReadOnly }, services);
   if (!isReadOnly) {
     store.healing.start();
@@ -347,6 +350,7 @@ interface Endpoints extends Omit<
   readonly config: ServerConfig;
   readonly isReadOnly: boolean;
   readonly served: ServedSettings;
+  readonly caches: CacheSync;
   readonly s3: S3Settings;
   readonly store: Store;
   readonly events: EventDispatcher;

@@ -40,3 +40,4 @@ export { exportVersion, type VersionSource } from './transfer/version-source.js'
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';
 export type { TierActivity, TierEvent, TransitionCount } from './tier/types.js';
+export type { QuotaLedger, QuotaLedgers } from './buckets/quota.js';

@@ -28,6 +28,7 @@ type Changes = Pick<
   | 'expireUploads'
   | 'jobs'
   | 'records'
+  | 'quotas'
   | 'addScanHook'
 >;
 
@@ -60,6 +61,7 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
       list: () => Promise.resolve({ keys: [], isTruncated: false }),
       update: refuse,
     },
+    quotas: { open: refuse, find: () => undefined, bucketDeleted: () => undefined },
     makeBucket: refuse,
     updateBucket: refuse,
     deleteBucket: refuse,

@@ -9,7 +9,7 @@ import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './buckets/bucket-settings.js';
 import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
-import { Quotas } from './buckets/quota.js';
+import { Quotas, type QuotaLedgers } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
 import { objectRef, withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
@@ -72,6 +72,8 @@ export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' 
   readonly onTierEvent?: ((event: TierEvent) => Promise<void>) | undefined;
   /** In a request worker: passes tier work on to the node's process. */
   readonly forwardTierWork?: Tiering['notify'];
+  /** In a request worker: the quota ledgers of its node. */
+  readonly quotas?: QuotaLedgers;
 }
 
 export interface Expired {
@@ -98,6 +100,7 @@ export interface Store extends ObjectStore {
   /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
   keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
   readonly records: VersionRecords;
+  readonly quotas: QuotaLedgers;
   /** Lets a feature act on every key that the scanner visits on this node. */
   addScanHook(hook: ScanHook): void;
   /** Invalidates a bucket's cached state after another server changed it. */
@@ -124,7 +127,7 @@ export function createStore(options: StoreOptions): Store {
   const exclusively = <T>(bucket: string, work: () => Promise<T>): Promise<T> =>
     withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
   const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
-  const quotas = new Quotas({ objects, clock });
+  const quotas = new Quotas({ objects, clock, settings, node: options.quotas });
   const admission = new Admission(context, settings, quotas, options.onRecorded);
   const tiering = new StoreTiering({ ...options, context, settings, schedule, rescan: () => activity.change() });
   const expire: ObjectStore['delete'] = async (bucket, key, wanted) => {
@@ -173,6 +176,7 @@ export function createStore(options: StoreOptions): Store {
     async updateBucket(bucket, documents, updatedMs) {
       await buckets.check(bucket);
       await settings.update(bucket, documents, updatedMs);
+      await quotas.bucketChanged(bucket);
       if (documents.has('LifecycleConfigXML')) activity.change();
     },
     deleteBucket: activity.changing(async (bucket, remove) => {
@@ -216,16 +220,14 @@ export function createStore(options: StoreOptions): Store {
     jobs,
     pools: openPools(poolStates, { ...options, ...context, jobs, schedule, listBuckets: () => buckets.list() }),
     records: versionRecords(context),
+    quotas,
     addScanHook: (hook) => void hooks.push(hook),
     async recover(options) {
       const report = await recover(context, options);
       if (options?.abandonedMs === undefined) await healing.prepare();
       return report;
     },
-    forgetBucket: (bucket) => {
-      checked.forget(bucket);
-      settings.forget(bucket);
-    },
+    forgetBucket: (bucket) => forgetBucket(bucket, checked, settings, quotas),
     reported: {
       changed: () => activity.change(),
       damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
@@ -237,6 +239,12 @@ export function createStore(options: StoreOptions): Store {
       for (const pool of deployment.pools) for (const set of pool.sets) await context.lanes.idle(set.drives);
     },
   };
+}
+
+function forgetBucket(bucket: string, checked: RecentlyChecked, settings: BucketSettingsFile, quotas: Quotas): void {
+  checked.forget(bucket);
+  settings.forget(bucket);
+  void quotas.bucketChanged(bucket);
 }
 
 function uploadReads(

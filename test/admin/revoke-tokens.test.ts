@@ -1,5 +1,5 @@
 /** Revocation of temporary credentials that another process issued, while reads from the drives fail. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 
 import { revokeTokens } from '../../src/admin/calls/access-keys.js';
 import type { AdminContext, AdminRequest } from '../../src/admin/context.js';
@@ -22,14 +22,14 @@ interface Fixture {
 async function openProcesses(): Promise<Fixture> {
   const documents = new FailingDocuments();
   const identities = new Identities(documents, silentLog);
-  const { changes, close } = shareIdentities({
+  const { changes } = shareIdentities({
     open: { identities, documents },
+    caches: { follow: () => undefined, record: () => Promise.resolve() },
     root: ROOT.accessKey,
     locker: { acquire: () => Promise.resolve({ release: () => undefined }) },
     clock,
     log: silentLog,
   } as unknown as Parameters<typeof shareIdentities>[0]);
-  onTestFinished(close);
   await identities.load();
   const worker = new Authority(ROOT, new Identities(documents, silentLog), clock, () => NO_SOURCES);
   await worker.ready();

@@ -1,6 +1,7 @@
 /** What a process serves by while settings come and go, right or wrong. */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
+import { silentLog } from '../../src/base/index.js';
 import { ServedSettings } from '../../src/server/node/served-settings.js';
 
 function open(environment = {}) {
@@ -23,6 +24,16 @@ it('what wants a restart stays as it was when the server started', async () => {
   expect([served.atStart.text('site.region'), served.latest.text('site.region')]).toEqual(['eu-1', 'eu-2']);
 });
 
+it('gives a worker that starts later the settings that its node started with', async () => {
+  const { served, documents, store } = open();
+  store(region('eu-1'));
+  await served.load(documents);
+  store(region('eu-2'));
+  const worker = new ServedSettings({}, silentLog, served.atStart.stored);
+  await worker.load(documents);
+  expect([worker.atStart.text('site.region'), worker.latest.text('site.region')]).toEqual(['eu-1', 'eu-2']);
+});
+
 it.each([
   ['no JSON', /are invalid and are ignored/],
   ['{"api":{"_":[{"key":"stale_uploads_expiry","value":"soon"}]}}', /stale_uploads_expiry is "soon"/],
@@ -41,16 +52,14 @@ it('does not count the settings as read after a refresh that precedes the load',
   expect(served.isRead).toBe(false);
 });
 
-it('retries a failed refresh in one loop, until it succeeds', async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
+it('repeats a failed read at each reload, until it succeeds', async () => {
   const { served, documents, store } = open();
   await served.load(documents);
   store(region('eu-2'));
   const read = vi.spyOn(documents, 'read');
   for (let failure = 0; failure < 4; failure++) read.mockRejectedValueOnce(new Error('no quorum'));
   await Promise.all([served.refresh(), served.refresh(), served.refresh()]);
-  await vi.runAllTimersAsync();
+  for (let round = 0; round < 5; round++) await served.reload([]);
   expect(served.latest.text('site.region')).toBe('eu-2');
   expect(read).toHaveBeenCalledTimes(5);
 });

@@ -8,6 +8,7 @@ import type { TargetProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
+import type { CacheSync } from '../node/cache-sync.js';
 import type { IdentitySettings } from '../node/identities.js';
 import type { ServedSettings } from '../node/served-settings.js';
 import { compressionIn, originsIn, regionIn } from '../settings/index.js';
@@ -25,6 +26,7 @@ export interface S3Settings extends IdentitySettings {
 
 interface Tools {
   readonly served: ServedSettings;
+  readonly caches: Pick<CacheSync, 'overdue'>;
   readonly store: Store;
   readonly kms: Kms | undefined;
   readonly authority: Authority;
@@ -43,7 +45,7 @@ interface Tools {
 
 export function openS3(
   { encryptsAll, domains, isBesideConsole, trustedProxies }: S3Settings,
-  { served, ...tools }: Tools,
+  { served, caches, ...tools }: Tools,
 ): RequestHandler {
   let compression: CompressionRules | undefined;
   served.follow((latest) => {
@@ -51,7 +53,7 @@ export function openS3(
     compression = compressionIn(latest);
     if (compression !== undefined && !wasEnabled) void warnWithoutCompressor(tools.log);
   });
-  return createS3Handler({
+  const handler = createS3Handler({
     region: regionIn(served.atStart),
     encryptsAll,
     compression: () => compression,
@@ -62,6 +64,11 @@ export function openS3(
     serverName: SERVER_NAME,
     ...tools,
   });
+  return (request, response) => {
+    const check = caches.overdue();
+    if (check === undefined) handler(request, response);
+    else void check.then(() => response.destroyed || handler(request, response));
+  };
 }
 
 async function warnWithoutCompressor(log: Log): Promise<void> {

@@ -18,6 +18,7 @@ import { Closing } from '../closing.js';
 import { regionIn } from '../settings/index.js';
 import { startIdentityCleanup } from '../upkeep/identities.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
+import type { CacheSync } from './cache-sync.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
 import { openIdentities, type IdentitySettings } from './identities.js';
 import type { Peers } from './peers.js';
@@ -29,6 +30,7 @@ interface Tools {
   readonly store: Store;
   readonly documents: SystemDocuments;
   readonly served: ServedSettings;
+  readonly caches: CacheSync;
   readonly kms: Kms | undefined;
   readonly peers: Peers | undefined;
   readonly workers: RequestWorkers | undefined;
@@ -59,8 +61,7 @@ export function openNodeIdentities(settings: IdentitySettings, tools: Tools): No
   const deliverToSites = (newBucket?: string): Promise<void> => sites.deliver(newBucket);
   const open = openIdentities(settings, { ...tools, onPolicy, deliverToSites });
   services.defer(open.close);
-  const { changes, identitySync, close } = shareIdentities({ ...tools, open, root: settings.accessKey });
-  services.defer(close);
+  const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
   const sites: Sites = new Sites({
     ...tools,
     recorder: open.recorder,

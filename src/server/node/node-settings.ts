@@ -4,13 +4,15 @@ import type { Locker } from '../../cluster/index.js';
 import type { OldConfig } from '../settings/index.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import { adoptOldConfig } from './adopt-old-config.js';
+import type { CacheSync } from './cache-sync.js';
 import type { Peers } from './peers.js';
 import type { ServedSettings } from './served-settings.js';
-import { SettingsDocument } from './settings-document.js';
+import { SETTINGS_PATH, SettingsDocument } from './settings-document.js';
 import type { SystemDocuments } from './system-documents.js';
 
 interface Options {
   readonly served: ServedSettings;
+  readonly caches: CacheSync;
   readonly documents: SystemDocuments;
   /** The initial settings if there is no document yet. */
   readonly oldConfig: OldConfig | undefined;
@@ -22,13 +24,14 @@ interface Options {
 }
 
 export async function openNodeSettings(options: Options): Promise<SettingsDocument> {
-  const { served, documents, oldConfig, isReadOnly, peers, workers, locker, log } = options;
+  const { served, caches, documents, oldConfig, isReadOnly, peers, workers, locker, log } = options;
   const refresh = async (): Promise<void> => {
     await Promise.all([served.refresh(), workers?.refreshSettings()]);
   };
   peers?.followSettings(refresh);
+  caches.follow(SETTINGS_PATH, { reload: (paths) => served.reload(paths), reloadAll: refresh });
   const settings = new SettingsDocument(documents, locker, async () => {
-    await Promise.all([refresh(), peers?.tell('settings.changed', undefined)]);
+    await Promise.all([caches.record([SETTINGS_PATH]), refresh(), peers?.tell('settings.changed', undefined)]);
   });
   if (oldConfig !== undefined && !isReadOnly) await adoptOldConfig(oldConfig, settings, log);
   return settings;

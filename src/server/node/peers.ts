@@ -140,19 +140,25 @@ export class Peers {
     await this.tell('drives.changed', undefined);
   }
 
-  /**
-   * Subscribes to changes of IAM documents on other nodes. Calls `onReturn` when a peer connects, because changes may
-   * have been missed while either node was offline.
-   */
-  followIdentities(learn: (paths: readonly string[]) => Promise<void>, onReturn: () => void): void {
+  /** Subscribes to changes of IAM documents on other nodes. */
+  followIdentities(learn: (paths: readonly string[]) => Promise<void>): void {
     this.server.handle('identities.changed', ({ payload }) => learn(payload as readonly string[]));
-    for (const peer of this.#peers.values()) peer.onChange((state) => state.kind === 'connected' && onReturn());
   }
 
   /** The same for settings, which are one document. */
   followSettings(refresh: () => Promise<void>): void {
     this.server.handle('settings.changed', refresh);
-    for (const peer of this.#peers.values()) peer.onChange((state) => state.kind === 'connected' && void refresh());
+  }
+
+  /** Calls back when a node connects or is lost. */
+  onMembershipChange(listener: () => void): void {
+    for (const peer of this.#peers.values()) {
+      let wasConnected = peer.state.kind === 'connected';
+      peer.onChange(({ kind }) => {
+        if (kind !== 'closed' && wasConnected !== (kind === 'connected')) listener();
+        wasConnected = kind === 'connected';
+      });
+    }
   }
 
   /** Notifies all connected nodes; resolves when each has responded or timed out. */

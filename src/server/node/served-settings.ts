@@ -1,6 +1,6 @@
 /** A process's effective settings: the environment, plus the stored settings as soon as they can be read. */
 import { pause, type Log } from '../../base/index.js';
-import { openStored, Settings, type Environment } from '../../config/index.js';
+import { openStored, Settings, type Environment, type StoredSettings } from '../../config/index.js';
 import { SETTINGS_PATH } from './settings-document.js';
 import type { SystemDocuments } from './system-documents.js';
 
@@ -15,16 +15,17 @@ export class ServedSettings {
   #atStart: Settings | undefined;
   /** Reads overlap, so they are numbered: the last one started, and the newest that succeeded and that failed. */
   readonly #reads = { started: 0, applied: 0, failed: 0 };
-  #isRetrying = false;
   #loaded: Promise<void> | undefined;
   readonly #closing = new AbortController();
   readonly #followers: ((settings: Settings) => void)[] = [];
 
   #documents: Pick<SystemDocuments, 'read'> | undefined;
 
+  /** @param storedAtStart in a request worker, which can start long after its node: what the node started with */
   constructor(
     private readonly environment: Environment,
     private readonly log: Log,
+    private readonly storedAtStart?: StoredSettings,
   ) {
     this.#latest = new Settings(environment, {});
   }
@@ -65,38 +66,32 @@ export class ServedSettings {
     const { signal } = this.#closing;
     for (let tries = 1; this.#atStart === undefined && !signal.aborted; tries++) {
       const failure = await this.#read();
-      if (failure !== undefined && tries === TRIES) {
+      if (failure !== undefined && tries === TRIES)
         this.log.error(
           'the stored settings cannot be read: only the environment applies, and only the root user can authenticate',
           { reason: failure },
         );
-        void this.#retry();
-      }
-      if (failure === undefined || tries === TRIES) this.#atStart = this.#latest;
+      if (failure === undefined || tries === TRIES)
+        this.#atStart = this.storedAtStart ? new Settings(this.environment, this.storedAtStart) : this.#latest;
       else await pause(AGAIN_MS, signal);
     }
     for (const fault of this.#latest.faults()) this.log.warn(`ignoring an invalid setting: ${fault}`);
   }
 
-  /** Keeps retrying, so that dynamic settings apply once the drives, or the KMS that encrypted them, are back. */
-  async #retry(): Promise<void> {
-    if (this.#isRetrying) return;
-    this.#isRetrying = true;
-    const { signal } = this.#closing;
-    while (this.#reads.applied < this.#reads.failed) {
-      await pause(AGAIN_MS, signal);
-      if (signal.aborted) break;
-      await this.#read();
-    }
-    this.#isRetrying = false;
+  /**
+   * Reads the document if it is among the changed paths, or if the last read failed: dynamic settings apply once the
+   * drives, or the KMS that encrypted them, are back. Never rejects.
+   */
+  async reload(changed: readonly string[]): Promise<void> {
+    if (changed.length > 0) await this.refresh();
+    else if (this.#reads.applied < this.#reads.failed) await this.#read();
   }
 
-  /** After a change, here or on another node. A failed read is retried in the background. Never rejects. */
+  /** After a change, here or on another node. `reload` retries a failed read. Never rejects. */
   async refresh(): Promise<void> {
     const failure = await this.#read();
     if (failure === undefined) return;
     this.log.warn('changed settings could not be read from the drives; retrying', { reason: failure });
-    void this.#retry();
   }
 
   close(): void {

@@ -4,21 +4,20 @@ import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { Changes } from '../../iam/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
-import type { OpenIdentities } from './identities.js';
+import type { CacheSync } from './cache-sync.js';
+import { IDENTITIES, type OpenIdentities } from './identities.js';
 import type { Peers } from './peers.js';
 
-/** The polling interval for changes whose notification this node missed. */
-const REFRESH_MS = 5 * 60_000;
 const LOCK = `${SYSTEM_VOLUME}/config/iam`;
 const LOCK_TIMEOUT_MS = 10_000;
 
 interface Options {
-  readonly open: OpenIdentities;
+  readonly open: Pick<OpenIdentities, 'identities' | 'documents'>;
+  readonly caches: CacheSync;
   /** The root user's access key. */
   readonly root: string;
-  readonly peers: Peers | undefined;
+  readonly peers: Pick<Peers, 'tell' | 'followIdentities'> | undefined;
   readonly workers: RequestWorkers | undefined;
   readonly locker: Locker;
   readonly clock: Clock;
@@ -28,10 +27,10 @@ interface Options {
 export interface SharedIdentities {
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
-  readonly close: () => Promise<void>;
 }
 
-export function shareIdentities({ open, root, peers, workers, locker, clock, log }: Options): SharedIdentities {
+export function shareIdentities(options: Options): SharedIdentities {
+  const { open, caches, root, peers, workers, locker, clock, log } = options;
   const { identities, documents } = open;
   const learnHere = async (paths: readonly string[]): Promise<void> => {
     await Promise.all([identities.learn(paths), workers?.learnIdentities(paths)]);
@@ -45,22 +44,24 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
     return result;
   };
   void timed(identities.load());
+  let isFailing = false;
   const refresh = async (): Promise<void> => {
     try {
       const changed = await timed(identities.refresh());
+      isFailing = false;
       if (changed.length > 0) await workers?.learnIdentities(changed);
     } catch (error) {
       sync = { ...sync, failures: sync.failures + 1 };
-      log.warn('checking other nodes for user and policy changes failed; retrying', {
-        reason: error instanceof Error ? error.message : String(error),
-      });
+      if (!isFailing)
+        log.warn('checking other nodes for user and policy changes failed; retrying', {
+          reason: error instanceof Error ? error.message : String(error),
+        });
+      isFailing = true;
       throw error;
     }
   };
-  const refreshInBackground = (): Promise<void> => refresh().catch(() => undefined);
-  peers?.followIdentities(learnHere, () => void refreshInBackground());
-  const loop = new PeriodicTask(scheduleByTimers, REFRESH_MS, refreshInBackground, () => undefined);
-  loop.start({ isDelayed: true });
+  peers?.followIdentities(learnHere);
+  caches.follow(IDENTITIES, { reload: (paths) => identities.reload(paths), reloadAll: refresh });
   return {
     changes: new Changes({
       identities,
@@ -77,10 +78,13 @@ export function shareIdentities({ open, root, peers, workers, locker, clock, log
         }
       },
       announce: async (paths) => {
-        await Promise.all([peers?.tell('identities.changed', paths), workers?.learnIdentities(paths)]);
+        await Promise.all([
+          caches.record(paths.map((path) => IDENTITIES + path)),
+          peers?.tell('identities.changed', paths),
+          workers?.learnIdentities(paths),
+        ]);
       },
     }),
-    close: () => loop.close(),
     identitySync: () => sync,
   };
 }

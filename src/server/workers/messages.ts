@@ -5,6 +5,7 @@
 import type { Log, TraceEvent, TraceKind } from '../../base/index.js';
 import type { WorkerReport } from '../../admin/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
+import type { StoredSettings } from '../../config/index.js';
 import type { Certificate, ListenAddress } from '../../net/index.js';
 import type { S3Settings } from '../endpoints/s3.js';
 
@@ -36,6 +37,8 @@ export interface ServedDeployment {
   readonly allowRootDrive: boolean;
   /** `http://host:port` of the node. */
   readonly endpoint: string;
+  /** The stored settings that the node started with. */
+  readonly storedSettings: StoredSettings;
 }
 
 /** Each may be repeated; all but `listen` and `serve` come in any order. */

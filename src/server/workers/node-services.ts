@@ -7,6 +7,7 @@ import type { Replication } from '../../replication/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
+import { serveQuotas } from './node-quotas.js';
 
 export interface NodeContext {
   readonly opened: OpenedDeployment;
@@ -27,6 +28,7 @@ export function serveWorkers(
   // Serves the drives of all nodes. Workers name them as on the command line.
   serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
+  serveQuotas(service, store.quotas);
   service.handle('bucket.changed', async ({ payload }) => {
     store.forgetBucket(payload as string);
     await announceBucket(payload as string);

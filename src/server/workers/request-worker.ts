@@ -24,13 +24,16 @@ import { openEventDispatcher } from '../endpoints/events.js';
 import { openS3 } from '../endpoints/s3.js';
 import { StartupHandler } from '../endpoints/starting.js';
 import { regionIn } from '../settings/index.js';
-import { keysOf, openIdentities, type OpenIdentities } from '../node/identities.js';
+import { CacheSync } from '../node/cache-sync.js';
+import { IDENTITIES, keysOf, openIdentities, type OpenIdentities } from '../node/identities.js';
 import { ServedSettings } from '../node/served-settings.js';
+import { SETTINGS_PATH } from '../node/settings-document.js';
 import { followClasses } from '../node/storage-classes.js';
 import { SystemDocuments } from '../node/system-documents.js';
 import { openTiers } from '../node/tiers.js';
 import type { ServedDeployment, WorkerCalls, WorkerMessage, WorkerSettings } from './messages.js';
 import { NODE_NAME } from './node-endpoint.js';
+import { nodeQuotas } from './node-quotas.js';
 import { relayRequest, relayUpgrades } from './relay.js';
 import { reportingTo, workerProxy } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
@@ -52,6 +55,7 @@ export class RequestWorker implements WorkerCalls {
   #opened: OpenedDeployment | undefined;
   #store: Store | undefined;
   #served: ServedSettings | undefined;
+  #caches: CacheSync | undefined;
   #kms: Kms | undefined;
   #tiers: RemoteTiers | undefined;
   #identities: OpenIdentities | undefined;
@@ -116,6 +120,7 @@ export class RequestWorker implements WorkerCalls {
       log: this.#log,
       deployment: this.#opened.deployment,
       locker,
+      quotas: nodeQuotas(node),
       onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
         void (await node
@@ -131,7 +136,9 @@ export class RequestWorker implements WorkerCalls {
     });
     this.#store = store;
     const documents = new SystemDocuments(store, keysOf(settings, kms));
-    const served = new ServedSettings(settings.environment, this.#log);
+    const caches = await CacheSync.open({ ...common, documents, locker, log: this.#log, role: 'worker' });
+    this.#caches = caches;
+    const served = new ServedSettings(settings.environment, this.#log, deployment.storedSettings);
     followClasses(served, this.#opened, silentLog);
     this.#served = served;
     this.#identities = openIdentities(settings, {
@@ -144,6 +151,10 @@ export class RequestWorker implements WorkerCalls {
       deliverToSites: async (newBucket = '') =>
         void (await node.call('sites.deliver', newBucket).catch(() => undefined)),
     });
+    const { identities } = this.#identities;
+    caches.follow(IDENTITIES, { reload: (paths) => identities.reload(paths), reloadAll: () => identities.refresh() });
+    caches.follow(SETTINGS_PATH, { reload: (paths) => served.reload(paths), reloadAll: () => served.refresh() });
+    caches.start();
     await served.loadedSoon();
     const events = openEventDispatcher({
       ...common,
@@ -168,6 +179,7 @@ export class RequestWorker implements WorkerCalls {
     const answer = openS3(settings, {
       ...common,
       served,
+      caches,
       store: this.#identities.recorder.store(store),
       kms,
       authority: this.#identities.authority,
@@ -240,6 +252,7 @@ export class RequestWorker implements WorkerCalls {
     await closed;
     await this.#services.close();
     await this.#identities?.close();
+    await this.#caches?.close();
     // Cleanup after acknowledged changes may still be running on the drives.
     await this.#store?.idle();
     await this.#store?.healing.close();

@@ -93,7 +93,7 @@ export class Admission {
     const write = (): Promise<PartInfo> => putPart(this.context, bucket, key, uploadId, number, body, admitted);
     const ledger = await this.quotas.ledger(bucket, await this.settings.read(bucket));
     if (ledger === undefined) return write();
-    const credit = (await this.#replacedBytes(bucket, key, undefined)) + ledger.partSize(uploadId, number);
+    const credit = (await this.#replacedBytes(bucket, key, undefined)) + (await ledger.partSize(uploadId, number));
     return ledger.reserve(body.clientSize ?? body.size ?? 0, credit, async (): Promise<PartInfo> => {
       const part = await write();
       ledger.partAdded(uploadId, number, part.size);

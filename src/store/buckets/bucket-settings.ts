@@ -9,7 +9,7 @@ import {
   type BucketSettings,
   type Versioning,
 } from '../../bucket/index.js';
-import { StorageError, isStorageError, type Clock } from '../../base/index.js';
+import { CACHE_AGE_MAX_MS, Revalidated, StorageError, isStorageError, type Clock } from '../../base/index.js';
 import {
   ZERO_TIME_NS,
   decodeBucketMetadata,
@@ -25,8 +25,6 @@ import type { SystemObjects } from '../system-objects.js';
 /** Maximum number of buckets with cached settings; the others are reloaded on demand. */
 const KNOWN_MAX = 10_000;
 const KNOWN_BYTES_MAX = 64 * 1024 * 1024;
-/** Other servers announce setting changes. Cached settings expire after this time in case an announcement is lost. */
-const SHARED_AGE_MAX_MS = 5000;
 
 const NO_LOCK: BucketSettings['documents'] = new Map([['ObjectLockConfigXML', new Uint8Array()]]);
 
@@ -46,8 +44,7 @@ interface Loaded {
 }
 
 interface Known {
-  readonly loaded: Promise<Loaded>;
-  readonly readMs: number;
+  readonly loaded: Revalidated<Loaded>;
   /** Size of the documents; 0 while they are being read. */
   bytes: number;
 }
@@ -131,20 +128,15 @@ export class BucketSettingsFile {
   async #write(bucket: string, metadata: BucketMetadata): Promise<void> {
     this.forget(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata));
-    this.#remember(bucket, Promise.resolve(loaded(metadata)));
+    const written = loaded(metadata);
+    const known = this.#remember(bucket);
+    known.loaded.set(written);
+    this.#count(bucket, known, written);
     await this.options.announce?.(bucket);
   }
 
   #loaded(bucket: string): Promise<Loaded> {
-    const known = this.#known.get(bucket);
-    if (
-      known !== undefined &&
-      (this.options.announce === undefined || this.options.clock.monotonicMs() - known.readMs < SHARED_AGE_MAX_MS)
-    )
-      return known.loaded;
-    const reading = this.#load(bucket);
-    this.#remember(bucket, reading);
-    return reading;
+    return (this.#known.get(bucket) ?? this.#remember(bucket)).loaded.get();
   }
 
   async #load(bucket: string): Promise<Loaded> {
@@ -164,24 +156,28 @@ export class BucketSettingsFile {
     }
   }
 
-  #remember(bucket: string, loading: Promise<Loaded>): void {
+  #remember(bucket: string): Known {
     this.forget(bucket);
     for (const oldest of this.#known.keys()) {
       if (this.#known.size < KNOWN_MAX && this.#knownBytes <= KNOWN_BYTES_MAX) break;
       this.forget(oldest);
     }
-    const known: Known = { loaded: loading, readMs: this.options.clock.monotonicMs(), bytes: 0 };
+    const { clock, announce } = this.options;
+    const read = async (): Promise<Loaded> => {
+      const result = await this.#load(bucket);
+      this.#count(bucket, known, result);
+      return result;
+    };
+    const known: Known = { loaded: new Revalidated(read, clock, announce ? CACHE_AGE_MAX_MS : Infinity), bytes: 0 };
     this.#known.set(bucket, known);
-    loading.then(
-      ({ settings }) => {
-        if (this.#known.get(bucket) !== known) return;
-        for (const document of settings.documents.values()) known.bytes += document.length;
-        this.#knownBytes += known.bytes;
-      },
-      () => {
-        if (this.#known.get(bucket) === known) this.forget(bucket);
-      },
-    );
+    return known;
+  }
+
+  #count(bucket: string, known: Known, { settings }: Loaded): void {
+    if (this.#known.get(bucket) !== known) return;
+    const bytes = [...settings.documents.values()].reduce((sum, document) => sum + document.length, 0);
+    this.#knownBytes += bytes - known.bytes;
+    known.bytes = bytes;
   }
 }
 

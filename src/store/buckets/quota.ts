@@ -1,6 +1,6 @@
-/** Hard quotas of buckets, checked against the scanner's last count and what this process has changed since. */
+/** Hard quotas of buckets, checked against the scanner's last count and what this node has changed since. */
 import { quotaBytes, type BucketSettings } from '../../bucket/index.js';
-import { StorageError, isStorageError, type Clock } from '../../base/index.js';
+import { Revalidated, StorageError, isStorageError, type Clock } from '../../base/index.js';
 import { readLastCount, type LastCount } from '../scan/last-count.js';
 import type { SystemObjects } from '../system-objects.js';
 
@@ -8,7 +8,29 @@ import type { SystemObjects } from '../system-objects.js';
 const COUNT_AGE_MAX_MS = 10_000;
 
 /** The usage of one bucket that has a quota. */
-export class QuotaLedger {
+export interface QuotaLedger {
+  /**
+   * Holds `bytes` of the quota while `write` runs. Throws quota-exceeded.
+   * @param creditBytes will be freed by this write, and are available to it alone
+   */
+  reserve<T>(bytes: number, creditBytes: number, write: () => Promise<T>): Promise<T>;
+  readonly added: (bytes: number) => void;
+  readonly removed: (bytes: number) => void;
+  partSize(uploadId: string, number: number): Promise<number>;
+  partAdded(uploadId: string, number: number, bytes: number): void;
+  uploadEnded(uploadId: string): void;
+}
+
+/** A node has one ledger for each bucket with a quota. Its request workers use those of the main process. */
+export interface QuotaLedgers {
+  /** Throws read-quorum. */
+  open(bucket: string, quota: number): Promise<QuotaLedger>;
+  /** The ledger, if it has been opened. */
+  find(bucket: string): QuotaLedger | undefined;
+  bucketDeleted(bucket: string): void;
+}
+
+class LocalLedger implements QuotaLedger {
   #quota = 0;
   #countedAtMs: number | undefined;
   /** The last count, plus what was stored and minus what was deleted since. */
@@ -35,10 +57,6 @@ export class QuotaLedger {
     this.#partBytes = 0;
   }
 
-  /**
-   * Holds `bytes` of the quota while `write` runs. Throws quota-exceeded.
-   * @param creditBytes will be freed by this write, and are available to it alone
-   */
   async reserve<T>(bytes: number, creditBytes: number, write: () => Promise<T>): Promise<T> {
     const { bucket } = this;
     if (this.#storedBytes + this.#partBytes + this.#reservedBytes + bytes - creditBytes > this.#quota)
@@ -59,17 +77,17 @@ export class QuotaLedger {
     this.#storedBytes += bytes;
   };
 
-  /** Another process may have stored the version, and no count may have seen it. */
+  /** Another node may have stored the version, and no count may have seen it. */
   readonly removed = (bytes: number): void => {
     this.#storedBytes = Math.max(0, this.#storedBytes - bytes);
   };
 
-  partSize(uploadId: string, number: number): number {
-    return this.#uploads.get(uploadId)?.get(number) ?? 0;
+  partSize(uploadId: string, number: number): Promise<number> {
+    return Promise.resolve(this.#uploads.get(uploadId)?.get(number) ?? 0);
   }
 
   partAdded(uploadId: string, number: number, bytes: number): void {
-    this.#partBytes += bytes - this.partSize(uploadId, number);
+    this.#partBytes += bytes - (this.#uploads.get(uploadId)?.get(number) ?? 0);
     this.#uploads.set(uploadId, (this.#uploads.get(uploadId) ?? new Map<number, number>()).set(number, bytes));
   }
 
@@ -79,24 +97,28 @@ export class QuotaLedger {
   }
 }
 
-export class Quotas {
-  #count: { readonly value: Promise<LastCount>; readonly readMs: number } | undefined;
-  readonly #ledgers = new Map<string, QuotaLedger>();
+interface QuotasOptions {
+  readonly objects: SystemObjects;
+  readonly clock: Clock;
+  readonly settings: { read(bucket: string): Promise<BucketSettings> };
+  /** In a request worker: the ledgers of its node. */
+  readonly node?: QuotaLedgers | undefined;
+}
 
-  constructor(private readonly options: { readonly objects: SystemObjects; readonly clock: Clock }) {}
+export class Quotas implements QuotaLedgers {
+  readonly #count: Revalidated<LastCount>;
+  readonly #ledgers = new Map<string, LocalLedger>();
+
+  constructor(private readonly options: QuotasOptions) {
+    this.#count = new Revalidated(() => readLastCount(options.objects), options.clock, COUNT_AGE_MAX_MS);
+  }
 
   /** Undefined for a bucket without a quota. Throws read-quorum. */
   async ledger(bucket: string, { documents }: BucketSettings): Promise<QuotaLedger | undefined> {
     const quota = quotaBytes(documents.get('QuotaConfigJSON'));
-    if (quota === 0) {
-      this.#ledgers.delete(bucket);
-      return undefined;
-    }
-    const count = await this.#lastCount();
-    const ledger = this.#ledgers.get(bucket) ?? new QuotaLedger(bucket);
-    this.#ledgers.set(bucket, ledger);
-    ledger.refresh(quota, count);
-    return ledger;
+    if (quota !== 0) return (this.options.node ?? this).open(bucket, quota);
+    this.#ledgers.delete(bucket);
+    return undefined;
   }
 
   /** As `ledger`, for deletions: they go ahead even if the count cannot be read. */
@@ -109,19 +131,28 @@ export class Quotas {
     }
   }
 
-  bucketDeleted(bucket: string): void {
-    this.#ledgers.get(bucket)?.reset(0);
+  async open(bucket: string, quota: number): Promise<QuotaLedger> {
+    const count = await this.#count.get();
+    const ledger = this.#ledgers.get(bucket) ?? new LocalLedger(bucket);
+    this.#ledgers.set(bucket, ledger);
+    ledger.refresh(quota, count);
+    return ledger;
   }
 
-  #lastCount(): Promise<LastCount> {
-    const nowMs = this.options.clock.monotonicMs();
-    if (this.#count === undefined || nowMs - this.#count.readMs > COUNT_AGE_MAX_MS) {
-      const value = readLastCount(this.options.objects).catch((error: unknown) => {
-        this.#count = undefined;
-        throw error;
-      });
-      this.#count = { value, readMs: nowMs };
-    }
-    return this.#count.value;
+  find(bucket: string): QuotaLedger | undefined {
+    return this.#ledgers.get(bucket);
+  }
+
+  bucketDeleted(bucket: string): void {
+    this.#ledgers.get(bucket)?.reset(0);
+    this.options.node?.bucketDeleted(bucket);
+  }
+
+  /** Drops the ledger if the quota was removed: it would miss the writes and deletions from then on. Never rejects. */
+  async bucketChanged(bucket: string): Promise<void> {
+    if (!this.#ledgers.has(bucket)) return;
+    const settings = await this.options.settings.read(bucket).catch(() => undefined);
+    if (settings !== undefined && quotaBytes(settings.documents.get('QuotaConfigJSON')) === 0)
+      this.#ledgers.delete(bucket);
   }
 }
