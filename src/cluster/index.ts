@@ -18,6 +18,7 @@ export { checkSubmounts, mountTable } from './layout/mounts.js';
 export { NewDirectories, recreateDirectory } from './pools/new-folders.js';
 export * from './parity.js';
 export * from './placement.js';
+export * from './quorum.js';
 export { planPool, type PoolPlan } from './identity/format-plan.js';
 export type { FormatResponse } from './identity/pool-format.js';
 export type { DriveCondition } from './identity/slot-plan.js';

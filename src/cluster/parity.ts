@@ -1,5 +1,6 @@
-/** Parity of sets and objects, and the quorums that follow from it. */
+/** Parity of sets and objects. */
 import { UsageError } from '../base/index.js';
+import { majorityOf } from './quorum.js';
 
 export interface StorageClasses {
   /** Parity shards of new objects. */
@@ -77,23 +78,8 @@ interface WriteShape {
  * tolerates as many further losses as others. undefined if half of the drives or more are offline: no write quorum.
  */
 export function writeShape(setSize: number, parity: number, offlineCount: number): WriteShape | undefined {
-  if (offlineCount >= (setSize + 1) / 2) return undefined;
+  if (offlineCount >= majorityOf(setSize)) return undefined;
   const raised = Math.max(parity, Math.min(parity + offlineCount, Math.floor(setSize / 2)));
   const shape = { dataShards: setSize - raised, parityShards: raised };
   return raised === parity ? shape : { ...shape, upgradedFrom: parity };
-}
-
-/** Drives that must have committed before a write is acknowledged. */
-export function writeQuorum(dataShards: number, parityShards: number): number {
-  return dataShards === parityShards ? dataShards + 1 : dataShards;
-}
-
-/** Drives that must agree before a version is trusted. */
-export function readQuorum(dataShards: number): number {
-  return dataShards;
-}
-
-/** Drives that must have carried out a removal or a delete marker, whatever the parity. */
-export function deleteQuorum(setSize: number): number {
-  return Math.floor(setSize / 2) + 1;
 }

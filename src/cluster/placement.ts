@@ -7,6 +7,7 @@ import { crc32 } from 'node:zlib';
 import type { DriveInfo } from '../drive/index.js';
 import type { FormatAlgorithm } from '../format/index.js';
 import { sipHash24 } from '../hash/index.js';
+import { halfOf } from './quorum.js';
 
 /** Key (object name on the drive, without the bucket) -> set index. */
 export type SetChooser = (key: string) => number;
@@ -70,8 +71,8 @@ export function choosePool(
 /** Parity is at most half of the set, so a drive takes at most the size divided by half of the drives. */
 function hasSpace(pool: PoolSpace, size: number): boolean {
   const drives = known(pool);
-  if (drives.length === 0 || drives.length < pool.drives.length / 2) return false;
-  const perDrive = size / Math.ceil(pool.drives.length / 2);
+  if (drives.length === 0 || drives.length < halfOf(pool.drives.length)) return false;
+  const perDrive = size / halfOf(pool.drives.length);
   return drives.every(
     (drive) =>
       drive.freeBytes >= perDrive &&

@@ -1,20 +1,8 @@
 /**
- * Combines the responses of a set's drives into one outcome. Pure functions; no other module counts responses. The
- * rules, for a set of N drives and an object of k data and m parity shards:
- *
- * | operation                           | drives that must succeed or agree   |
- * |-------------------------------------|-------------------------------------|
- * | write an object, its metadata       | k, or k + 1 if k = m                |
- * | write a delete marker, remove       | floor(N/2) + 1                      |
- * | read an object                      | k                                   |
- * | read a delete marker, an empty one  | N - floor(N/2)                      |
- * | read a deleted version that awaits replication | the same, at most k  |
- * | read the record of a tiered object  | floor(N/2) + 1, at most k           |
- * | "there is no such object"           | ceil(N/2) drives that are not being healed |
+ * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
 import { StorageError, isStorageError, type StorageErrorCode } from '../base/index.js';
-import { deleteQuorum, readQuorum, writeQuorum } from '../cluster/index.js';
-export { deleteQuorum as deleteQuorumOf } from '../cluster/index.js';
+import { deleteQuorum, halfOf, readQuorum, writeQuorum } from '../cluster/index.js';
 import {
   NULL_VERSION_ID,
   decodeVersion,
@@ -38,11 +26,6 @@ export interface Named {
   readonly bucket: string;
   readonly key: string;
   readonly versionId?: string | undefined;
-}
-
-/** How many drives must report "no such object" to prove it: an acknowledged write is on more than half. */
-export function absenceQuorumOf(setSize: number): number {
-  return Math.ceil(setSize / 2);
 }
 
 /** Throws the write's error, with the causes attached, if fewer than `quorum` drives succeeded. */
@@ -148,7 +131,7 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
   }
   const isHeld = (entry: XlVersionEntry): boolean => isWanted(entry, versionId) && deleted?.has(entry) !== true;
   const absent = responses.filter((say) => say === 'absent' || (say !== 'unknown' && !say.some(isHeld))).length;
-  if (absent >= absenceQuorumOf(size)) return { kind: 'absent', isFinal: largest + unknown < absenceQuorumOf(size) };
+  if (absent >= halfOf(size)) return { kind: 'absent', isFinal: largest + unknown < halfOf(size) };
   const holders = size - absent - unknown;
   return {
     kind: 'unknown',
@@ -239,7 +222,7 @@ function quorumsOf(
   setSize: number,
   count: number,
 ): { readonly read: number; readonly write: number } | undefined {
-  const half = setSize - Math.floor(setSize / 2);
+  const half = halfOf(setSize);
   const { header } = entry;
   if (header.type === 'delete-marker') return { read: half, write: deleteQuorum(setSize) };
   if (header.dataShards > 0 && count >= header.dataShards) {

@@ -1,15 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import {
-  defaultParity,
-  deleteQuorum,
-  readQuorum,
-  storageClasses,
-  systemParity,
-  writeQuorum,
-  writeShape,
-} from '../../src/cluster/parity.js';
+import { defaultParity, storageClasses, systemParity, writeShape } from '../../src/cluster/parity.js';
+import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../../src/cluster/quorum.js';
 
 describe('parity', () => {
   it('is by default what servers since 2021 use', () => {
@@ -66,6 +59,14 @@ describe('the shape of a write', () => {
 });
 
 describe('quorums', () => {
+  it('uses the smallest counts at which a majority overlaps every majority and every half', () => {
+    for (let size = 1; size <= 16; size++) {
+      expect(2 * majorityOf(size)).toBeGreaterThan(size);
+      expect(2 * (majorityOf(size) - 1)).toBeLessThanOrEqual(size);
+      expect(majorityOf(size) + halfOf(size)).toBe(size + 1);
+    }
+  });
+
   it.each([
     [4, 2, 3, 2, 3],
     [6, 3, 4, 3, 4],

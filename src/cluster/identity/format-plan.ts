@@ -18,6 +18,7 @@ import {
 } from './pool-format.js';
 import { refuseVanishedMounts, type PlanOptions } from './root-device.js';
 import { planDrives, type DrivePlan } from './slot-plan.js';
+import { halfOf, majorityOf } from '../quorum.js';
 
 export type PoolPlan =
   | { readonly kind: 'format-new' }
@@ -41,7 +42,7 @@ export function isCertain(layout: NamedLayout, answers: readonly FormatResponse[
   const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer.format] : []));
   return formats.some((format) => {
     const agreeing = formats.filter((other) => sameFormat(other, format)).length;
-    return agreeing > layout.drives.length / 2 || agreeing > driveCountOf(format) / 2;
+    return agreeing >= majorityOf(layout.drives.length) || agreeing >= majorityOf(driveCountOf(format));
   });
 }
 
@@ -59,13 +60,14 @@ export function planPool(layout: NamedLayout, given: readonly FormatResponse[], 
   checkGeometry(layout, answers, format);
   const agreeing = readable.filter((answer) => sameFormat(answer.format, format));
   const isFirstFormatting =
-    agreeing.length < layout.drives.length / 2 &&
+    agreeing.length < halfOf(layout.drives.length) &&
     answers.every(
       (answer) =>
         answer.kind === 'unformatted' ||
         (answer.kind === 'formatted' && answer.isEmpty && sameFormat(answer.format, format)),
     );
-  if (!isFirstFormatting && agreeing.length < layout.drives.length / 2) refuseQuorum(layout, answers, agreeing.length);
+  if (!isFirstFormatting && agreeing.length < halfOf(layout.drives.length))
+    refuseQuorum(layout, answers, agreeing.length);
   return { kind: 'start', format, drives: planDrives(layout, answers, format, options), isFirstFormatting };
 }
 
@@ -119,7 +121,7 @@ function referenceFormat(layout: NamedLayout, answers: readonly FormatResponse[]
   const sorted = [...groups.values()].sort((a, b) => b.paths.length - a.paths.length);
   const [largest] = sorted;
   const readableCount = sorted.reduce((sum, group) => sum + group.paths.length, 0);
-  if (largest !== undefined && largest.paths.length > readableCount / 2) return largest.format;
+  if (largest !== undefined && largest.paths.length >= majorityOf(readableCount)) return largest.format;
   const sides = sorted.map(
     (group) =>
       `${group.paths.join(', ')}: deployment ${group.format.deploymentId} of ${driveCountOf(group.format)} drives`,
@@ -162,7 +164,7 @@ function refuseQuorum(layout: NamedLayout, answers: readonly FormatResponse[], a
   );
   throw new DrivesMissingError(
     `only ${agreeing} of ${layout.drives.length} drives of "${layout.commandLine}" are usable, but at least ` +
-      `${Math.ceil(layout.drives.length / 2)} are required (${problems.join('; ')})`,
+      `${halfOf(layout.drives.length)} are required (${problems.join('; ')})`,
     'mount or repair the listed drives (`mts format rebuild` restores a lost format.json), then start the server ' +
       'again; nothing was written',
   );

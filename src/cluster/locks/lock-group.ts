@@ -9,6 +9,7 @@ import { pause, StorageError, type Clock, type Random } from '../../base/index.j
 import { LocalLocker } from './local-locker.js';
 import { LOCK_LEASE_MS, type LockClaim, type LockOwner, type LockVote, type LockVoter } from './lock-table.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
+import { halfOf, majorityOf } from '../quorum.js';
 
 export interface LockGroupOptions {
   readonly owner: LockOwner;
@@ -289,9 +290,7 @@ interface Hold {
 
 /** Votes required of `count` nodes. A write quorum overlaps every read quorum and every other write quorum. */
 export function lockQuorum(count: number, mode: LockMode): number {
-  const tolerance = Math.floor(count / 2);
-  const read = count - tolerance;
-  return mode === 'write' && read === tolerance ? read + 1 : read;
+  return mode === 'write' ? majorityOf(count) : halfOf(count);
 }
 
 function lost({ claim, quorum, voters }: Hold): StorageError {

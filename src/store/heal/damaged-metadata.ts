@@ -1,7 +1,7 @@
 /**
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
  */
-import type { LockHandle } from '../../cluster/index.js';
+import { halfOf, type LockHandle } from '../../cluster/index.js';
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeFor, inlineStreams } from './heal-version.js';
@@ -59,7 +59,7 @@ export const REMNANT: VersionResult = {
 export function remnantsOf({ answers }: Survey): number[] {
   const damaged = answers.flatMap((answer, slot) => (answer.kind === 'corrupt' ? [slot] : []));
   const isGone = answers.every((answer) => answer.kind === 'corrupt' || (answer.kind === 'absent' && answer.isProof));
-  return isGone && damaged.length < answers.length / 2 ? damaged : [];
+  return isGone && damaged.length < halfOf(answers.length) ? damaged : [];
 }
 
 /**

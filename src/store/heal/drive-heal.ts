@@ -4,7 +4,7 @@
  * finished, an object's absence from the drive proves nothing.
  */
 import { StorageError, type Clock, type Log, type Random, type StorageErrorCode } from '../../base/index.js';
-import type { ErasureSet, Locker } from '../../cluster/index.js';
+import { halfOf, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   SYSTEM_VOLUME,
@@ -198,7 +198,7 @@ export class DriveHeal {
     const whole = set.drives.filter((other): other is Drive => other?.state === 'online' && !set.isHealing(other));
     if (whole.length === 0 && (await this.#areAllNew())) return;
     const online = set.drives.filter((other): other is Drive => other?.state === 'online');
-    const isShort = whole.length < set.size / 2;
+    const isShort = whole.length < halfOf(set.size);
     const tooFew = (): StorageError =>
       new StorageError('read-quorum', `only ${whole.length} of the ${set.size} drives in the set can be listed`);
     // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,

@@ -8,7 +8,7 @@
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
 import { StorageError, type Clock, type Log } from '../../base/index.js';
-import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { isBucketName } from '../buckets/bucket-name.js';
@@ -117,7 +117,7 @@ async function hasNumberedMajority(set: ErasureSet): Promise<boolean> {
   const numbers = await onEachDrive(set, (drive) =>
     set.isHealing(drive) ? Promise.resolve(0) : read(drive, set.drives.indexOf(drive)),
   );
-  return numbers.filter(({ value = 0 }) => value > 0).length > set.size / 2;
+  return numbers.filter(({ value = 0 }) => value > 0).length >= majorityOf(set.size);
 }
 
 /** True where most of the other drives have buckets and this one has none. */
@@ -128,7 +128,8 @@ async function lacksAllBuckets(set: ErasureSet, drive: Drive): Promise<boolean> 
   );
   const own = counts.find((count) => count.drive === drive)?.value;
   return (
-    own === 0 && counts.filter(({ drive: other, value }) => other !== drive && (value ?? 0) > 0).length >= set.size / 2
+    own === 0 &&
+    counts.filter(({ drive: other, value }) => other !== drive && (value ?? 0) > 0).length >= halfOf(set.size)
   );
 }
 

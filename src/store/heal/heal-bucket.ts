@@ -1,6 +1,6 @@
 /** Heals a bucket: its directory on every drive of every set. */
 import { StorageError, isStorageError } from '../../base/index.js';
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
@@ -49,11 +49,11 @@ async function lookAtBucket(
     })),
   );
   const exists = looks.some(
-    ({ set, outcomes }) => outcomes.filter(({ error }) => error === undefined).length >= set.size / 2,
+    ({ set, outcomes }) => outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size),
   );
   const isUndecided =
     !exists &&
-    looks.some(({ set, outcomes }) => outcomes.filter((one) => stateOf(one) !== 'missing').length >= set.size / 2);
+    looks.some(({ set, outcomes }) => outcomes.filter((one) => stateOf(one) !== 'missing').length >= halfOf(set.size));
   const drives: HealDrive[] = [];
   for (const { set, outcomes } of looks) {
     const repaired = options.isDryRun || isUndecided ? undefined : await repair(set, outcomes, bucket, exists, options);
@@ -101,7 +101,7 @@ async function repair(
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
   // A new set has not lost any of the bucket's data.
-  const wasHere = outcomes.filter(({ error }) => error === undefined).length >= set.size / 2;
+  const wasHere = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(
     outcomes.map(async (outcome, slot) => {

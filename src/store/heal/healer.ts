@@ -2,7 +2,7 @@
  * Heals one object or bucket, for all callers. Records drive failures, starts a rebuild of drives that lost data, and
  * handles dangling versions.
  */
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
@@ -126,7 +126,7 @@ async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readon
   const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
   const noted = new Set(notes.flatMap(({ value }) => value ?? []));
   // A deletion is acknowledged once a majority of drives has applied it.
-  const isMinority = holders.length > 0 && holders.length < set.size / 2;
+  const isMinority = holders.length > 0 && holders.length < halfOf(set.size);
   return isMinority && noted.size === holders.length && holders.every((slot) => noted.has(slot));
 }
 

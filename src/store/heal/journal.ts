@@ -4,7 +4,7 @@
  * is removed once the drive is up to date. Each server does this for its own drives.
  */
 import { StorageError, isStorageError, type Log } from '../../base/index.js';
-import { allSets, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
+import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { withLock } from '../context.js';
@@ -185,7 +185,10 @@ export class Journal {
         else
           await this.options.heal(missed, async (items, silent) => {
             // Absence from all drives counts only if enough of them are online.
-            if (items.length === 0 && set.drives.filter((drive) => drive?.state === 'online').length < set.size / 2 + 1)
+            if (
+              items.length === 0 &&
+              set.drives.filter((drive) => drive?.state === 'online').length < majorityOf(set.size)
+            )
               return;
             await forget([...slots].filter((slot) => !silent.has(slot) && items.every((item) => isHealed(item, slot))));
           });
@@ -226,11 +229,11 @@ async function bringBucket(
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
-  const isThere = others.filter(({ error }) => error === undefined).length >= set.size / 2;
+  const isThere = others.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const absent = others.filter(
     ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
   ).length;
-  if (!isThere && absent < set.size / 2) return [];
+  if (!isThere && absent < halfOf(set.size)) return [];
   const done: number[] = [];
   for (const slot of slots) {
     const drive = set.drives[slot];

@@ -1,5 +1,5 @@
 /** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
-import type { ErasureSet } from '../../cluster/index.js';
+import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
 
 /**
@@ -31,7 +31,7 @@ export async function missingFolders(set: ErasureSet): Promise<string[]> {
   const names = new Set(known.flatMap((list) => [...(list ?? [])]));
   return [...names].filter(
     (name) =>
-      known.filter((list) => list?.has(name)).length >= set.size / 2 &&
+      known.filter((list) => list?.has(name)).length >= halfOf(set.size) &&
       known.some((list, slot) => set.drives[slot]?.isLocal === true && list?.has(name) === false),
   );
 }

@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { StorageError, compareKeys, isStorageError, keyAfter, withLimit } from '../../base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
+import { halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, WalkEntry, WalkOptions } from '../../drive/index.js';
 import { entryInBrief, isHidden, parseXlMetaIndex, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -155,7 +155,7 @@ export class SetListing {
 
   /** Opens walks until there are enough to decide a key. */
   #open(): void {
-    const wanted = Math.ceil(this.#set.size / 2);
+    const wanted = halfOf(this.#set.size);
     while (this.#cursors.length < wanted || this.#lacksCompleteDrive()) {
       const drive = this.#spare.shift();
       if (drive === undefined) {
@@ -191,7 +191,7 @@ export class SetListing {
     const set = this.#set;
     return (
       this.#cursors.every(({ drive }) => set.isHealing(drive)) &&
-      set.drives.filter((drive) => drive !== undefined && set.isHealing(drive)).length <= set.size / 2
+      set.drives.filter((drive) => drive !== undefined && set.isHealing(drive)).length < majorityOf(set.size)
     );
   }
 

@@ -1,5 +1,6 @@
 /** Walks the keys of a job's erasure set, continuing at the task's checkpoint. */
 import { StorageError, compareKeys, isStorageError, keyAfter } from '../../base/index.js';
+import { halfOf } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { XlVersionEntry } from '../../format/index.js';
 import type { Task } from '../../jobs/index.js';
@@ -52,7 +53,7 @@ async function agreedOrFailed(task: Task, bucket: string, key: string): Promise<
     return await agreedVersions(task.set, bucket, key);
   } catch (error) {
     // If the whole set has lost its quorum, the task waits for it instead.
-    if (!isStorageError(error) || listableDrives(task).length < task.set.size / 2) throw error;
+    if (!isStorageError(error) || listableDrives(task).length < halfOf(task.set.size)) throw error;
     task.fail({ bucket, key, reason: error.message });
     return [];
   }
@@ -102,7 +103,7 @@ export async function walkRange<Result>(
   { concurrency, weightOf, work, commit, drives = listableDrives(task) }: RangeWalk<Result>,
 ): Promise<void> {
   const { set, signal } = task;
-  const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: Math.ceil(set.size / 2), signal });
+  const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: halfOf(set.size), signal });
   const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
   const results = inOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {

@@ -1,5 +1,5 @@
 /** ListMultipartUploads, and the expiry of abandoned uploads. */
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import { StorageError, compareKeys } from '../../base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../bucket/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -20,7 +20,7 @@ import {
 } from '../../format/index.js';
 import { movingPools, withLock, type StoreContext } from '../context.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, versionsOfError, type Outcome } from '../quorum.js';
+import { versionsOfError, type Outcome } from '../quorum.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
 import { findUploadIn, removeUpload, successorName, targetOf, uploadInfoOf } from './upload.js';
 
@@ -197,7 +197,7 @@ async function onAnyDrive(
     const answer = await outcomeOf(ask(drive));
     return !answer.ok && versionsOfError(answer.error) === 'absent' ? { ok: true, value: [] } : answer;
   });
-  const enough = absenceQuorumOf(set.size);
+  const enough = halfOf(set.size);
   return decideInTime(questions, enough, SHORT_GRACE, (answers) => {
     const told = answers.flatMap((answer) => (answer?.ok === true ? [answer.value] : []));
     if (told.length < enough)

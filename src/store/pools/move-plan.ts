@@ -1,5 +1,5 @@
 /** How much a decommission or a rebalance would move, and whether the other pools have space for it. */
-import type { ErasureSet, Pool } from '../../cluster/index.js';
+import { halfOf, type ErasureSet, type Pool } from '../../cluster/index.js';
 import type { LeavingPools } from '../context.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { readParts } from '../multipart/part-metas.js';
@@ -36,7 +36,7 @@ async function measureSet({
   const asked = drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? drive.info() : Promise.reject(offlineError(drive))),
   );
-  const outcomes = await gather(asked, Math.ceil(size / 2), { ...SHORT_GRACE, isWaitedFor: () => true });
+  const outcomes = await gather(asked, halfOf(size), { ...SHORT_GRACE, isWaitedFor: () => true });
   const infos = outcomes.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
   if (infos.length === 0) return undefined;
   const scale = size / infos.length;

@@ -4,7 +4,7 @@
  * Anything in between is undecided until more drives respond.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
-import { deleteQuorum, type ErasureSet } from '../../cluster/index.js';
+import { deleteQuorum, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   compareHeaders,
@@ -14,7 +14,7 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, mostAlike, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
+import { mostAlike, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
 import { identityOf } from '../same-version.js';
 import { withoutUnhealed } from './missed-by.js';
 
@@ -24,7 +24,7 @@ import { withoutUnhealed } from './missed-by.js';
  * version under an ID.
  */
 export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersionEntry[] {
-  const holdersMin = absenceQuorumOf(says.length);
+  const holdersMin = halfOf(says.length);
   const acknowledgedMin = deleteQuorum(says.length);
   const unknown = says.filter((say) => say === 'unknown').length;
   if (unknown >= acknowledgedMin)
@@ -90,7 +90,7 @@ export async function agreedVersions(set: ErasureSet, bucket: string, key: strin
     return isAbsent ? { ok: true, value: 'absent' } : outcome;
   });
   try {
-    const { says, merged } = await decideInTime(questions, absenceQuorumOf(set.size), SHORT_GRACE, (answers) => {
+    const { says, merged } = await decideInTime(questions, halfOf(set.size), SHORT_GRACE, (answers) => {
       const says = answers.map((answer): DriveVersions => (answer?.ok === true ? answer.value : 'unknown'));
       return { says, merged: mergeVersions(says) };
     });

@@ -1,8 +1,9 @@
 /** Drives that are known to lack changes, so that a missing version on them proves nothing. */
 import { StorageError } from '../../base/index.js';
+import { halfOf } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
-import { absenceQuorumOf, type DriveVersions } from '../quorum.js';
+import type { DriveVersions } from '../quorum.js';
 
 /** Drives that had unhealed missed writes when last checked. */
 const behind = new WeakSet<Drive>();
@@ -30,7 +31,7 @@ export async function withoutUnhealed(
   const notes = drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? drive.missedBy(name) : Promise.reject(offline)),
   );
-  const outcomes = await gather(notes, absenceQuorumOf(drives.length), { ...SHORT_GRACE, isWaitedFor: () => true });
+  const outcomes = await gather(notes, halfOf(drives.length), { ...SHORT_GRACE, isWaitedFor: () => true });
   return says.map((say, slot) => {
     const noted = outcomes[slot];
     return noted?.ok === true && noted.value.includes(slot) ? 'unknown' : say;

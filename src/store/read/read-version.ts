@@ -3,12 +3,11 @@
  * otherwise all are queried (docs/internals/reads.md).
  */
 import { StorageError, isStorageError, withLimit } from '../../base/index.js';
-import { hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import { halfOf, hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { entryShardIndex, parseXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import {
-  absenceQuorumOf,
   decideVersion,
   hasNewerVersion,
   versionsOfError,
@@ -102,7 +101,7 @@ class Poll {
     this.#drives = this.#asked.drives;
     this.#answers = new Array<Answer | undefined>(set.size).fill(undefined);
     this.#order = readingOrder(set, query.volume, query.path);
-    this.#few = Math.max(absenceQuorumOf(set.size), set.size - set.defaultParity);
+    this.#few = Math.max(halfOf(set.size), set.size - set.defaultParity);
   }
 
   /**
@@ -254,8 +253,7 @@ class Poll {
       (answer) => isFailure(answer) && isStorageError(answer.failure, 'volume-not-found'),
     ).length;
     return (
-      gone >= absenceQuorumOf(this.query.set.size) &&
-      !this.#answers.some((answer) => answer === 'absent' || isMeta(answer))
+      gone >= halfOf(this.query.set.size) && !this.#answers.some((answer) => answer === 'absent' || isMeta(answer))
     );
   }
 

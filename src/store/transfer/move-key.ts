@@ -6,12 +6,12 @@
  * version left in the source, where MinIO would drop it.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
-import { withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import { halfOf, withCurrentDrives, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 import { parseXlMetaIndex, sharesTierData, tierAloneOf, tieredObject, type Version } from '../../format/index.js';
 import { lockName, setWithSpace, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { onEachDrive } from '../outcomes.js';
-import { absenceQuorumOf, decideFreeVersion, versionsOfError, type DriveVersions } from '../quorum.js';
+import { decideFreeVersion, versionsOfError, type DriveVersions } from '../quorum.js';
 import { storedVersionOf } from '../read/identify-shards.js';
 import { decodeInline } from '../read/inline-reader.js';
 import { agreedVersions } from '../read/merge-versions.js';
@@ -258,7 +258,7 @@ class KeyMove {
       const holders = says.map((say) =>
         typeof say !== 'string' && say.some(({ header }) => header.versionId === versionId) ? say : 'absent',
       );
-      const isAgreed = holders.filter((say) => say !== 'absent').length >= absenceQuorumOf(set.size);
+      const isAgreed = holders.filter((say) => say !== 'absent').length >= halfOf(set.size);
       const version = decideFreeVersion(isAgreed ? holders : says, versionId)?.version;
       const isUsed = (await keyVersions(context, ref)).some((live) => tieredObject(live) === tieredObject(entry));
       if (version !== undefined && !isUsed) return { set, version, read: noBytes, isOnly: false };

@@ -1,6 +1,6 @@
 /** Writes one part of a transfer into the work area of a set's drives and verifies it there. */
 import { StorageError } from '../../base/index.js';
-import { writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import { halfOf, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { FRAME_HASH_SIZE, framedFileSize, shardSize } from '../../erasure/index.js';
 import { SYSTEM_VOLUME, type ErasureLayout, type ObjectPart } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
@@ -70,7 +70,7 @@ export async function discardStaged(
   { set, transaction }: Pick<Staging, 'set' | 'transaction'>,
 ): Promise<void> {
   const votes = set.drives.map((drive) => outcomeOf(drive?.settle(transaction) ?? Promise.resolve()));
-  await lanes.outcomes(set.drives, votes, Math.ceil(set.size / 2));
+  await lanes.outcomes(set.drives, votes, halfOf(set.size));
 }
 
 /** Each drive reads its file back and checks the size and every bitrot hash, parity shards included. */

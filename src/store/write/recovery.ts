@@ -8,7 +8,7 @@
  * was not acknowledged.
  */
 import { StorageError, isStorageError } from '../../base/index.js';
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, StagedTransaction } from '../../drive/index.js';
 import { parseXlMeta, type XlVersionEntry } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
@@ -187,11 +187,11 @@ async function judge(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'd
     (current, slot) =>
       current !== undefined && isShownBy(current) && !leftovers.some(({ drive }) => drive === set.drives[slot]),
   ).length;
-  if (showing > 0 && (added.length > 0 || showing + leftovers.length > set.size / 2)) return 'done';
+  if (showing > 0 && (added.length > 0 || showing + leftovers.length >= majorityOf(set.size))) return 'done';
   const known = looks.filter((current) => current !== undefined);
   const isSettled =
     known.length === set.size ||
-    known.some((one) => known.filter((other) => sameVersions(one, other)).length > set.size / 2);
+    known.some((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
   return isSettled ? 'dropped' : 'open';
 }
 

@@ -3,7 +3,7 @@
  * object's write lock from before `runTransaction` until it resolves.
  */
 import { StorageError, type Log } from '../../base/index.js';
-import type { LockHandle } from '../../cluster/index.js';
+import { majorityOf, type LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../format/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
@@ -249,7 +249,7 @@ async function removedSince(
       read.value.versions.some(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
     return shows ? { ok: true, value: undefined } : { ok: false, error: undefined };
   };
-  const most = Math.floor(drives.length / 2) + 1;
+  const most = majorityOf(drives.length);
   const looks = await gather(drives.map(look), most, { ...SHORT_GRACE, isWaitedFor: () => false });
   if (looks.filter((outcome) => outcome?.ok === true).length >= most) return undefined;
   return new StorageError(

@@ -52,6 +52,22 @@ function storeOver(life: Life): Store {
 }
 
 describe('what a drive missed', () => {
+  it('is cleared for a deleted object while three of five drives are online', async () => {
+    await using life = await Life.begin(5);
+    life.naughty[4]!.pretend('offline');
+    await life.put('gone', content(5000));
+    await deleteObject(life.context, BUCKET, 'gone', { versioning: 'unversioned' });
+    await life.idle();
+    expect(await notes(life, 4)).toBe(4);
+    life.naughty[4]!.pretend(undefined);
+    for (const slot of [0, 1]) life.naughty[slot]!.pretend('offline');
+    const healing = healingOf(life);
+    healing.start();
+    // The offline drives keep their entries.
+    await until(async () => (await notes(life, 4)) === 2);
+    await healing.close();
+  });
+
   it('is brought to it when it is back, without any read: overwrites, deletions, markers, metadata', async () => {
     await using life = await Life.begin(4);
     await populate(life);
