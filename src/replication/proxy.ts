@@ -90,7 +90,12 @@ export class TargetProxy {
       });
     } catch (error) {
       if (isS3Error(error) && error.status < 500) return CONDITION_STATUSES.find((status) => status === error.status);
-      this.#skipUntilMs.set(target.endpoint, clock.monotonicMs() + SKIP_MS);
+      // The target may be unable to serve only this object.
+      const { checkVersioning } = await import('./target-checks.js');
+      await clients
+        .of(target)
+        .then((s3) => checkVersioning(s3, target, deadline.signal))
+        .catch(() => this.#skipUntilMs.set(target.endpoint, clock.monotonicMs() + SKIP_MS));
       return undefined;
     } finally {
       clearTimeout(timer);

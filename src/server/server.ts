@@ -269,7 +269,7 @@ async function openServices(
     const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
     services.defer(startHousekeeping(store, { ...tools, staleUploadMs, lifecycleDayMs: dayMs }));
     startReplication(replication, services);
-    startJobs(store, services, tiers, endpoints);
+    startJobs(store, services, endpoints);
     pools.start(services);
   }
   return {

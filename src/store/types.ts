@@ -126,6 +126,8 @@ export interface TierTarget {
   /** An object that does not exist counts as deleted. */
   remove(object: TierObject, signal: AbortSignal): Promise<void>;
   ping(signal: AbortSignal): Promise<void>;
+  /** Writes, reads and deletes a small object. */
+  probe(signal: AbortSignal): Promise<void>;
   /** False once the tier has been removed from the configuration. */
   isConfigured(): Promise<boolean>;
 }

@@ -3,30 +3,36 @@ import { isStorageError, StorageError } from '../base/index.js';
 import { bucketLifecycle, tiersOfRule, transitionRules } from '../bucket/index.js';
 import { decodeVersion, placeOnTier, tieredObject, type XlVersionEntry } from '../format/index.js';
 import { JobError, type JobKind, type Task } from '../jobs/index.js';
-import { walkSet, type Store, type Tiers, type WalkedKey } from '../store/index.js';
+import { walkSet, type Store, type WalkedKey } from '../store/index.js';
 
 export interface RecallParams {
   readonly tier: string;
 }
 
+interface RecallState {
+  readonly hasFailed: boolean;
+}
+
 type RecallStore = Pick<Store, 'listBuckets' | 'bucketSettings' | 'tiering'>;
 
-/** For an object that fails while the tier itself answers. */
-const ATTEMPTS_MAX = 3;
-
-export function recallJob(store: RecallStore, tiers: Tiers): JobKind<RecallParams> {
+export function recallJob(store: RecallStore): JobKind<RecallParams, RecallState> {
   return {
+    paramsSchema: (v) => v.openFields({ tier: v.string() }),
+    stateSchema: (v) => v.openFields({ hasFailed: v.boolean() }),
     begin: ({ params }) => refuseRules(store, params.tier),
     async run(task, { params: { tier } }) {
-      const isOnTier = (entry: XlVersionEntry): boolean =>
-        tieredObject(entry) !== undefined && placeOnTier(decodeVersion(entry)).tier === tier;
-      await walkSet(task, {
-        ranges: (await store.listBuckets()).map(({ name }) => ({ bucket: name })),
-        concurrency: 4,
-        visit: async (walked) => {
-          if (walked.versions.some(isOnTier)) await recallKey({ store, tiers, task, tier }, walked);
-        },
-      });
+      const walk = async (pass: number): Promise<void> =>
+        walkSet(task, {
+          ranges: (await store.listBuckets()).map(({ name }) => ({ bucket: name })),
+          pass,
+          concurrency: 4,
+          visit: async (walked) => {
+            if (walked.versions.some((entry) => isOnTier(entry, tier))) await recallKey(store, task, tier, walked);
+          },
+        });
+      await walk(0);
+      // Verifies the result: a rule that existed only for a while may have transitioned objects behind the first pass.
+      if (task.state?.hasFailed !== true) await walk(1);
     },
     async finish({ params }, { state }) {
       // A rule that was added meanwhile has transitioned objects behind the walk.
@@ -35,32 +41,26 @@ export function recallJob(store: RecallStore, tiers: Tiers): JobKind<RecallParam
   };
 }
 
+function isOnTier(entry: XlVersionEntry, tier: string): boolean {
+  return tieredObject(entry) !== undefined && placeOnTier(decodeVersion(entry)).tier === tier;
+}
+
 async function recallKey(
-  { store, tiers, task, tier }: { store: RecallStore; tiers: Tiers; task: Task; tier: string },
+  store: RecallStore,
+  task: Task<RecallState>,
+  tier: string,
   { bucket, key }: WalkedKey,
 ): Promise<void> {
-  const { signal } = task;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await store.tiering.recall({
-        bucket,
-        key,
-        tier,
-        signal,
-        onMoved: (bytes) => task.done({ objects: 1, bytes }),
-      });
-    } catch (error) {
-      if (!isStorageError(error)) throw error;
-      if (error.code === 'bucket-not-found') return;
-      // The job waits for these, and continues at this key.
-      if (['aborted', 'write-quorum', 'timed-out'].includes(error.code)) throw error;
-      if (error.code === 'tier-away')
-        await (await tiers.target(tier)).ping(signal).catch(() => {
-          throw new StorageError('timed-out', error.message);
-        });
-      if (error.code !== 'tier-away' || attempt === ATTEMPTS_MAX)
-        return task.fail({ bucket, key, reason: error.message });
-    }
+  try {
+    const onMoved = (bytes: number): void => task.done({ objects: 1, bytes });
+    await store.tiering.recall({ bucket, key, tier, signal: task.signal, onMoved });
+  } catch (error) {
+    // The job waits for these, and continues at this key.
+    if (!isStorageError(error) || ['aborted', 'write-quorum', 'timed-out'].includes(error.code)) throw error;
+    if (error.code === 'tier-away') throw new StorageError('timed-out', error.message);
+    if (error.code === 'bucket-not-found') return;
+    task.state = { hasFailed: true };
+    task.fail({ bucket, key, reason: error.message });
   }
 }
 

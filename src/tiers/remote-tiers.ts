@@ -68,7 +68,10 @@ export class RemoteTiers implements Tiers {
         if (count === range.length) this.reads.succeeded(place.tier, clock.monotonicMs() - startedMs);
         yield chunk;
       }
-      if (count !== range.length) throw new Error(`it returned ${count} of ${range.length} bytes of ${place.object}`);
+      // A broken connection throws, so this response was complete.
+      if (count < range.length)
+        throw new StorageError('tier-data-lost', `The object's data in tier ${place.tier} is truncated`);
+      if (count > range.length) throw new Error(`it returned more than the requested range of ${place.object}`);
     } catch (error) {
       if (signal?.aborted !== true) this.reads.failed(place.tier);
       throw failure(place.tier, error, signal);
@@ -91,6 +94,7 @@ export class RemoteTiers implements Tiers {
           signal,
         ),
       ping: async (signal) => void (await guarded(bucket.isEmpty(signal), signal)),
+      probe: (signal) => guarded(bucket.probe(signal), signal),
       isConfigured: async () => {
         const now = (await this.current()).get(name)?.place;
         return (['Endpoint', 'Bucket', 'Prefix'] as const).every((member) => now?.[member] === tier.place[member]);

@@ -25,6 +25,7 @@ export class TierBucket {
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #storageClass: string | undefined;
+  #probing: Promise<void> | undefined;
 
   constructor(name: string, { place }: Tier, authorities: readonly string[]) {
     const alias = {
@@ -116,8 +117,12 @@ export class TierBucket {
     });
   }
 
-  /** Writes, reads and deletes a small object. */
-  async probe(signal: AbortSignal): Promise<void> {
+  /** Writes, reads and deletes a small object. It has a fixed name, so concurrent callers share one probe. */
+  probe(signal: AbortSignal): Promise<void> {
+    return (this.#probing ??= this.#probe(signal).finally(() => (this.#probing = undefined)));
+  }
+
+  async #probe(signal: AbortSignal): Promise<void> {
     const text = randomBytes(16).toString('hex');
     const upload = { object: PROBE_OBJECT, key: PROBE_OBJECT, size: text.length };
     const versionId = await this.write({ ...upload, stream: Readable.from([Buffer.from(text)]) }, signal);

@@ -14,7 +14,7 @@ import { metricValues } from '../admin/metric-values.js';
 import { runMts, type Ended } from './mts.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { content, md5 } from '../store/life.js';
-import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
+import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
 
 const SECRET = 'secret-of-the-tier';
 const AT_ONCE = '<Transition><Days>0</Days><StorageClass>TIER</StorageClass></Transition>';
@@ -315,6 +315,58 @@ it('deletes the data of a deleted bucket although the tier refuses to delete one
   ).body.resume();
   await s3.deleteBucket('held', { force: true });
   await expect.poll(() => versionsIn(remote, 'holding'), SOON).toMatchObject([{ key }]);
+});
+
+describe('one bad object', () => {
+  it.each(['truncated', 403, 507] as const)('(%s) fails its restore and a recall, but not its tier', async (fault) => {
+    const bucket = `bad-${fault}`;
+    await tieredBucket(bucket);
+    for (const size of [100, 200]) await s3.put(bucket, size === 100 ? 'bad' : 'good', content(size));
+    await expect.poll(() => classes(bucket), SOON).toEqual([bucket.toUpperCase(), bucket.toUpperCase()]);
+    await removeRules(bucket);
+    const { key, versionId } = (await onTier(bucket)).find(({ sizeBytes }) => sizeBytes === 100)!;
+    onTestFinished(() => void (link.statusFor = undefined));
+    if (fault !== 'truncated') link.statusFor = ({ url = '' }) => (url.includes(key) ? fault : undefined);
+    else {
+      await remote.delete('archive', key, { versionId });
+      await remote.put('archive', key, content(10), { versionId });
+    }
+    await restore(bucket, 'bad');
+    await expect.poll(() => restoreOf(bucket, 'bad'), SOON).toBeUndefined();
+    const jobs = new JobsClient(s3);
+    const id = await tiers.recall(bucket.toUpperCase());
+    await expect.poll(() => jobs.status(id), SOON).toMatchObject({ state: 'failed', failures: [{ key: 'bad' }] });
+    expect(await classes(bucket)).toEqual([bucket.toUpperCase(), 'STANDARD']);
+  });
+
+  it('that the tier rejects is not retried as in an outage', async () => {
+    await tieredBucket('rejected');
+    onTestFinished(() => void (link.statusFor = undefined));
+    const before = link.refused;
+    link.statusFor = ({ headers }) => (headers['x-amz-meta-name'] === 'bad' ? 400 : undefined);
+    await s3.put('rejected', 'bad', content(1));
+    await expect.poll(() => link.refused - before, SOON).toBeGreaterThanOrEqual(3);
+    await s3.put('rejected', 'good', content(1));
+    await expect.poll(() => classes('rejected'), SOON).toEqual(['STANDARD', 'REJECTED']);
+    await s3.delete('rejected', 'bad');
+  });
+});
+
+it('a recall copies an object again whose metadata is replaced meanwhile', async () => {
+  await tieredBucket('edited');
+  await s3.put('edited', 'a', content(3), { headers: { 'x-amz-checksum-crc32': crc32Header(content(3)) } });
+  await expect.poll(() => classes('edited'), SOON).toEqual(['EDITED']);
+  await removeRules('edited');
+  const hold = link.hold(({ headers }) => headers.range !== undefined);
+  onTestFinished(hold.release);
+  const id = await tiers.recall('EDITED');
+  await expect.poll(hold.count, SOON).toBe(1);
+  const headers = { 'x-amz-metadata-directive': 'REPLACE', 'content-type': 'video/mp4' };
+  await s3.copy({ bucket: 'edited', key: 'a' }, 'edited', 'a', { headers });
+  hold.release();
+  await expect.poll(async () => (await new JobsClient(s3).status(id)).state, SOON).toBe('completed');
+  expect(await classes('edited')).toEqual(['STANDARD']);
+  expect((await s3.head('edited', 'a')).contentType).toBe('video/mp4');
 });
 
 it('a recall that is resumed also brings back what was transitioned in between', async () => {

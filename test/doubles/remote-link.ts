@@ -13,12 +13,15 @@ export class RemoteLink implements AsyncDisposable {
   isOffline = false;
   /** The number of requests that were refused. */
   refused = 0;
+  /** Returns the status with which a request is answered instead of being forwarded. */
+  statusFor: ((message: IncomingMessage) => number | undefined) | undefined;
   #hold: { readonly matches: (message: IncomingMessage) => boolean; readonly held: (() => void)[] } | undefined;
 
   readonly #server = createServer((message, response) => {
-    if (this.isOffline) {
+    const status = this.isOffline ? 507 : this.statusFor?.(message);
+    if (status !== undefined) {
       this.refused++;
-      message.resume().on('end', () => response.writeHead(507).end());
+      message.resume().on('end', () => response.writeHead(status).end());
       return;
     }
     const { method, url: path, headers } = message;

@@ -1,6 +1,7 @@
 /** Small helpers for the tests of tiers and batch jobs. */
 import { buffer } from 'node:stream/consumers';
 import { S3, type VersionEntry } from '../../src/client/index.js';
+import { crc } from '../../src/hash/index.js';
 import { md5 } from '../store/life.js';
 
 export const SOON = { timeout: 90_000, interval: 50 };
@@ -20,6 +21,8 @@ export const hostOf = ({ url, accessKey, secretKey }: Endpoint): string =>
 export async function digestOf(s3: S3, bucket: string, key: string, versionId?: string): Promise<string> {
   return md5(await buffer((await s3.get(bucket, key, { versionId })).body));
 }
+
+export const crc32Header = (bytes: Uint8Array): string => Buffer.from(crc('crc32', bytes)).toString('base64');
 
 /** Of up to 1000 versions and delete markers. */
 export async function versionsIn(s3: S3, bucket: string, prefix = ''): Promise<readonly VersionEntry[]> {

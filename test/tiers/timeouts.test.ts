@@ -40,6 +40,7 @@ function target(tier: string): TierTarget {
       return '';
     },
     remove: ({ object }) => ping().then(() => void remote.delete(object)),
+    probe: ping,
     isConfigured: () => Promise.resolve(true),
   };
 }
@@ -111,22 +112,24 @@ async function scan(): Promise<unknown[]> {
   return failed;
 }
 
-it('the scanner waits for a stalled tier once, and leaves its other keys to the queue', async () => {
+it('the scanner tries a stalled tier with one object, and leaves its other keys to the queue', async () => {
   isStalled = true;
   expect(await scan()).toEqual(['A1', 'A2', 'A3']);
   expect([...remote.values()]).toEqual(['B1']);
-  expect(timeouts).toBe(1);
+  // The request, and the probe that shows that its object is not the cause.
+  expect(timeouts).toBe(2);
   expect(store.tiering.activity()?.queued).toBe(3);
 });
 
-it('a sweep waits for a stalled tier once, and deletes the data of a deleted bucket from the other tiers', async () => {
+it('a sweep tries a stalled tier with one object, and deletes the data of a deleted bucket from the other tiers', async () => {
   await scan();
   expect([...remote.values()]).toEqual(KEYS);
   isStalled = true;
   await store.deleteBucket(BUCKET, { force: true });
   store.tiering.start();
   await expect.poll(() => [...remote.values()], SOON).toEqual(['A1', 'A2', 'A3']);
-  expect(timeouts).toBe(1);
+  // The request, and the probe that shows that its object is not the cause.
+  expect(timeouts).toBe(2);
 
   isStalled = false;
   clock.pass(60_000);

@@ -265,6 +265,8 @@ function failureOf(error: unknown): KeyFailure {
     'kms-key-unknown',
     'content-corrupt',
     'content-unknown',
+    'tier-data-lost',
+    'object-on-tier',
   );
   return { message: reasonOf(error), isRejection: error instanceof TransferRefusal || isUnreadable };
 }

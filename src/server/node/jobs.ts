@@ -2,7 +2,7 @@
 import { BATCH_TYPES, loadBatch, type BatchRunTools } from '../../batch/index.js';
 import type { RequestHandler } from '../../net/index.js';
 import { Traffic } from '../../s3/index.js';
-import type { Store, Tiers } from '../../store/index.js';
+import type { Store } from '../../store/index.js';
 import { loadRecallJob } from '../../tiers/index.js';
 import type { Closing } from '../closing.js';
 import { openS3, type S3Settings } from '../endpoints/s3.js';
@@ -11,9 +11,9 @@ type JobTools = Omit<BatchRunTools, 'localS3'> &
   Omit<Parameters<typeof openS3>[1], 'deploymentId' | 'defer'> & { readonly s3: S3Settings };
 
 /** Call it last: jobs stop before the services that they use. */
-export function startJobs(store: Store, services: Closing, tiers: Tiers, tools: JobTools): void {
+export function startJobs(store: Store, services: Closing, tools: JobTools): void {
   registerBatchJobs(tools, services);
-  store.jobs.register('tier-recall', async () => (await loadRecallJob()).recallJob(store, tiers));
+  store.jobs.register('tier-recall', async () => (await loadRecallJob()).recallJob(store));
   store.tiering.start();
   services.defer(() => store.tiering.close());
   store.jobs.open();

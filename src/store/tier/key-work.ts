@@ -17,6 +17,7 @@ import type { RecallRequest, TierContext, TierEvent, TierTotals } from './types.
 const BUSY_WAIT_MS = 250;
 /** A recall waits for a transition or restore of the same key. */
 const RECALL_WAIT_MS = 3_600_000;
+const RECALL_PASSES_MAX = 3;
 const BUSY: Obstacle = { name: 'the key is busy', isOver: () => true };
 
 export interface KeyWorkTools extends TierContext {
@@ -113,26 +114,39 @@ class KeyWork {
   }
 
   async recall({ tier, onMoved }: RecallRequest): Promise<void> {
-    const { context } = this.tools;
+    const { context, health } = this.tools;
     const { ref, signal } = this;
-    let failure: StorageError | undefined;
-    for (const entry of await keyVersions(context, ref)) {
-      if (entry.header.type !== 'object' || tierOf(decodeVersion(entry)) !== tier) continue;
-      const { versionId } = entry.header;
-      try {
-        if (isHidden(entry))
-          throw new StorageError('object-on-tier', `The deletion of version ${versionId} is waiting for replication`);
-        const info = await copyFromTier(context, { ...ref, versionId }, { isPermanent: true, signal });
-        if (info !== undefined) onMoved(info.size);
-      } catch (error) {
-        if (!isStorageError(error) || error.code === 'aborted' || error.code === 'tier-away') throw error;
-        if (!isGone(error)) failure ??= error;
+    const failures = new Map<string, StorageError>();
+    // A client can change a version during its copy, which then starts again.
+    for (let pass = 0; ; pass++) {
+      const remaining = (await keyVersions(context, ref)).filter(
+        (entry) =>
+          entry.header.type === 'object' &&
+          tierOf(decodeVersion(entry)) === tier &&
+          !failures.has(entry.header.versionId),
+      );
+      if (remaining.length === 0) break;
+      if (pass === RECALL_PASSES_MAX)
+        throw new StorageError('object-on-tier', 'The object was changed each time that it was being copied');
+      for (const entry of remaining) {
+        const { versionId } = entry.header;
+        try {
+          if (isHidden(entry))
+            throw new StorageError('object-on-tier', `The deletion of version ${versionId} is waiting for replication`);
+          const info = await health.using('restore', tier, signal, () =>
+            copyFromTier(context, { ...ref, versionId }, { isPermanent: true, signal }),
+          );
+          if (info !== undefined) onMoved(info.size);
+        } catch (error) {
+          if (!isStorageError(error) || error.code === 'aborted' || error.code === 'tier-away') throw error;
+          if (!isGone(error)) failures.set(versionId, error);
+        }
       }
     }
     const isFreed = await this.#free(async (other, remove) => {
-      const target = other === tier ? await context.tiers?.target(tier) : undefined;
-      if (target !== undefined) await remove(target);
+      if (other === tier) await health.using('deletion', tier, signal, remove);
     });
+    const [failure] = failures.values();
     if (failure !== undefined) throw failure;
     if (!isFreed) throw new StorageError('read-quorum', 'The remote copy is kept until all drives agree on the object');
   }

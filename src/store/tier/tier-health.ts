@@ -5,6 +5,8 @@ import type { TierTarget } from '../types.js';
 
 const PAUSE_FIRST_MS = 1000;
 const PAUSE_MAX_MS = 30_000;
+/** For an object that fails while the tier serves other requests. */
+const ATTEMPTS_MAX = 3;
 
 /** Tracked separately: a full tier still reads and deletes. */
 export type TierOperation = 'transition' | 'restore' | 'deletion';
@@ -21,7 +23,10 @@ export class TierHealth {
 
   constructor(private readonly context: StoreContext) {}
 
-  /** Throws tier-away, object-on-tier for a tier that cannot be used, and what `work` throws. */
+  /**
+   * `work` may be called again. Throws tier-away, object-on-tier for a tier that cannot be used, and what `work` throws.
+   * If only this object fails, throws object-locked for a deletion, and otherwise tier-data-lost.
+   */
   async using<T>(
     operation: TierOperation,
     tier: string,
@@ -40,7 +45,7 @@ export class TierHealth {
     try {
       const target = await tiers.target(tier);
       if (before !== undefined) await target.ping(signal);
-      const result = await work(target);
+      const result = await attempted({ operation, tier, target, signal }, work);
       if (this.#failing.delete(name)) log.info('a tier is available again', { tier, operation });
       return result;
     } catch (error) {
@@ -55,5 +60,37 @@ export class TierHealth {
 
   isFailing(operation: TierOperation, tier: string): boolean {
     return this.#failing.has(`${operation} ${tier}`);
+  }
+}
+
+interface Attempt {
+  readonly operation: TierOperation;
+  readonly tier: string;
+  readonly target: TierTarget;
+  readonly signal: AbortSignal;
+}
+
+/** A failure is an outage only if a request that does not concern the object fails too. */
+async function attempted<T>(
+  { operation, tier, target, signal }: Attempt,
+  work: (target: TierTarget) => Promise<T>,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await work(target);
+    } catch (error) {
+      if (!isStorageError(error, 'tier-away')) throw error;
+      const { status = 500, message } = (error.cause ?? error) as Error & { readonly status?: number };
+      // A full tier can be listed but not written, and a refused read says nothing about its other objects.
+      const isRefusedRead = operation === 'restore' && status < 500 && status !== 408 && status !== 429;
+      await (isRefusedRead ? target.ping(signal) : target.probe(signal)).catch((failure: unknown) => {
+        throw signal.aborted ? failure : error;
+      });
+      if (isRefusedRead || attempt === ATTEMPTS_MAX)
+        throw new StorageError(
+          operation === 'deletion' ? 'object-locked' : 'tier-data-lost',
+          `The tier ${tier} is available, but the ${operation} of this object failed: ${message}`,
+        );
+    }
   }
 }

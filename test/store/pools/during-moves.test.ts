@@ -29,6 +29,7 @@ it('a transition keeps the remote object if an error follows its commit', async 
     write: async ({ object, stream }) => buffer(stream).then((bytes) => remote.set(object, bytes) && ''),
     remove: ({ object }) => Promise.resolve(void remote.delete(object)),
     ping: () => Promise.resolve(),
+    probe: () => Promise.resolve(),
     isConfigured: () => Promise.resolve(true),
   };
   const leaving = new Map<number, LeavingState>();
