@@ -2,9 +2,10 @@
 import { isStorageError, StorageError } from '../base/index.js';
 import { allSets } from '../cluster/index.js';
 import { openDocument, sealDocument } from '../content/index.js';
-import type { JobKind, JobStatus } from '../jobs/index.js';
+import type { Job, JobKind, JobStatus } from '../jobs/index.js';
 import type { Delegation } from '../s3/index.js';
 import { readDefinition, type Definition } from './definition/definition.js';
+import { definitionDocument } from './definition/stored.js';
 import { expire, planExpiry, type PlannedDeletion } from './expire.js';
 import { checkKeyrotate, keyrotate } from './keyrotate.js';
 import { Starter } from './permissions.js';
@@ -38,7 +39,7 @@ export async function startBatch(tools: BatchTools, yaml: Uint8Array, delegation
   // With several pools a key can move between sets, or have versions in more than one. A listing sees all of them.
   const isBySet =
     deployment.pools.length === 1 && !(definition.type === 'replicate' && definition.direction === 'pull');
-  const sealed = Buffer.from(await sealDocument(Buffer.from(JSON.stringify(definition)), SEAL_PATH, kms));
+  const sealed = Buffer.from(await sealDocument(definitionDocument.encode(definition), SEAL_PATH, kms));
   return store.jobs.start<BatchParams>({
     kind: `batch-${definition.type}`,
     id: `${definition.type}-${Buffer.from(random.bytes(8)).toString('hex')}`,
@@ -86,9 +87,23 @@ function descriptionOf(definition: Definition): string {
 
 export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
   return {
-    async run(task, { params }) {
+    paramsSchema: (v) => {
+      const text = v.string();
+      const client = v.openFields({
+        address: text,
+        unverifiedAddresses: v.array(text),
+        reportedAddress: text,
+        isSecure: v.boolean(),
+        scheme: v.oneOf(['http', 'https']),
+      });
+      const headers = v.openFields({ 'user-agent': text, referer: text });
+      const delegation = v.openFields({ accessKey: text, user: text, client, headers });
+      return v.openFields({ sealed: text, described: text, delegation, startedMs: v.number(), isBySet: v.boolean() });
+    },
+    async run(task, job) {
+      const { params } = job;
       try {
-        const definition = await openDefinition(tools, params);
+        const definition = await openDefinition(tools, job);
         const options = { ...params, tools, task, starter: new Starter(tools, params.delegation) };
         await options.starter.requireFor(definition);
         if (definition.type === 'expire') await expire(new Run({ ...options, definition }));
@@ -107,14 +122,14 @@ export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
           : error;
       }
     },
-    async finish({ params }, status) {
-      await notify(tools, await openDefinition(tools, params), status);
+    async finish(job, status) {
+      await notify(tools, await openDefinition(tools, job), status);
     },
   };
 }
 
-async function openDefinition({ kms }: BatchTools, { sealed }: BatchParams): Promise<Definition> {
+async function openDefinition({ kms }: BatchTools, { id, params: { sealed } }: Job<BatchParams>): Promise<Definition> {
   const bytes = await openDocument(Buffer.from(sealed, 'base64'), SEAL_PATH, { kms });
   if (bytes === undefined) throw new BatchError('invalid', 'The job definition cannot be decrypted with this KMS.');
-  return JSON.parse(Buffer.from(bytes).toString()) as Definition;
+  return definitionDocument.decode(bytes, `mts/jobs/${id}`);
 }

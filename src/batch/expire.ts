@@ -1,6 +1,6 @@
 /** The expire job and its dry run. The latest version of a key decides which of its versions are deleted. */
 import { isStorageError, StorageError } from '../base/index.js';
-import { isLocked, lockOf, lockText, removalEvent } from '../bucket/index.js';
+import { awaitsReplication, isLocked, lockOf, lockText, removalEvent } from '../bucket/index.js';
 import { decodeVersion, isHidden, nsToMs, NULL_VERSION_ID, type Version } from '../format/index.js';
 import type { VersionInfo } from '../store/index.js';
 import type { ExpireDefinition } from './definition/definition.js';
@@ -11,6 +11,7 @@ import { itemOf, type Item, type Run } from './run.js';
 import type { BatchTools } from './types.js';
 
 const WOULD_RESURFACE = 'an older version could not be deleted, and would become the current one';
+const UNREPLICATED = 'the version has not reached a replication target yet';
 
 /** How many of the newest versions stay. A key that was written after the job's start is left alone. */
 function retainedCount(
@@ -44,7 +45,8 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
   const { key, versionId } = version;
   try {
     const precondition = (current: VersionInfo | undefined): Promise<void> => requireDoomed(run, version, current);
-    const result = await tools.store.delete(bucket, key, { versionId, precondition });
+    // As on MinIO, and like lifecycle expiration, the deletion is not replicated.
+    const result = await tools.store.delete(bucket, key, { versionId, precondition, isLocal: true });
     const { user: principal, client } = starter.delegation;
     await tools.events.tell(
       {
@@ -76,6 +78,8 @@ async function requireDoomed(
   if (current?.modTimeNs !== listed.modTimeNs || index < retainedCount(definition, key, latest, startedMs))
     throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
   await starter.require(definition, key, current);
+  // The next attempt may find it replicated.
+  if (awaitsReplication(current, await tools.store.bucketSettings(definition.bucket))) throw new Error(UNREPLICATED);
   if (index === 0 && entries.length > 1) throw new ItemDenied(WOULD_RESURFACE);
 }
 
@@ -98,6 +102,7 @@ export async function* planExpiry(
       if (error instanceof ItemDenied) return error.message;
       throw error;
     }
+    if (awaitsReplication(version, await store.bucketSettings(definition.bucket))) return UNREPLICATED;
     const lock = version.kind === 'object' ? lockOf(version.metaUser) : {};
     return isLocked(lock, { nowMs }) ? `the version is ${lockText(lock)}` : undefined;
   };

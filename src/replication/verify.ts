@@ -24,7 +24,7 @@ import {
   type VerifyLine,
   type VerifyOptions,
 } from '../client/index.js';
-import { clientSize, encryptionKind, type Kms } from '../content/index.js';
+import { clientSize, encryptionKind, kmsKeyName, type Kms } from '../content/index.js';
 import { decodeVersion, isHidden, isPurged, msToNs, nsToMs, type Version } from '../format/index.js';
 import { exportVersion, type RecordedChange, type Store } from '../store/index.js';
 import { keyPages, sizeOf } from './owed.js';
@@ -97,7 +97,12 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
         exportVersion(store, bucket, { ...version, key, isLatest: false }, signal),
         kms,
       );
-      const facts = factsOf(object.etag, version.metaUser, new URLSearchParams(tagsOf(version)));
+      const facts = factsOf({
+        ...object,
+        metadata: version.metaUser,
+        tags: tagsOf(version),
+        kmsKey: kmsKeyName(version.metaSys),
+      });
       return withBytes ? { ...facts, bytes: await digestOf(object.read({ start: 0, length: object.length })) } : facts;
     },
   };

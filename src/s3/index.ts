@@ -16,6 +16,7 @@ export { isReplicationCall } from './handlers/replication.js';
 export { wholePolicy } from './handlers/policy.js';
 export { OwnRequests, type Credentials } from './signature/own-requests.js';
 export { S3Error, toS3Error } from './errors.js';
+export { checkKey, trimKey } from './parameters/values.js';
 export { decodeComponent, encodePath, parseQuery, parseTarget, type Query } from './request/query.js';
 export { DOCUMENT_BYTES_MAX } from './request/document-body.js';
 export type { Identity } from './request/request.js';

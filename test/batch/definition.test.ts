@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { readDefinition } from '../../src/batch/definition/definition.js';
+import { definitionDocument } from '../../src/batch/definition/stored.js';
 import { ruleFor } from '../../src/batch/filter.js';
 import type { Version } from '../../src/format/index.js';
 import { TEMPLATES } from '../../src/operations/batch/templates.js';
@@ -28,6 +29,24 @@ describe('a job definition', () => {
       prefixes: [''],
       rules: [{ olderThan: 36 * 3_600_000, name: '010', createdBefore: NOW_MS - 86_400_000, size: { lessThan: 1536 } }],
     });
+  });
+
+  it('ignores the leading slash of a prefix, and refuses a prefix or name that no key can have', () => {
+    expect(read(replicate(', prefix: [/logs/, logs/a, .]', REMOTE)).definition.prefixes).toEqual(['.', 'logs/']);
+    for (const prefix of ['./logs', 'a//b', 'a/../b'])
+      expect(() => read(replicate(`, prefix: ${prefix}`, REMOTE))).toThrow(/no key can begin with/);
+    expect(() => read(replicate('', `, prefix: ../a${REMOTE}`))).toThrow(/no key can begin with/);
+    expect(() => read(expire('name: /logs/*'))).toThrow(/no key begins with a slash/);
+    expect(() => read(`${expire('name: a')}  prefix: /`)).toThrow(/would match every key/);
+  });
+
+  it.each([...TEMPLATES])('is read from its stored form as the %s template, unless that is damaged', (_, template) => {
+    const text = template.replaceAll(/[A-Z-]*BUCKET/g, 'bucket').replaceAll(/^( *)# ( *(?:- )?[a-z]\w*:)/gm, '$1$2');
+    const { definition } = read(text);
+    const decode = (value: object): unknown => definitionDocument.decode(Buffer.from(JSON.stringify(value)), 'job');
+    expect(decode(definition)).toEqual(definition);
+    expect(() => decode({ ...definition, prefixes: [] })).toThrow(/is corrupt/);
+    expect(() => decode({ ...definition, version: 2 })).toThrow(/has version 2/);
   });
 
   it('does not expire empty objects with greaterThan: 0', () => {

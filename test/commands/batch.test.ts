@@ -4,11 +4,11 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
 import { BatchCalls } from '../../src/client/batch/index.js';
-import type { BatchStatus, S3 } from '../../src/client/index.js';
+import { md5Header, type BatchStatus, type S3 } from '../../src/client/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { openServer, type OpenServer } from '../../src/server/server.js';
 import { sealPayload } from '../../src/wire/index.js';
@@ -16,7 +16,7 @@ import { metricValues } from '../admin/metric-values.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { content, md5 } from '../store/life.js';
-import { clientOf, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../tiers/clients.js';
+import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../tiers/clients.js';
 import { runMts, type Ended } from './mts.js';
 
 const folder = temporaryFolder('batch');
@@ -78,6 +78,11 @@ async function admin(path: string, query: Record<string, string>, body?: Uint8Ar
   (await s3.request({ method: 'PUT', plainPath: `/minio/admin/v3/${path}`, query, body })).body.resume();
 }
 
+function failRequests(statusFor: RemoteLink['statusFor']): void {
+  link.statusFor = statusFor;
+  onTestFinished(() => void (link.statusFor = undefined));
+}
+
 /** A user who may start jobs and has these statements. */
 async function userWith(name: string, ...statements: object[]): Promise<S3> {
   const secretKey = `${name}-secret`;
@@ -95,6 +100,26 @@ const on = (Effect: string, action: string, resource: string): object => ({
 });
 
 describe('expire', () => {
+  it('deletes nothing on a replication target, and keeps a version that the target lacks', async () => {
+    await Promise.all([versionedBucket(s3, 'mirrored'), versionedBucket(remote, 'mirrored')]);
+    const target = `${hostOf({ ...other, url: link.url })}/mirrored`;
+    const words = ['replicate', 'add', 'srv/mirrored', '--remote-bucket', target, '--priority', '1', '--sync'];
+    expect(await runMts(words, { MC_HOST_srv: hostOf(endpoint) })).toMatchObject({ code: 0 });
+    await s3.put('mirrored', 'sent', content(1));
+    await expect
+      .poll(async () => (await s3.head('mirrored', 'sent')).headers['x-amz-replication-status'], SOON)
+      .toBe('COMPLETED');
+    failRequests(({ url = '' }) => (url.includes('/unsent') ? 403 : undefined));
+    await s3.put('mirrored', 'unsent', content(1));
+    const status = await run(
+      job('expire', { bucket: 'mirrored', rules: [{ type: 'object' }], retry: { attempts: 1 } }),
+    );
+    expect(status.failures).toMatchObject([{ key: 'unsent', reason: expect.stringMatching(/replication/) as string }]);
+    expect(await keysIn(s3, 'mirrored')).toEqual(['unsent']);
+    link.statusFor = undefined;
+    await expect.poll(() => keysIn(remote, 'mirrored'), SOON).toEqual(['sent', 'unsent']);
+  });
+
   it('deletes what its dry run lists, by the first rule that matches the latest version', async () => {
     await versionedBucket(s3, 'expire');
     const headers = { 'x-amz-tagging': 'kind=scratch' };
@@ -255,6 +280,106 @@ describe('replicate', () => {
       sizeBytes: 700_000,
       headers: { 'x-amz-server-side-encryption': 'AES256' },
     });
+  });
+
+  it.each(['push', 'pull'])('%s adds null versions to the history of a versioned target, once', async (direction) => {
+    const bucket = `history-${direction}`;
+    const [from, to] = direction === 'push' ? [s3, remote] : [remote, s3];
+    await Promise.all([from.createBucket(bucket), to.createBucket(bucket)]);
+    await to.put(bucket, 'a', content(1));
+    await to.setVersioning(bucket, 'Enabled');
+    const sides = direction === 'push' ? [here(bucket), there(bucket)] : [there(bucket), here(bucket)];
+    const yaml = job('replicate', { source: sides[0], target: sides[1] });
+    for (const size of [2, 3, 2]) {
+      await from.put(bucket, 'a', content(size));
+      expect(await run(yaml)).toMatchObject({ state: 'completed' });
+    }
+    await from.setVersioning(bucket, 'Suspended');
+    await from.delete(bucket, 'a');
+    for (const _ of [1, 2]) expect(await run(yaml)).toMatchObject({ state: 'completed' });
+    expect((await versionsIn(to, bucket)).map(({ sizeBytes }) => sizeBytes)).toEqual([0, 2, 3, 2, 1]);
+  });
+
+  it('copies later changes of tags and locks, and never unlocks a copy', async () => {
+    await Promise.all([s3, remote].map((client) => client.createBucket('held', { withLock: true })));
+    const set = async (resource: string, xml: string): Promise<void> => {
+      const body = Buffer.from(xml);
+      const request = { bucket: 'held', key: 'a', query: { [resource]: '' }, body, headers: md5Header(body) };
+      (await s3.request({ method: 'PUT', ...request })).body.resume();
+    };
+    await s3.put('held', 'a', content(1));
+    const yaml = job('replicate', { source: here('held'), target: there('held') });
+    await run(yaml);
+    await set('tagging', '<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>');
+    await set(
+      'retention',
+      '<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>2200-01-01T00:00:00Z</RetainUntilDate></Retention>',
+    );
+    for (const hold of ['ON', 'OFF']) {
+      await set('legal-hold', `<LegalHold><Status>${hold}</Status></LegalHold>`);
+      expect(await run(yaml)).toMatchObject({ state: 'completed' });
+    }
+    expect((await remote.head('held', 'a')).headers).toMatchObject({
+      'x-amz-tagging-count': '1',
+      'x-amz-object-lock-mode': 'GOVERNANCE',
+      'x-amz-object-lock-legal-hold': 'ON',
+    });
+  });
+
+  it('pulls delete markers and checksums with only the permissions to write', async () => {
+    await Promise.all([versionedBucket(remote, 'summed'), versionedBucket(s3, 'summed')]);
+    const headers = { 'x-amz-checksum-crc32': crc32Header(content(9)) };
+    for (const key of ['deleted', 'whole']) await remote.put('summed', key, content(9), { headers });
+    await remote.delete('summed', 'deleted');
+    for (const type of ['COMPOSITE', 'FULL_OBJECT']) {
+      const scope = { 'x-amz-checksum-algorithm': 'CRC32', 'x-amz-checksum-type': type };
+      const uploadId = await remote.createUpload('summed', type, { headers: scope });
+      const { etag } = await remote.uploadPart('summed', type, uploadId, 1, content(9), { headers });
+      const checksum = { ChecksumCRC32: headers['x-amz-checksum-crc32'] };
+      await remote.completeUpload('summed', type, uploadId, [{ partNumber: 1, etag, checksum }]);
+    }
+    const actions = ['PutObject', 'ReplicateObject', 'DeleteObject', 'ReplicateDelete'];
+    const user = await userWith('puller', ...actions.map((action) => on('Allow', `s3:${action}`, 'summed/*')));
+    const yaml = job('replicate', { source: there('summed'), target: here('summed') });
+    for (const _ of [1, 2]) expect(await run(yaml, new BatchCalls(user))).toMatchObject({ failures: [], error: '' });
+    user.transport.close();
+    expect(await versionsIn(s3, 'summed')).toEqual(await versionsIn(remote, 'summed'));
+    const checksumOf = async (client: S3, key: string): Promise<unknown> =>
+      (await client.head('summed', key, { headers: { 'x-amz-checksum-mode': 'ENABLED' } })).headers[
+        'x-amz-checksum-crc32'
+      ];
+    for (const key of ['whole', 'COMPOSITE', 'FULL_OBJECT'])
+      expect(await checksumOf(s3, key), key).toBe((await checksumOf(remote, key)) ?? 'a checksum');
+  });
+
+  it('fails if a listed object cannot be read, or an accepted one is not stored', async () => {
+    await Promise.all([s3.createBucket('absent'), remote.createBucket('absent')]);
+    await Promise.all([remote.put('absent', 'theirs', content(1)), s3.put('absent', 'ours', content(1))]);
+    const flags = { retry: { attempts: 1 } };
+    failRequests(({ method }) => (method === 'HEAD' ? 404 : undefined));
+    const pulled = await run(job('replicate', { source: there('absent'), target: here('absent'), flags }));
+    expect(pulled).toMatchObject({ state: 'failed', failures: [{ key: 'theirs' }] });
+    failRequests(({ method }) => (method === 'PUT' ? 200 : undefined));
+    const pushed = await run(job('replicate', { source: here('absent'), target: there('absent'), flags }));
+    expect(pushed).toMatchObject({ state: 'failed', failures: [{ key: 'ours' }] });
+  });
+
+  it('pulls encrypted objects of another service to a server without a KMS, but not those of MinIO', async () => {
+    await Promise.all([s3.createBucket('amazon'), remote.createBucket('amazon')]);
+    await s3.put('amazon', 'a', content(5), { headers: { 'x-amz-server-side-encryption': 'AES256' } });
+    const calls = new BatchCalls(remote);
+    const { url, ...credentials } = endpoint;
+    for (const [type, state] of [
+      ['minio', 'failed'],
+      ['s3', 'completed'],
+    ]) {
+      const source = here('amazon', { type, endpoint: url, credentials });
+      const { id } = await calls.start(
+        job('replicate', { source, target: here('amazon'), flags: { retry: { attempts: 1 } } }),
+      );
+      await expect.poll(async () => (await calls.status(id)).state, SOON).toBe(state);
+    }
+    expect(await digestOf(remote, 'amazon', 'a')).toBe(md5(content(5)));
   });
 
   it('does not push an object that no longer passes the filter after an overwrite', async () => {

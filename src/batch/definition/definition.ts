@@ -4,6 +4,7 @@ import type { KmsContext } from '../../content/index.js';
 import { SchemaError } from '../../schema/index.js';
 import { isBucketName } from '../../store/index.js';
 import { BatchError } from '../types.js';
+import { sourcePrefixes, targetPrefix } from './prefixes.js';
 import { jobFileSchema, type JobFile } from './schema.js';
 import { readYaml, writeYaml } from './yaml.js';
 
@@ -14,14 +15,15 @@ type File<Type extends keyof JobFile> = NonNullable<JobFile[Type]>;
 type Side = File<'replicate'>['source' | 'target'];
 
 export type Filter = Partial<NonNullable<NonNullable<File<'replicate'>['flags']>['filter']>>;
-export type ExpireRule = File<'expire'>['rules'][number];
+type FileRule = File<'expire'>['rules'][number];
+export type ExpireRule = Omit<FileRule, 'purge'> & Partial<Pick<FileRule, 'purge'>>;
 
 interface Common {
   /** The bucket on this server. */
   readonly bucket: string;
   /** Of the source. Sorted, without overlaps, and never empty. */
   readonly prefixes: readonly string[];
-  readonly notify: { readonly endpoint: string; readonly token: string | undefined } | undefined;
+  readonly notify?: { readonly endpoint: string; readonly token?: string | undefined } | undefined;
   readonly retry: { readonly attempts: number; readonly delayMs: number };
 }
 
@@ -31,7 +33,7 @@ interface Remote {
   readonly path: 'auto' | 'on' | 'off';
   readonly accessKey: string;
   readonly secretKey: string;
-  readonly sessionToken: string | undefined;
+  readonly sessionToken?: string | undefined;
 }
 
 export interface ReplicateDefinition extends Common {
@@ -48,11 +50,11 @@ export interface ReplicateDefinition extends Common {
 export interface KeyrotateDefinition extends Common {
   readonly type: 'keyrotate';
   readonly kind: 'SSE-S3' | 'SSE-KMS';
-  readonly keyName: string | undefined;
-  readonly context: KmsContext | undefined;
+  readonly keyName?: string | undefined;
+  readonly context?: KmsContext | undefined;
   readonly filter: Filter;
   /** Selects the objects that use this KMS key. */
-  readonly currentKeyName: string | undefined;
+  readonly currentKeyName?: string | undefined;
 }
 
 export interface ExpireDefinition extends Common {
@@ -93,12 +95,9 @@ function commonOf(
   if (!isBucketName(bucket)) throw new SchemaError('not a valid bucket name', ['bucket']);
   if (notify?.token !== undefined && notify.endpoint === undefined)
     throw new SchemaError('a token requires an endpoint', ['notify']);
-  const distinct: string[] = [];
-  for (const prefix of prefixes?.length ? prefixes.toSorted() : [''])
-    if (distinct.length === 0 || !prefix.startsWith(distinct.at(-1) ?? '')) distinct.push(prefix);
   return {
     bucket,
-    prefixes: distinct,
+    prefixes: sourcePrefixes(prefixes),
     notify: notify?.endpoint === undefined ? undefined : { endpoint: notify.endpoint, token: notify.token },
     retry: { attempts: retry?.attempts || DEFAULT_RETRY.attempts, delayMs: retry?.delay || DEFAULT_RETRY.delayMs },
   };
@@ -118,11 +117,7 @@ function replicateOf({ source, target, flags }: File<'replicate'>): ReplicateDef
     type: 'replicate',
     direction: isPull ? 'pull' : 'push',
     remote: isPull ? remoteOf(source, 'source') : remoteOf(target, 'target'),
-    targetPrefix: (target.prefix ?? '')
-      .split('/')
-      .filter((one) => one !== '')
-      .map((one) => `${one}/`)
-      .join(''),
+    targetPrefix: targetPrefix(target.prefix),
     keepsVersions: source.type === 'minio' && target.type === 'minio',
     filter: flags?.filter ?? {},
   };
@@ -149,11 +144,17 @@ function keyrotateOf({ bucket, prefix, encryption, flags }: File<'keyrotate'>): 
 }
 
 function expireOf(file: File<'expire'>, nowMs: number): ExpireDefinition {
-  for (const [index, { type, tags, metadata, size, createdBefore = 0 }] of file.rules.entries()) {
+  if (file.prefix?.some((prefix) => /^\/+$/.test(prefix)) === true)
+    throw new SchemaError('a slash would match every key; for the whole bucket, remove the prefix', [
+      'expire',
+      'prefix',
+    ]);
+  for (const [index, { type, name, tags, metadata, size, createdBefore = 0 }] of file.rules.entries()) {
     const invalid = (problem: string): SchemaError => new SchemaError(problem, ['expire', 'rules', index]);
     const { lessThan = Infinity, greaterThan = 0 } = size ?? {};
     if (type === 'deleted' && (tags ?? metadata ?? size) !== undefined)
       throw invalid('a delete marker has no tags, metadata or size');
+    if (name?.startsWith('/') === true) throw invalid('no key begins with a slash; remove it from the name');
     if (lessThan <= greaterThan) throw invalid('lessThan must be larger than greaterThan');
     if (createdBefore > nowMs) throw invalid('createdBefore is in the future');
   }

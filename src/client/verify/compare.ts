@@ -1,6 +1,6 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
 import { compareKeys } from '../../base/index.js';
-import { fromHeader } from '../header-text.js';
+import { differingFacts } from './facts.js';
 import type { Described, Difference, ListedKey, ListedVersion, Side, VerifyLine } from './types.js';
 
 const CONCURRENCY = 16;
@@ -98,12 +98,8 @@ async function judge(
     if (here !== there) return { difference: 'different', fields: ['encryption'] };
     return here === 'sealed' ? 'sealed' : 'same';
   }
-  // Servers supply a content type for an object without one, and other services compute their own ETags.
-  const isCompared = (name: string): boolean =>
-    !(name === 'etag' && isPlain) && (name !== 'content-type' || name in here);
-  const fields = Object.keys({ ...here, ...there }).filter(
-    (name) => isCompared(name) && text(here[name]) !== text(there[name]),
-  );
+  // Other services compute their own ETags and use their own keys.
+  const fields = differingFacts(here, there).filter((name) => !(isPlain && (name === 'etag' || name === 'kmsKey')));
   return fields.length === 0 ? 'same' : { difference: 'different', fields };
 }
 
@@ -113,5 +109,3 @@ const LISTED_NAMES = { isDeleteMarker: 'type', size: 'size', modifiedMs: 'time' 
 function isPresent(found: Described, { isDeleteMarker }: ListedVersion): boolean {
   return found !== 'absent' && (found === 'marker') === isDeleteMarker;
 }
-
-const text = (value = ''): string => (value.includes('=?') ? fromHeader(value) : value).trim();

@@ -12,6 +12,10 @@ export interface Destination {
    * `copy`: the same without the mark. `plain`: ordinary S3 requests; the server assigns ID and time.
    */
   readonly protocol: 'replica' | 'copy' | 'plain';
+  /** With `copy`: the server assigns the version ID. */
+  readonly assignsVersionId?: boolean | undefined;
+  /** With `plain`: the server supports additional checksums. */
+  readonly acceptsChecksums?: boolean | undefined;
   /** The default is the version's own. */
   readonly storageClass?: string | undefined;
   readonly signal: AbortSignal;

@@ -2,4 +2,4 @@
 export type { Destination, Outcome } from './destination.js';
 export { openOutgoing, type OutgoingObject } from './outgoing.js';
 export { sendObject } from './send-object.js';
-export { deleteVersion, sendDeleteMarker } from './send-deletion.js';
+export { deleteVersion, sendDeleteMarker, writeDeleteMarker } from './send-deletion.js';

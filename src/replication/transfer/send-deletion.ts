@@ -19,13 +19,19 @@ export async function sendDeleteMarker(
   const { versionId } = marker;
   if ((await inspectVersion(destination, key, versionId)) === 'marker') return { wasSent: false, versionId };
   await confirm?.();
+  await writeDeleteMarker(destination, key, marker);
+  return { wasSent: true, versionId };
+}
+
+/** Only for a destination that is known to lack the marker. Throws S3Error, ConnectionError. */
+export async function writeDeleteMarker(destination: Destination, key: string, marker: DeleteMarker): Promise<void> {
+  const { versionId } = marker;
   const headers = {
     ...protocolHeaders(destination),
     'x-minio-source-deletemarker': 'true',
     'x-minio-source-mtime': nsToRfc3339(marker.modTimeNs),
   };
   await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers, attempts: 1 });
-  return { wasSent: true, versionId };
 }
 
 /** Succeeds also where the destination lacks the version. Throws S3Error, ConnectionError. */

@@ -21,14 +21,16 @@ const THROTTLED_PIECE_BYTES = 16 * 1024;
 
 /** Holds no lock. Throws S3Error, ConnectionError, TransferRefusal, and what reading the object throws. */
 export async function sendObject(destination: Destination, object: OutgoingObject): Promise<Outcome> {
-  const ownId = destination.protocol === 'plain' ? undefined : object.version.versionId;
+  const isPlain = destination.protocol === 'plain';
+  const ownId = isPlain || destination.assignsVersionId === true ? undefined : object.version.versionId;
+  const checksum = !isPlain || destination.acceptsChecksums === true ? object.checksum : undefined;
   const bodies = new Bodies(destination, object);
-  const transfer = { destination, object, bodies, ownId };
+  const transfer = { destination, object: { ...object, checksum }, bodies, ownId };
   let versionId: string | undefined;
   try {
     versionId = object.parts === undefined ? await sendWhole(transfer) : await sendParts(transfer, object.parts);
   } catch (error) {
-    if (ownId !== undefined && isS3Error(error, 'PreconditionFailed')) return { wasSent: false, versionId: ownId };
+    if (!isPlain && isS3Error(error, 'PreconditionFailed')) return { wasSent: false, versionId: ownId };
     // The client reports a body that cannot be read as a broken connection.
     throw bodies.failure ?? error;
   }
@@ -57,7 +59,7 @@ async function sendWhole({ destination, object, bodies, ownId }: Transfer): Prom
     ...originHeaders(destination, object),
     ...(await bodies.md5Header(range)),
   };
-  if (checksum !== undefined && checksum.partCount === undefined && ownId !== undefined)
+  if (checksum !== undefined && checksum.partCount === undefined)
     headers[`x-amz-checksum-${checksum.algorithm.toLowerCase()}`] = base64(checksum.checksum);
   // Without its own ID, a repeated request would create a second version.
   const attempts = destination.isRetried === true ? undefined : ownId === undefined ? 1 : 2;
@@ -70,7 +72,7 @@ async function sendParts(
   parts: readonly OutgoingPart[],
 ): Promise<string | undefined> {
   const { s3, bucket, key = object.key, signal } = destination;
-  const checksum = ownId !== undefined && object.checksum?.parts?.length === parts.length ? object.checksum : undefined;
+  const checksum = object.checksum?.parts?.length === parts.length ? object.checksum : undefined;
   const checksumName = `x-amz-checksum-${checksum?.algorithm.toLowerCase()}`;
   const isFullObject = checksum?.isFullObject === true || checksum?.algorithm === 'CRC64NVME';
   const checksumType = checksum && { 'x-amz-checksum-type': isFullObject ? 'FULL_OBJECT' : 'COMPOSITE' };
