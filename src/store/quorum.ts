@@ -2,7 +2,7 @@
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
 import { StorageError, isStorageError, type StorageErrorCode } from '../base/index.js';
-import { deleteQuorum, halfOf, readQuorum, writeQuorum } from '../cluster/index.js';
+import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../cluster/index.js';
 import {
   NULL_VERSION_ID,
   decodeVersion,
@@ -162,6 +162,37 @@ export function hasNewerVersion(
   const [newest] = groupVersions(responses, versionId);
   if (newest === undefined || decision.kind === 'unknown') return false;
   return decision.kind === 'absent' || compareNewestFirst(newest.entry, decision.agreed.entry) < 0;
+}
+
+/**
+ * True if the decision passes over a version that half of the drives hold. Listings show such a version, and it is
+ * usually about to reach its read quorum or to be removed.
+ */
+export function skipsListedVersion(
+  responses: readonly DriveVersions[],
+  versionId: string | undefined,
+  decision: Decision,
+): boolean {
+  for (const { entry, holders } of groupVersions(responses, versionId)) {
+    if (decision.kind === 'found' && compareNewestFirst(entry, decision.agreed.entry) >= 0) break;
+    if (holders.length >= halfOf(responses.length) && !holders.some((held) => isHidden(held.entry))) return true;
+  }
+  return false;
+}
+
+/**
+ * Describes how the drives disagree, for comparison with a later reading. undefined if no commit in progress could
+ * explain the responses: they are all the same, or too few for a write.
+ */
+export function splitOf(responses: readonly DriveVersions[], versionId: string | undefined): string | undefined {
+  const states = responses.map((say) => {
+    if (typeof say === 'string') return say;
+    const entry = say.find((held) => isWanted(held, versionId));
+    const version = entry && decodeOrUndefined(entry);
+    return [say.length, entry && identityOf(entry), version && contentOf(version)].join(' ');
+  });
+  const known = states.filter((state) => state !== 'unknown');
+  return known.length >= majorityOf(responses.length) && new Set(known).size > 1 ? states.join(';') : undefined;
 }
 
 interface Holder {

@@ -16,7 +16,7 @@ import { tierReader } from './tier-reader.js';
 import { lostCopyError, whereOnTier } from './tiers.js';
 
 /** The most attempts to open a version that is being overwritten concurrently. */
-const OPEN_TRIES_MAX = 5;
+const OPEN_TRIES_MAX = 50;
 
 /** Throws object-not-found, version-not-found, delete-marker, read-quorum. */
 export async function statObject(

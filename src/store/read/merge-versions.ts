@@ -14,8 +14,9 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { mostAlike, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
+import { mostAlike, splitOf, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
 import { identityOf } from '../same-version.js';
+import { acrossCommits, type Reading } from './during-commit.js';
 import { withoutUnhealed } from './missed-by.js';
 
 /**
@@ -80,8 +81,13 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
 }
 
 /** Queries every drive of the set for a key's versions and merges the responses. Throws read-quorum. */
-export async function agreedVersions(set: ErasureSet, bucket: string, key: string): Promise<readonly XlVersionEntry[]> {
+export function agreedVersions(set: ErasureSet, bucket: string, key: string): Promise<readonly XlVersionEntry[]> {
+  return acrossCommits(() => readVersions(set, bucket, key));
+}
+
+async function readVersions(set: ErasureSet, bucket: string, key: string): Promise<Reading<readonly XlVersionEntry[]>> {
   const failures: unknown[] = [];
+  let says: readonly DriveVersions[] = [];
   const questions = set.drives.map(async (drive): Promise<Outcome<DriveVersions>> => {
     const outcome = await outcomeOf(versionsOn(drive, bucket, key));
     if (outcome.ok) return outcome;
@@ -90,9 +96,9 @@ export async function agreedVersions(set: ErasureSet, bucket: string, key: strin
     return isAbsent ? { ok: true, value: 'absent' } : outcome;
   });
   try {
-    const { says, merged } = await decideInTime(questions, halfOf(set.size), SHORT_GRACE, (answers) => {
-      const says = answers.map((answer): DriveVersions => (answer?.ok === true ? answer.value : 'unknown'));
-      return { says, merged: mergeVersions(says) };
+    const merged = await decideInTime(questions, halfOf(set.size), SHORT_GRACE, (answers) => {
+      says = answers.map((answer): DriveVersions => (answer?.ok === true ? answer.value : 'unknown'));
+      return mergeVersions(says);
     });
     const known = new Set(merged.map(identityOf));
     const isPassedOver = says.some(
@@ -102,14 +108,14 @@ export async function agreedVersions(set: ErasureSet, bucket: string, key: strin
     // A version on too few drives is omitted only if the other drives cannot have lost it.
     if (isPassedOver)
       mergeVersions(await withoutUnhealed(says, set.drives, { volume: bucket, path: encodeObjectPath(key) }));
-    return merged;
+    return { split: undefined, conclude: () => merged };
   } catch (error) {
     if (!isStorageError(error, 'read-quorum')) throw error;
-    throw new StorageError('read-quorum', `Cannot list ${bucket}/${key}: ${error.message}`, {
-      bucket,
-      key,
-      cause: new AggregateError(failures),
-    });
+    const conclude = (): never => {
+      const details = { bucket, key, cause: new AggregateError(failures) };
+      throw new StorageError('read-quorum', `Cannot list ${bucket}/${key}: ${error.message}`, details);
+    };
+    return { split: splitOf(says, undefined), conclude };
   }
 }
 

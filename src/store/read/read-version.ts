@@ -10,6 +10,8 @@ import { outcomeOf } from '../outcomes.js';
 import {
   decideVersion,
   hasNewerVersion,
+  skipsListedVersion,
+  splitOf,
   versionsOfError,
   type AgreedVersion,
   type Decision,
@@ -17,6 +19,7 @@ import {
   type Named,
 } from '../quorum.js';
 import { sameHeader, sameVersions } from '../same-version.js';
+import { acrossCommits, type Reading } from './during-commit.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
 import { withoutUnhealed } from './missed-by.js';
@@ -56,14 +59,16 @@ const CHANGE_WAIT_MS = 4000;
 type Answer = XlMeta | 'absent' | { readonly failure: unknown };
 
 /** The version, or undefined where it is proven absent. Throws read-quorum. */
-export async function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
-  const poll = new Poll(query, latency);
-  try {
-    const quick = query.askAll === true || query.isForChange === true ? 'undecided' : await poll.askFew();
-    return quick === 'undecided' ? await poll.askAll() : quick;
-  } finally {
-    poll.isOver = true;
-  }
+export function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
+  return acrossCommits(async () => {
+    const poll = new Poll(query, latency);
+    try {
+      const quick = query.askAll === true || query.isForChange === true ? 'undecided' : await poll.askFew();
+      return quick === 'undecided' ? await poll.askAll() : { split: undefined, conclude: () => quick };
+    } finally {
+      poll.isOver = true;
+    }
+  });
 }
 
 /**
@@ -141,7 +146,7 @@ class Poll {
   }
 
   /** Queries all remaining drives. */
-  async askAll(): Promise<FoundVersion | undefined> {
+  async askAll(): Promise<Reading<FoundVersion | undefined>> {
     for (const slot of this.#order) this.#ask(slot);
     const startedMs = performance.now();
     for (;;) {
@@ -154,8 +159,7 @@ class Poll {
       const inTime = [...this.#pending].flatMap(([slot, question]) => (isLate(this.#drives[slot]) ? [] : [question]));
       const isCertain = decision.kind === 'found' || (decision.kind === 'absent' && decision.isFinal);
       const needsMore = decision.kind === 'found' && elapsedMs < CHANGE_WAIT_MS && this.#needsMore(decision.agreed);
-      if (isSettled || (inTime.length === 0 && isCertain && !needsMore))
-        return this.#conclude(await this.#reconsider(decision));
+      if (isSettled || (inTime.length === 0 && isCertain && !needsMore)) return this.#reading(decision);
       const next = Promise.race(this.#pending.values());
       if (inTime.length > 0) await withLimit(Promise.all(inTime), Math.max(this.latency.lateMs - elapsedMs, 1));
       else if (needsMore) await withLimit(next, CHANGE_WAIT_MS - elapsedMs);
@@ -186,13 +190,19 @@ class Poll {
     return decideVersion(says, this.query.versionId);
   }
 
-  /** A newer version on too few drives is ignored only if the other drives cannot have lost it. */
-  async #reconsider(decision: Decision): Promise<Decision> {
-    const { volume, path, versionId } = this.query;
+  async #reading(decided: Decision): Promise<Reading<FoundVersion | undefined>> {
+    const { volume, path, versionId, isForChange } = this.query;
     const says = this.#answers.map((_, slot) => this.#say(slot));
-    if (!hasNewerVersion(says, versionId, decision)) return decision;
-    const careful = decideVersion(await withoutUnhealed(says, this.#drives, { volume, path }), versionId);
-    return careful.kind === 'unknown' ? careful : decision;
+    const hasNewer = hasNewerVersion(says, versionId, decided);
+    // A newer version on too few drives is ignored only if the other drives cannot have lost it.
+    const careful = hasNewer
+      ? decideVersion(await withoutUnhealed(says, this.#drives, { volume, path }), versionId)
+      : decided;
+    const decision = careful.kind === 'unknown' ? careful : decided;
+    const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(says, versionId, decision));
+    // A change holds the key's lock, so no commit is in progress.
+    const split = isOpen && isForChange !== true ? splitOf(says, versionId) : undefined;
+    return { split, conclude: () => this.#conclude(decision) };
   }
 
   #conclude(decision: Decision): FoundVersion | undefined {
