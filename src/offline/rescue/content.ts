@@ -5,7 +5,7 @@ import {
   EtagCheck,
   alternativeShards,
   etagOf,
-  judgeStripes,
+  areStripesProven,
   readSalvaged,
   type StoredVersion,
 } from '../../store/index.js';
@@ -82,7 +82,7 @@ export async function readAround(read: RescueRead, signal?: AbortSignal): Promis
       if (!(error instanceof StorageError) || error.code !== 'read-quorum') throw error;
     }
   }
-  return (await judgeStripes(read)).isProven ? read : undefined;
+  return (await areStripesProven(read)) ? read : undefined;
 }
 
 export function wrongBytes({ volume, path, version, content }: RescueRead): StorageError {

@@ -13,8 +13,6 @@ export interface CheckedShard extends DriveShard {
   readonly state: DataState;
   /** Numbers of its intact parts. Drives can lack different parts. */
   readonly goodParts: ReadonlySet<number>;
-  /** True for a shard with valid hashes that contradicts the others. It must not be decoded. */
-  readonly isUnfit?: boolean;
 }
 
 type Place = Pick<StoredVersion, 'volume' | 'path'>;
@@ -23,7 +21,7 @@ type Check = Pick<CheckedShard, 'state' | 'goodParts'>;
 /** Bytes that one call verifies. */
 const VERIFY_BYTES = 16 * 1024 * 1024;
 
-export const NO_PARTS: ReadonlySet<number> = new Set();
+const NO_PARTS: ReadonlySet<number> = new Set();
 
 /** A `normal` scan checks the hashes of inline data and the sizes of part files; the others check every hash. */
 export async function checkShard(place: Place, shard: DriveShard, scan: HealScan): Promise<CheckedShard> {
@@ -40,8 +38,8 @@ export function goodShardCount(shards: readonly CheckedShard[], { parts }: Objec
 }
 
 /** True where the drive has usable data of the shard, even if only in places. */
-export function hasData({ state, goodParts, isUnfit }: CheckedShard): boolean {
-  return isUnfit !== true && (state === 'ok' || state === 'corrupt' || goodParts.size > 0);
+export function hasData({ state, goodParts, outdatedParts, own }: CheckedShard): boolean {
+  return outdatedParts?.size !== own.parts.length && (state === 'ok' || state === 'corrupt' || goodParts.size > 0);
 }
 
 function checkInline(stream: Uint8Array = new Uint8Array(), { size, erasure, parts }: ObjectVersion): Check {

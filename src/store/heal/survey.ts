@@ -13,6 +13,7 @@ import {
 } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
+import { compareShards } from '../read/compare-shards.js';
 import {
   describeShards,
   indexOfSlot,
@@ -21,12 +22,13 @@ import {
   type RecordedVersion,
   type StoredVersion,
 } from '../read/drive-shard.js';
+import { isMultipart } from '../read/etag-check.js';
 import { isDecodable } from '../read/held-stripes.js';
 import { areNumberedBySlot, identifyShards } from '../read/identify-shards.js';
-import { judgeStripes } from '../read/parity.js';
+import { partsAgree } from '../read/part-check.js';
 import type { OnLostBucket } from './lost-buckets.js';
 import { versionStates, type DataState, type MetaResponse, type VersionState } from './object-state.js';
-import { NO_PARTS, checkShard, goodShardCount, hasData, type CheckedShard } from './shard-check.js';
+import { checkShard, goodShardCount, hasData, type CheckedShard } from './shard-check.js';
 import type { HealScan } from './types.js';
 
 /** The directory of an object in a set. */
@@ -164,8 +166,9 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
   const checked = await Promise.all(
     stored.shards.map((shard) => checkShard(stored, shard, metas[shard.source] === 'ok' ? scan : 'deep')),
   );
-  const { shards, isUnclear } =
-    scan === 'parity' ? await compareParity(stored, checked) : { shards: checked, isUnclear: false };
+  const { shards, isUnclear } = (await needsComparison(stored, checked, scan))
+    ? await markOutdated(stored, checked)
+    : { shards: checked, isUnclear: false };
   const data = metas.map((meta, slot) => {
     const shard = shards.find(({ source }) => source === slot);
     return shard !== undefined && (meta === 'ok' || isReusable(shard, version)) ? shard.state : undefined;
@@ -192,16 +195,35 @@ function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
   return isInPlace(shard, version) && shard.own.dataDir === version.dataDir && version.dataDir !== LEGACY_DATA_DIR;
 }
 
-/** Shards that do not fit the others count as corrupt. */
-async function compareParity(
+/**
+ * Only multipart objects can get shards of two writes without damage to a drive. They are compared in full before a
+ * rebuild overwrites any shard, and by samples before it fills a drive that has none.
+ */
+async function needsComparison(
+  stored: StoredVersion,
+  shards: readonly CheckedShard[],
+  scan: HealScan,
+): Promise<boolean> {
+  if (scan === 'parity' || !isMultipart(stored.version)) return scan === 'parity';
+  const sources = shards.filter(hasData);
+  if (scan === 'deep' || sources.some(({ state }) => state !== 'ok')) return true;
+  return shards.some(({ state }) => state === 'missing') && !(await partsAgree({ ...stored, shards: sources }));
+}
+
+/** Shards with a part that belongs to another write count as corrupt. */
+async function markOutdated(
   stored: StoredVersion,
   shards: readonly CheckedShard[],
 ): Promise<{ readonly shards: readonly CheckedShard[]; readonly isUnclear: boolean }> {
-  const { odd, isUnclear } = await judgeStripes({ ...stored, shards: shards.filter(({ state }) => state === 'ok') });
-  return {
-    shards: shards.map((shard) =>
-      odd.has(shard.index) ? { ...shard, state: 'corrupt', goodParts: NO_PARTS, isUnfit: true } : shard,
-    ),
-    isUnclear,
+  const { trusted, certainty } = await compareShards({ ...stored, shards: shards.filter(hasData) });
+  if (certainty !== 'proven') return { shards, isUnclear: true };
+  const mark = (shard: CheckedShard): CheckedShard => {
+    const outdatedParts = new Set(
+      [...trusted].flatMap(([number, group]) => (group.includes(shard.index) ? [] : number)),
+    );
+    if (outdatedParts.size === 0 || !hasData(shard)) return shard;
+    const goodParts = new Set([...shard.goodParts].filter((number) => !outdatedParts.has(number)));
+    return { ...shard, state: 'corrupt', goodParts, outdatedParts };
   };
+  return { shards: shards.map(mark), isUnclear: false };
 }

@@ -10,7 +10,8 @@ import type { ScanTotals } from '../scan/totals.js';
 
 /**
  * `normal` checks metadata, and the existence and size of part files. `deep` checks every bitrot hash. `parity` also
- * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write.
+ * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write; `deep`
+ * does that for multipart objects.
  */
 export type HealScan = 'normal' | 'deep' | 'parity';
 

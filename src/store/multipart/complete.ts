@@ -6,7 +6,6 @@ import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } fr
 import { checkPrecondition, lockName, nextModTime, withLock, type StoreContext } from '../context.js';
 import { refuseReplacing } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
-import type { Outcome } from '../quorum.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
@@ -22,6 +21,7 @@ import {
   partsOf,
   type ReadVersioning,
 } from './resume.js';
+import { removeOutdatedParts, removeUnlistedFiles } from './outdated-parts.js';
 import { readParts, type AgreedPart } from './part-metas.js';
 import {
   UPLOAD_TARGET_KEY,
@@ -85,8 +85,8 @@ async function complete(
   const info = await withLock(context, lockName(upload.ref), (lock) =>
     commit(context, upload, chosen, verdict, options, lock),
   );
-  await tidy(context, upload, chosen);
-  await restoreRedundancy(context, upload, chosen);
+  const isReplaced = await tidy(context, upload, chosen);
+  await restoreRedundancy(context, upload, chosen, isReplaced);
   return info;
 }
 
@@ -98,12 +98,13 @@ async function restoreRedundancy(
   { lanes, notices }: StoreContext,
   { set, ref }: Upload,
   chosen: readonly AgreedPart[],
+  isReplaced: boolean,
 ): Promise<void> {
   const isLacking = set.drives.some(
     (drive, slot) =>
       drive?.state === 'online' && !lanes.isOverdue(drive) && chosen.some(({ slots }) => !slots.includes(slot)),
   );
-  if (!isLacking) return;
+  if (!isLacking && !isReplaced) return;
   if (notices.healNow === undefined) notices.damaged(set, ref.bucket, ref.path, 'normal');
   else await withLimit(notices.healNow(set, ref.bucket, ref.path), HEAL_WAIT_MS);
 }
@@ -236,19 +237,18 @@ async function commit(
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const whole = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
-  // A drive that missed a part would hold an incomplete copy. Skip it unless the quorum needs such drives.
-  const leaveOut = whole.filter(Boolean).length >= quorum;
+  const contributions = await contributionsOf(context, upload, chosen, whole);
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
       version = { ...version, modTimeNs: newestModTimeNs + 1n };
     const entry = encodeVersion(version, { shardIndex: 1 });
     return set.drives.map((drive, slot): DriveChange => {
-      if (leaveOut && whole[slot] !== true)
+      if (contributions[slot] === 'nothing')
         return new StorageError('file-not-found', `The drive is missing parts of ${key}`, { drive: drive?.endpoint });
       return {
         kind: 'put',
         entry: withShardIndex(entry, distribution[slot] ?? 0),
-        dataFrom: `${folder}/${version.dataDir}`,
+        ...(contributions[slot] === 'parts' && { dataFrom: `${folder}/${version.dataDir}` }),
       };
     });
   };
@@ -278,6 +278,25 @@ async function commit(
   const copy = { ref, set, lock, versionId, staysInPool: true };
   await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
   return { ...version, key, isLatest: true };
+}
+
+/**
+ * What each drive commits. A drive that missed a part would hold an incomplete copy, so it is left out unless the quorum
+ * needs such drives. They then commit only the listed parts that they have, and are healed.
+ *
+ * @param whole by slot: true if the drive has all listed parts
+ */
+async function contributionsOf(
+  context: StoreContext,
+  upload: Upload,
+  chosen: readonly AgreedPart[],
+  whole: readonly boolean[],
+): Promise<('parts' | 'record' | 'nothing')[]> {
+  const quorum = writeQuorum(upload.version.erasure.dataShards, upload.version.erasure.parityShards);
+  if (whole.filter(Boolean).length >= quorum) return whole.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
+  const removals = whole.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
+  const outcomes = await context.lanes.outcomes(upload.set.drives, removals, quorum);
+  return outcomes.map((outcome) => (outcome?.ok !== true ? 'nothing' : outcome.value ? 'parts' : 'record'));
 }
 
 /** An upload that began before versioning was enabled becomes a new version; it must not overwrite the null version. */
@@ -311,19 +330,20 @@ function finalVersion(
   };
 }
 
-/** Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. */
-async function tidy(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<void> {
+/**
+ * Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. Returns true if
+ * a drive turned out to have another upload of a listed part.
+ */
+async function tidy(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<boolean> {
   const { set, ref, version } = upload;
-  const folder = `${ref.path}/${version.dataDir}`;
-  const kept = new Set(chosen.map(({ info }) => `part.${info.number}`));
-  const votes = set.drives.map(async (drive): Promise<Outcome<void>> => {
-    if (drive === undefined || context.lanes.refuse(drive) !== undefined) return { ok: true, value: undefined };
-    const names = await outcomeOf(drive.listDir(ref.bucket, folder));
-    const litter = names.ok ? names.value.filter((name) => /^part\./.test(name) && !kept.has(name)) : [];
-    await Promise.all(litter.map((name) => outcomeOf(drive.remove(ref.bucket, `${folder}/${name}`))));
-    return { ok: true, value: undefined };
-  });
-  await gather(votes, writeQuorum(version.erasure.dataShards, version.erasure.parityShards), {
+  const votes = set.drives.map((drive) =>
+    outcomeOf(
+      drive === undefined || context.lanes.refuse(drive) !== undefined
+        ? Promise.resolve(false)
+        : removeUnlistedFiles(drive, upload, chosen),
+    ),
+  );
+  const outcomes = await gather(votes, writeQuorum(version.erasure.dataShards, version.erasure.parityShards), {
     ...LONG_GRACE,
     isWaitedFor: (slot) => set.drives[slot]?.state === 'online',
   });
@@ -333,4 +353,5 @@ async function tidy(context: StoreContext, upload: Upload, chosen: readonly Agre
       bucket: ref.bucket,
       key: ref.key,
     });
+  return outcomes.some((outcome) => outcome?.ok === true && outcome.value);
 }

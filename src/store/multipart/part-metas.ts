@@ -2,10 +2,20 @@
 import { StorageError, isStorageError } from '../../base/index.js';
 import { readQuorum, writeQuorum } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
-import { SYSTEM_VOLUME, decodePartMeta, type PartMeta } from '../../format/index.js';
+import {
+  LEGACY_DATA_DIR,
+  SYSTEM_VOLUME,
+  decodePartMeta,
+  decodeVersion,
+  parseXlMeta,
+  type ObjectVersion,
+  type PartMeta,
+} from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { LONG_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
+import { acrossCommits } from '../read/during-commit.js';
+import { isEncoded } from '../read/etag-check.js';
 import type { PartInfo } from '../types.js';
 import type { Upload } from './upload.js';
 
@@ -36,25 +46,53 @@ type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'silent'>;
  * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond, or if the
  * unresponsive drives could complete a part's write quorum.
  */
-export async function readParts(
+export function readParts(
   context: StoreContext,
   upload: Upload,
   range: PartRange = ALL_PARTS,
 ): Promise<Map<number, AgreedPart>> {
-  const { set, folder, version } = upload;
-  const questions = set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
-    const refusal = context.lanes.refuse(drive);
-    if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
-    return outcomeOf(partsOn(drive, `${folder}/${version.dataDir}`, range));
+  return acrossCommits(async () => {
+    const questions = upload.set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
+      const refusal = context.lanes.refuse(drive);
+      if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
+      return outcomeOf(partsOn(drive, upload, range));
+    });
+    let held: readonly (HeldParts | undefined)[] = [];
+    // A drive that is left out here gets no part of the object.
+    const agreed = await outcomeOf(
+      decideInTime(questions, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (answers) => {
+        held = answers.map((answer) => (answer?.ok === true ? answer.value : undefined));
+        return agreeOnParts(upload, held);
+      }),
+    );
+    const conclude = (): Map<number, AgreedPart> => {
+      if (!agreed.ok) throw agreed.error;
+      return new Map([...partsOfOldUpload(upload, range), ...agreed.value]);
+    };
+    return { split: splitOfParts(upload, held, agreed.ok ? agreed.value : undefined), conclude };
   });
-  // A drive that is left out here gets no part of the object.
-  const agreed = await decideInTime(questions, readQuorum(version.erasure.dataShards), LONG_GRACE, (answers) =>
-    agreeOnParts(
-      upload,
-      answers.map((answer) => (answer?.ok === true ? answer.value : undefined)),
-    ),
-  );
-  return new Map([...[...partsOfRecord(upload)].filter(([number]) => isIn(range, number)), ...agreed]);
+}
+
+/** Describes the parts that a read quorum of drives has, but not from one upload: they may be being replaced. */
+function splitOfParts(
+  { version }: Upload,
+  held: readonly (HeldParts | undefined)[],
+  agreed: ReadonlyMap<number, AgreedPart> | undefined,
+): string | undefined {
+  const quorum = readQuorum(version.erasure.dataShards);
+  const identify = partIdentity(version);
+  const split = numbersIn(held).flatMap((number) => {
+    if (agreed?.has(number) === true) return [];
+    const metas = held.flatMap((parts) => (parts?.has(number) === true ? [parts.get(number)] : []));
+    const states = metas.flatMap((meta) => (meta === 'silent' ? [] : [meta && identify(meta)]));
+    const isAgreed = states.some((state) => state && states.filter((other) => other === state).length >= quorum);
+    return states.length >= quorum && !isAgreed ? [`${number}: ${states.join()}`] : [];
+  });
+  return split.length > 0 ? split.join(';') : undefined;
+}
+
+function numbersIn(held: readonly (HeldParts | undefined)[]): number[] {
+  return [...new Set(held.flatMap((parts) => [...(parts?.keys() ?? [])]))].sort((a, b) => a - b);
 }
 
 /** @param held by slot; undefined if the drive did not respond */
@@ -69,16 +107,17 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
     );
   }
   const agreed = new Map<number, AgreedPart>();
-  const numbers = [...new Set(held.flatMap((parts) => [...(parts?.keys() ?? [])]))].sort((a, b) => a - b);
-  for (const number of numbers) {
+  const identify = partIdentity(version);
+  for (const number of numbersIn(held)) {
     const answers = held.map((parts) => (parts === undefined ? 'silent' : parts.get(number)));
     const metas = answers.map((answer) => (answer === 'silent' ? undefined : answer));
-    const part = agreeOnPart(metas, quorum);
+    const part = agreeOnPart(metas, quorum, identify);
     if (part !== undefined) agreed.set(number, part);
     else if (
       agreeOnPart(
         metas,
         writeQuorum(dataShards, parityShards) - answers.filter((answer) => answer === 'silent').length,
+        identify,
       ) !== undefined
     ) {
       throw new StorageError(
@@ -91,42 +130,71 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
   return agreed;
 }
 
-async function partsOn(drive: Drive, dataFolder: string, range: PartRange): Promise<HeldParts> {
+async function partsOn(drive: Drive, { folder, version }: Upload, range: PartRange): Promise<HeldParts> {
+  const dataFolder = `${folder}/${version.dataDir}`;
   const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataFolder));
   if (!names.ok && !isStorageError(names.error, 'file-not-found')) throw names.error;
   const numbers = names.ok ? partNumbersOf(names.value).filter((number) => isIn(range, number)) : [];
+  const recorded = await recordedOn(drive, { folder, version });
+  const listed = new Set(names.ok ? names.value : []);
   const held = new Map<number, PartMeta | undefined | 'silent'>();
-  for (let start = 0; start < numbers.length; start += READS_MAX) {
-    const read = async (number: number): Promise<void> =>
-      void held.set(number, await readMeta(drive, `${dataFolder}/part.${number}.meta`));
-    await Promise.all(numbers.slice(start, start + READS_MAX).map(read));
-  }
+  await inBatches(numbers, async (number) => {
+    const name = `part.${number}.meta`;
+    const meta = listed.has(name)
+      ? await readMeta(drive, SYSTEM_VOLUME, `${dataFolder}/${name}`)
+      : recorded.get(number);
+    held.set(number, meta);
+  });
   return held;
+}
+
+/** Runs one drive call for each item, a limited number at once. */
+export async function inBatches<T>(items: readonly T[], call: (item: T) => Promise<void>): Promise<void> {
+  for (let start = 0; start < items.length; start += READS_MAX)
+    await Promise.all(items.slice(start, start + READS_MAX).map(call));
 }
 
 function isIn({ first, last }: PartRange, number: number): boolean {
   return number >= first && number <= last;
 }
 
+/** Includes parts without metadata: a replacement removes it for a moment. */
 function partNumbersOf(names: readonly string[]): number[] {
   return names.flatMap((name) => {
-    const number = /^part\.([1-9]\d{0,4})\.meta$/.exec(name)?.[1];
+    const number = /^part\.([1-9]\d{0,4})$/.exec(name)?.[1];
     return number === undefined ? [] : [Number(number)];
   });
 }
 
-async function readMeta(drive: Drive, path: string): Promise<PartMeta | undefined | 'silent'> {
-  const file = await outcomeOf(drive.readFile(SYSTEM_VOLUME, path).then(decodePartMeta));
+/** undefined for a missing or corrupted file; `silent` if the drive failed. */
+export async function readMeta(drive: Drive, volume: string, path: string): Promise<PartMeta | undefined | 'silent'> {
+  const file = await outcomeOf(drive.readFile(volume, path).then(decodePartMeta));
   if (file.ok) return file.value;
   return isStorageError(file.error, 'file-not-found', 'metadata-corrupt') ? undefined : 'silent';
 }
 
+/** Equal for two uploads of a part only if they stored the same bytes. */
+type PartIdentity = (meta: PartMeta) => string;
+
+/** Encryption and compression can store the same content differently each time, so the time of the upload counts too. */
+export function partIdentity(upload: ObjectVersion): PartIdentity {
+  return isEncoded(upload) ? (meta) => `${contentOf(meta)} ${meta.modTimeNs}` : contentOf;
+}
+
+function contentOf({ etag, size, actualSize }: PartMeta): string {
+  return `${etag} ${size} ${actualSize}`;
+}
+
 /** The part that most drives have, by slot; undefined below the quorum. */
-export function agreeOnPart(metas: readonly (PartMeta | undefined)[], quorum: number): AgreedPart | undefined {
+export function agreeOnPart(
+  metas: readonly (PartMeta | undefined)[],
+  quorum: number,
+  identify: PartIdentity = contentOf,
+): AgreedPart | undefined {
   const groups = new Map<string, { readonly meta: PartMeta; readonly slots: number[] }>();
   metas.forEach((meta, slot) => {
     if (meta === undefined) return;
-    const name = `${meta.etag} ${meta.size} ${meta.actualSize}`;
+    const name = identify(meta);
     const group = groups.get(name);
     if (group === undefined) groups.set(name, { meta, slots: [slot] });
     else group.slots.push(slot);
@@ -142,21 +210,37 @@ export function partInfo({ number, etag, size, actualSize, modTimeNs, checksums 
   return { number, etag, size, actualSize, modTimeNs, checksums };
 }
 
-/** Uploads that servers of 2020 and 2021 began keep their parts in the record itself. */
-function partsOfRecord({ version, set }: Upload): Map<number, AgreedPart> {
-  const parts = new Map<number, AgreedPart>();
-  for (const { number, size, actualSize, etag } of version.parts) {
+/** Uploads that servers of 2020 to 2022 began keep their parts in the record, which a drive updates with each part. */
+async function recordedOn(
+  drive: Drive,
+  { folder, version }: Pick<Upload, 'folder' | 'version'>,
+): Promise<ReadonlyMap<number, PartMeta>> {
+  if (version.parts.length === 0 || version.dataDir === LEGACY_DATA_DIR) return new Map();
+  const read = await outcomeOf(
+    drive
+      .readXlMeta(SYSTEM_VOLUME, folder, { inline: false })
+      .then((bytes) => parseXlMeta(bytes).versions.map((entry) => decodeVersion(entry))),
+  );
+  if (!read.ok && !isStorageError(read.error, 'file-not-found', 'metadata-corrupt')) throw read.error;
+  const own = read.ok ? read.value[0] : undefined;
+  return recordedParts(own?.kind === 'object' ? own.parts : [], version.modTimeNs);
+}
+
+/** The parts of an upload from before 2021. Each is verified by its ETag when it is rewritten, whichever drives have it. */
+function partsOfOldUpload({ version, set }: Upload, range: PartRange): [number, AgreedPart][] {
+  if (version.dataDir !== LEGACY_DATA_DIR) return [];
+  return [...recordedParts(version.parts, version.modTimeNs)]
+    .filter(([number]) => isIn(range, number))
+    .map(([number, meta]) => [number, { meta, info: partInfo(meta), slots: set.drives.map((_, slot) => slot) }]);
+}
+
+function recordedParts(parts: ObjectVersion['parts'], modTimeNs: bigint): Map<number, PartMeta> {
+  const metas = new Map<number, PartMeta>();
+  for (const { number, size, actualSize, etag } of parts) {
     if (etag === undefined || etag === '') continue;
     // Releases before 2018 did not record the client's size, because they encrypted nothing.
-    const meta: PartMeta = {
-      number,
-      etag,
-      size,
-      actualSize: actualSize < 0 ? size : actualSize,
-      modTimeNs: version.modTimeNs,
-      checksums: new Map(),
-    };
-    parts.set(number, { meta, info: partInfo(meta), slots: set.drives.map((_, slot) => slot) });
+    const clientSize = actualSize < 0 ? size : actualSize;
+    metas.set(number, { number, etag, size, actualSize: clientSize, modTimeNs, checksums: new Map() });
   }
-  return parts;
+  return metas;
 }

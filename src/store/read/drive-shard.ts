@@ -38,6 +38,8 @@ export interface DriveShard extends ShardHolder {
   readonly own: ObjectVersion;
   /** The shard, where this drive keeps it in xl.meta. */
   readonly inline: Uint8Array | undefined;
+  /** Parts that have valid hashes on this drive but belong to another write. Reading them fails. */
+  readonly outdatedParts?: ReadonlySet<number>;
 }
 
 /** An object version and the record that it was decoded from. */

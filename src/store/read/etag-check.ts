@@ -7,6 +7,22 @@ export function etagOf({ metaUser }: Pick<ObjectVersion, 'metaUser'>): string {
   return findName(metaUser, 'etag') ?? findName(metaUser, 'md5Sum') ?? '';
 }
 
+/** True for an object that CompleteMultipartUpload created. */
+export function isMultipart(version: ObjectVersion): boolean {
+  return version.parts.length > 1 || etagOf(version).endsWith('-1');
+}
+
+/** True if the stored bytes are compressed or encrypted, so that the ETag is not their MD5. */
+export function isEncoded({ metaSys }: Pick<ObjectVersion, 'metaSys'>): boolean {
+  return [...metaSys.keys()].some((name) => /-(compression$|server-side-encryption-)/i.test(name));
+}
+
+/** The check of a version's stored bytes. */
+export function etagCheckOf(version: ObjectVersion): EtagCheck {
+  const { size, parts } = version;
+  return new EtagCheck(isEncoded(version) ? '' : etagOf(version), { version, size, parts });
+}
+
 /** The size of the client's content, in total and per part. */
 export interface CheckedContent {
   readonly version: Pick<ObjectVersion, 'metaSys'>;

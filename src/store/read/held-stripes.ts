@@ -11,7 +11,7 @@ import { ShardReader } from './shard-reader.js';
 
 export interface HeldStripe {
   readonly block: BlockRead;
-  /** Offset of the block in the object. */
+  /** Offset of the block from the first one that is read. */
   readonly start: number;
   /** The pieces that match their hash, by the `source` of their shard. */
   readonly pieces: ReadonlyMap<number, Uint8Array>;
@@ -19,12 +19,15 @@ export interface HeldStripe {
   readonly shards: Readonly<Shards>;
 }
 
-/** All stripes, in order. */
-export async function* heldStripes({ version, volume, path, shards }: StoredVersion): AsyncGenerator<HeldStripe, void> {
+/** The stripes of these blocks, in order; all by default. */
+export async function* heldStripes(
+  { version, volume, path, shards }: StoredVersion,
+  blocks: Iterable<BlockRead> = planBlocks(version, { start: 0, length: version.size }),
+): AsyncGenerator<HeldStripe, void> {
   const readers = shards.map((shard) => ({ source: shard.source, reader: new ShardReader(shard, volume, path) }));
   try {
     let start = 0;
-    for (const block of planBlocks(version, { start: 0, length: version.size })) {
+    for (const block of blocks) {
       const pieces = new Map<number, Uint8Array>();
       await Promise.all(
         readers.map(async ({ source, reader }) => {

@@ -9,7 +9,7 @@
  */
 import type { ObjectVersion } from '../../format/index.js';
 import { describeShards, distinctShards, indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.js';
-import { EtagCheck, etagOf } from './etag-check.js';
+import { etagCheckOf } from './etag-check.js';
 import { heldStripes, rangesOfStripe, stripeOf, type HeldStripe } from './held-stripes.js';
 import { judgeStripe } from './parity.js';
 import type { FoundVersion } from './read-version.js';
@@ -141,9 +141,4 @@ async function checkContent(stored: StoredVersion): Promise<ContentVerdict> {
     }
   }
   return check.isFine() ? 'matches' : 'differs';
-}
-
-function etagCheckOf(version: ObjectVersion): EtagCheck {
-  const isEncoded = [...version.metaSys.keys()].some((name) => /-(compression$|server-side-encryption-)/i.test(name));
-  return new EtagCheck(isEncoded ? '' : etagOf(version), { version, size: version.size, parts: version.parts });
 }

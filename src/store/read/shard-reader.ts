@@ -14,6 +14,8 @@ import { intactPiece } from './inline-frame.js';
 /** Bytes hashed before yielding to the event loop. */
 const SLICE_BYTES = 1024 * 1024;
 
+const SAMPLE_BYTES = 1024;
+
 /** A block of a part. */
 export interface PartBlock extends Block {
   readonly partNumber: number;
@@ -23,12 +25,14 @@ export class ShardReader {
   readonly #verified = new Map<number, Promise<void>>();
   readonly #reader: DataReader;
   readonly #own: ObjectVersion;
+  readonly #outdatedParts: DriveShard['outdatedParts'];
 
   /** Pins the part files until `close`. */
-  constructor({ drive, own, inline }: DriveShard, volume: string, path: string) {
+  constructor({ drive, own, inline, outdatedParts }: DriveShard, volume: string, path: string) {
     const onlyPart = own.parts.length === 1 ? own.parts[0]?.number : undefined;
     this.#reader = inline === undefined ? drive.openData(volume, path, own.dataDir, onlyPart) : inlineReader(inline);
     this.#own = own;
+    this.#outdatedParts = outdatedParts;
   }
 
   /**
@@ -37,6 +41,8 @@ export class ShardReader {
    */
   async read(block: PartBlock, piece: Uint8Array, use: (call: Promise<void>) => Promise<void>): Promise<void> {
     const { partNumber, index, frameOffset } = block;
+    if (this.#outdatedParts?.has(partNumber) === true)
+      throw new StorageError('frame-corrupt', `part.${partNumber} belongs to another write`);
     const part = this.#own.parts.find(({ number }) => number === partNumber);
     if (part?.fileHash === undefined) {
       await use(this.#reader.readFrame(partNumber, frameOffset, piece));
@@ -46,6 +52,14 @@ export class ShardReader {
     if (!isWhole) await this.#verify(partNumber, part.size, part.fileHash);
     await use(this.#reader.read(partNumber, frameOffset - index * FRAME_HASH_SIZE, piece));
     if (isWhole && !sameBytes(hashOf(piece, part.fileHash), part.fileHash.hash)) throw damaged(partNumber);
+  }
+
+  /** The first bytes of the drive's piece of a block, not verified. Throws what the drive throws. */
+  async sample({ partNumber, index, frameOffset, shardSize }: PartBlock): Promise<Uint8Array> {
+    const hasFrames = this.#own.parts[0]?.fileHash === undefined;
+    const bytes = new Uint8Array(Math.min(shardSize, SAMPLE_BYTES));
+    await this.#reader.read(partNumber, frameOffset + (hasFrames ? 1 : -index) * FRAME_HASH_SIZE, bytes);
+    return bytes;
   }
 
   /** Checks that a part exists. */

@@ -60,6 +60,11 @@ export class ShardSource implements RaceEntrant {
     return { shard: this.shard, piece };
   }
 
+  /** As `ShardReader.sample`. A failure does not count against the source. */
+  sample(block: PartBlock): Promise<Uint8Array> {
+    return this.#reader.sample(block);
+  }
+
   /** Checks that a part exists. */
   async find(partNumber: number): Promise<void> {
     const { checkRecord } = this.#options;

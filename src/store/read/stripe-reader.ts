@@ -10,9 +10,11 @@ import { outcomeOf } from '../outcomes.js';
 import type { ByteRange } from '../types.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
 import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
+import { isMultipart } from './etag-check.js';
 import { completeData, readShards, type Shards } from './good-shards.js';
 import { identifyShards } from './identify-shards.js';
 import type { Latency } from './latency.js';
+import { PartCheck } from './part-check.js';
 import { ReadMemory, type BlockMemory } from './read-memory.js';
 import { raceShards } from './shard-race.js';
 import { ShardReader } from './shard-reader.js';
@@ -35,6 +37,8 @@ export class StripeReader {
   readonly #version: ObjectVersion;
   readonly #stored: StoredVersion;
   readonly #sources: readonly ShardSource[];
+  /** Only for multipart objects. */
+  readonly #partCheck: PartCheck | undefined;
   readonly #latency: Latency;
   readonly #onDamage: StripeReaderOptions['onDamage'];
   /** Memory of the blocks in flight, from the first read on. */
@@ -68,6 +72,7 @@ export class StripeReader {
             checkRecord: shard.meta === undefined ? () => this.#checkRecord(shard) : undefined,
           }),
       );
+    if (isMultipart(version)) this.#partCheck = new PartCheck(stored, this.#sources, () => onDamage?.('deep'));
   }
 
   /**
@@ -165,9 +170,12 @@ export class StripeReader {
     const early = this.#takeEarly(block);
     if (early !== undefined) return early;
     const { erasure } = this.#version;
+    const sources = this.#partCheck === undefined ? this.#sources : await this.#partCheck.sourcesOf(block);
+    // Memory that is taken after `close` would never be released.
+    if (this.#isClosed) throw new StorageError('aborted', 'The read was closed');
     const memory = await this.#blockMemory(block);
     try {
-      const shards = await readShards(block, erasure, this.#sources, memory, this.#latency);
+      const shards = await readShards(block, erasure, sources, memory, this.#latency);
       completeData(
         shards,
         erasure,

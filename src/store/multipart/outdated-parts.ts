@@ -1,0 +1,71 @@
+/**
+ * A drive that missed the replacement of a part still has the shard of the earlier upload, with valid bitrot hashes. It
+ * must not become a part of the object.
+ */
+import { StorageError, isStorageError } from '../../base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../format/index.js';
+import type { StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { inBatches, partIdentity, readMeta, type AgreedPart } from './part-metas.js';
+import type { Upload } from './upload.js';
+
+/**
+ * Before the commit: removes the drive's files of listed parts unless they are proven to be of the listed upload.
+ * Returns false if it has none of the parts left. Throws drive errors; the drive must then be left out.
+ */
+export async function removeOutdatedParts(
+  { lanes }: StoreContext,
+  { set, folder, version }: Upload,
+  chosen: readonly AgreedPart[],
+  slot: number,
+): Promise<boolean> {
+  const doubtful = chosen.filter(({ slots }) => !slots.includes(slot));
+  if (doubtful.length === 0) return true;
+  const drive = set.drives[slot];
+  const refusal = lanes.refuse(drive);
+  if (drive === undefined || refusal !== undefined) throw refusal ?? new StorageError('drive-not-found', 'No drive');
+  const dataFolder = `${folder}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataFolder));
+  if (!listed.ok && !isStorageError(listed.error, 'file-not-found')) throw listed.error;
+  const names = new Set(listed.ok ? listed.value : []);
+  const identify = partIdentity(version);
+  let hasParts = doubtful.length < chosen.length;
+  const present = doubtful.filter(({ meta }) => names.has(`part.${meta.number}`));
+  await inBatches(present, async ({ meta }) => {
+    const path = `${dataFolder}/part.${meta.number}`;
+    // The drive may only have been too slow to report the part.
+    const own = await readMeta(drive, SYSTEM_VOLUME, `${path}.meta`);
+    if (own === 'silent') throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
+    if (own !== undefined && identify(own) === identify(meta)) hasParts = true;
+    else {
+      if (names.has(`part.${meta.number}.meta`)) await drive.remove(SYSTEM_VOLUME, `${path}.meta`);
+      await drive.remove(SYSTEM_VOLUME, path);
+    }
+  });
+  return hasParts;
+}
+
+/**
+ * After the commit: removes the part metadata and the unlisted parts from the object's data directory. A delayed
+ * UploadPart may have replaced a listed part on this drive in the meantime; it is removed too, and true is returned.
+ */
+export async function removeUnlistedFiles(
+  drive: Drive,
+  { ref, version }: Upload,
+  chosen: readonly AgreedPart[],
+): Promise<boolean> {
+  const folder = `${ref.path}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(ref.bucket, folder));
+  const names = new Set(listed.ok ? listed.value.filter((name) => name.startsWith('part.')) : []);
+  const identify = partIdentity(version);
+  let isReplaced = false;
+  await inBatches(chosen, async ({ meta }) => {
+    const name = `part.${meta.number}`;
+    const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${folder}/${name}.meta`) : undefined;
+    if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;
+    else names.delete(name);
+  });
+  await Promise.all([...names].map((name) => outcomeOf(drive.remove(ref.bucket, `${folder}/${name}`))));
+  return isReplaced;
+}
