@@ -1,5 +1,5 @@
 /** Builds this node's report from a fresh query of its drives and its current counters. */
-import { sanitize, withLimit, type Clock } from '../base/index.js';
+import { redactedUrl, sanitize, withLimit, type Clock } from '../base/index.js';
 import type { Kms, KmsCounts } from '../content/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { DriveInfo } from '../drive/index.js';
@@ -183,14 +183,19 @@ export function folderOf(endpoint: string): string {
   return endpoint.includes('://') ? decodeURIComponent(new URL(endpoint).pathname) : endpoint;
 }
 
-const SECRET = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER|_DSN_STRING/;
+const SECRET = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER|_DSN_STRING|_CONNECTION_STRING/;
+/** The addresses of webhooks and other services, which may be credentials. */
+const SERVICE_URL = /_WEBHOOK_ENDPOINT|_HTTP_ENDPOINT|_PLUGIN_URL|_OPA_URL|^MINIO_NOTIFY_[A-Z]+_URL/;
+
+function shownValue(name: string, value: string): string {
+  if (SECRET.test(name)) return '*** EXISTS, REDACTED ***';
+  return SERVICE_URL.test(name) ? redactedUrl(value) : sanitize(value, { isJsonValue: true });
+}
 
 function shownEnvironment(environment: LocalNodeInfo['environment']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
-      value === undefined || !name.startsWith('MINIO_')
-        ? []
-        : [[name, SECRET.test(name) ? '*** EXISTS, REDACTED ***' : sanitize(value, { isJsonValue: true })] as const],
+      value === undefined || !name.startsWith('MINIO_') ? [] : [[name, shownValue(name, value)] as const],
     ),
   );
 }

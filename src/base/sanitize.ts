@@ -29,6 +29,14 @@ export function sanitize(text: string, { name = '', isJsonValue = false }: Sanit
   return isJsonValue ? redacted : redacted.replace(CONTROL, escapeControl);
 }
 
+/** The scheme, host and port of a URL. Webhook services put their tokens into the path, the query or the user name. */
+export function redactedUrl(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || url.host === '') return text === '' ? '' : REDACTED;
+  const origin = `${url.protocol}//${url.host}`;
+  return /^\/?$/.test(url.pathname + url.search + url.hash) ? origin : `${origin}/${REDACTED}`;
+}
+
 function redactParameters(text: string): string {
   if (!text.includes('=')) return text;
   const parameter = /(?<![^?&\s,;"])([\w%.-]{1,128})=/g;

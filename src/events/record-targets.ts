@@ -1,7 +1,7 @@
 /** The targets of the audit log and the server log. Changes to their settings take effect immediately. */
 import { join } from 'node:path';
 
-import type { Clock, Log } from '../base/index.js';
+import { redactedUrl, type Clock, type Log } from '../base/index.js';
 import { settingNamed, subsystemNamed, type SettingName, type Settings } from '../config/index.js';
 import { DeadLetterStore } from './dead-letter-store.js';
 import type { DeadLetterSource } from './dead-letters.js';
@@ -87,7 +87,7 @@ export class LogTargets {
       const target: OpenTarget = {
         takes: kind.takes,
         stamp: own.stamp,
-        endpoint: shownUrl(own.text('endpoint')),
+        endpoint: redactedUrl(own.text('endpoint')),
         delivery,
       };
       this.#targets.set(name, target);
@@ -142,12 +142,6 @@ export class LogTargets {
     const deadLetters = await DeadLetterStore.open(folder || this.options.folder, name, limit, log, this.options.home);
     return new Delivery(name, queue, deadLetters, () => open(own, this.options), this.options);
   }
-}
-
-function shownUrl(text: string): string {
-  if (!URL.canParse(text)) return '';
-  const { origin, pathname } = new URL(text);
-  return text === origin ? origin : origin + pathname;
 }
 
 interface OwnSettings {

@@ -145,7 +145,7 @@ it('v3 serves the groups below a path, and lists them', async () => {
   expect(await Promise.all(statuses)).toEqual([200, 404, 404, 404, 404]);
 });
 
-it('labels webhooks as MinIO does, but without the query of their URL', async () => {
+it('labels webhooks as MinIO does, but without the path and query of their URL', async () => {
   const series = [
     ...['online', 'queue_length', 'total_messages', 'failed_messages'].map((name) => [
       CLUSTER,
@@ -153,7 +153,8 @@ it('labels webhooks as MinIO does, but without the query of their URL', async ()
     ]),
     ...['queue_length', 'total_messages', 'failed_messages'].map((name) => [V3, `logger_webhook_${name}`]),
   ] as [string, string][];
-  const labels = { name: 'audit-main', endpoint: webhook.settings['endpoint'], server: expect.any(String) as string };
+  const endpoint = new URL('/*REDACTED*', webhook.settings['endpoint']).href;
+  const labels = { name: 'audit-main', endpoint, server: expect.any(String) as string };
   for (const [path, name] of series) expect(await labelsOf(path, `minio_${name}`), name).toEqual([labels]);
 });
 

@@ -1,5 +1,5 @@
 /** A job file as the jobs use it: plain JSON, with durations and times in milliseconds. */
-import { sanitize } from '../../base/index.js';
+import { redactedUrl } from '../../base/index.js';
 import type { KmsContext } from '../../content/index.js';
 import { SchemaError } from '../../schema/index.js';
 import { isBucketName } from '../../store/index.js';
@@ -70,7 +70,7 @@ export function readDefinition(bytes: Uint8Array, nowMs: number): { definition: 
     const { value, parsed } = readYaml(jobFileSchema, bytes);
     const described = writeYaml(parsed, (name, text) => {
       if (typeof text !== 'string' || text === '') return text;
-      return SECRETS.includes(name) ? '**REDACTED**' : name === 'endpoint' ? sanitize(text) : text;
+      return SECRETS.includes(name) ? '**REDACTED**' : name === 'endpoint' ? redactedUrl(text) : text;
     });
     return { definition: definitionOf(value, nowMs), described };
   } catch (error) {
