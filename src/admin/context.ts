@@ -109,7 +109,11 @@ export interface AdminRequest {
   demandForKeysOf(user: string | undefined, action: string): void;
   /** True if a bucket-level action such as `s3:ListBucket` is allowed. */
   readonly may: (action: string, bucket: string) => boolean;
-  /** Aborted when the client hangs up. */
+  /** True if a policy explicitly denies an action such as `s3:DeleteBucket`. */
+  readonly isDenied: (action: string, bucket: string) => boolean;
+  /** Throws unless the credentials are still valid and all that was demanded is still granted. Call it after a long wait. */
+  confirm(): void;
+  /** Aborted when the client hangs up or its access is revoked. */
   readonly signal: AbortSignal;
   /** The whole body. Throws S3Errors. */
   body(sizeMax: number): Promise<Buffer>;

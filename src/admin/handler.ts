@@ -7,8 +7,10 @@ import { gzip } from 'node:zlib';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isStorageError } from '../base/index.js';
 import { auditRecord } from '../events/index.js';
+import type { Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
 import { createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
+import { CallAuthorization } from './authorization.js';
 import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
 import { AdminError, describeError } from './errors.js';
 import { checkMetricsToken } from './prometheus/token.js';
@@ -57,6 +59,18 @@ export function createAdminHandler(options: AdminHandlerOptions): AdminHandler {
     void handler.answer(message, response, isUnsealed);
 }
 
+/** One call in progress. */
+interface Exchange {
+  readonly message: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly isUnsealed: boolean;
+  /** Aborted when the client disconnects or its access is revoked. */
+  readonly ended: AbortController;
+  /** Set once the request is authenticated. */
+  requester?: Requester;
+  authorization?: CallAuthorization;
+}
+
 class AdminApi {
   readonly #options: AdminHandlerOptions;
   readonly #authenticate: ReturnType<typeof createAuthenticator>;
@@ -78,16 +92,17 @@ class AdminApi {
     const startedMs = context.clock.monotonicMs();
     let name = 'Unknown';
     let failure: unknown;
+    const exchange: Exchange = { message, response, isUnsealed, ended: abortedOnHangUp(response) };
     try {
-      const { name: found, run } = this.#route(message, response, isUnsealed);
+      const { name: found, run } = this.#route(exchange);
       name = found;
-      await this.#send(message, response, await run());
+      await this.#send(exchange, await run());
     } catch (error) {
       failure = error;
       this.#fail(message, response, error);
     }
     const durationMs = context.clock.monotonicMs() - startedMs;
-    if (context.tracer.wants('request')) this.#record(name, message, response, durationMs, failure);
+    if (context.tracer.wants('request')) this.#record(name, exchange, durationMs, failure);
     if (!context.tracer.wants('internal')) return;
     const path = (message.url ?? '').split('?')[0] ?? '';
     context.tracer.publish({
@@ -100,13 +115,7 @@ class AdminApi {
     });
   }
 
-  #record(
-    name: string,
-    message: IncomingMessage,
-    response: ServerResponse,
-    durationMs: number,
-    failure: unknown,
-  ): void {
+  #record(name: string, { message, response, requester }: Exchange, durationMs: number, failure: unknown): void {
     const { clock, tracer } = this.#options.context;
     const startedMs = clock.now() - durationMs;
     const record = auditRecord({
@@ -115,6 +124,7 @@ class AdminApi {
       url: message.url ?? '',
       headers: message.headers,
       address: clientOf(message).address,
+      requester,
       status: response.statusCode,
       answerHeaders: {},
       receivedBytes: Number(message.headers['content-length'] ?? 0),
@@ -127,16 +137,13 @@ class AdminApi {
     tracer.publish({ kind: 'request', name, startedMs, durationMs, path: '', record });
   }
 
-  #route(
-    message: IncomingMessage,
-    response: ServerResponse,
-    isUnsealed: boolean,
-  ): { readonly name: string; readonly run: () => Promise<AdminResponse> } {
+  #route(exchange: Exchange): { readonly name: string; readonly run: () => Promise<AdminResponse> } {
+    const { message, response, isUnsealed, ended } = exchange;
     const target = parseTarget(message.url ?? '/');
     const path = decodeComponent(target.rawPath, false);
     const method = message.method ?? '';
     if (path.startsWith(METRICS_V2) || path.startsWith(METRICS_V3))
-      return { name: 'Prometheus', run: () => this.#metrics(message, path, target.query.has('list')) };
+      return { name: 'Prometheus', run: () => this.#metrics(exchange, path, target.query.has('list')) };
     const version = VERSIONS.find(({ start }) => path.startsWith(start));
     const route = version && routeCall(version.rows, method, path.slice(version.start.length));
     if (version === undefined || route === undefined) throw unknownCall(path.replace(/^\/minio\/(?:admin|kms)\//, ''));
@@ -148,38 +155,48 @@ class AdminApi {
         const { context } = this.#options;
         // KMS policies name keys where other policies name buckets.
         const key = isAboutKey === true ? target.query.get('key-id') || context.kms?.defaultKey : undefined;
-        const demand: AdminRequest['demand'] = (actions, { unlessDenied = false, details } = {}) => {
-          const decisions = actions.map((action) =>
-            signed.decide(`${version.family}:${action}`, { details, ...(key !== undefined && { bucket: key }) }),
+        const authorization = new CallAuthorization(signed, version.family, key);
+        const confirm = (): void => authorization.confirm();
+        exchange.requester = signed.who;
+        exchange.authorization = authorization;
+        if (needs.length > 0) authorization.demand(needs);
+        if (!response.destroyed)
+          response.once(
+            'close',
+            authorization.watch((reason) => ended.abort(reason)),
           );
-          const isGranted = unlessDenied ? !decisions.includes('denied') : decisions.includes('allowed');
-          if (!isGranted) throw new S3Error('AccessDenied');
-        };
-        if (needs.length > 0) demand(needs);
         const request: AdminRequest = {
           message,
           method,
           rest: route.rest,
           query: target.query,
-          who: signed.who,
-          secretKey: isUnsealed ? undefined : signed.secretKey,
-          demand,
-          demandForKeysOf: (user, action) => {
-            if (user !== signed.who.user || !signed.mayManageOwnKeys(`admin:${action}`)) demand([action]);
+          get who() {
+            return signed.who;
           },
+          secretKey: isUnsealed ? undefined : signed.secretKey,
+          demand: (actions, options) => authorization.demand(actions, options),
+          demandForKeysOf: (user, action) => authorization.demandForKeysOf(user, action),
+          confirm,
+          isDenied: (action, bucket) => signed.decide(action, { bucket }) === 'denied',
           may: (action, bucket) => signed.decide(action, { bucket }) === 'allowed',
-          signal: hangUpSignal(response, this.#options.closing),
-          body: (sizeMax) => signed.body.readAll(sizeMax),
+          signal: AbortSignal.any([ended.signal, this.#options.closing]),
+          async body(sizeMax) {
+            const bytes = await signed.body.readAll(sizeMax);
+            confirm();
+            return bytes;
+          },
         };
-        return call(context, request);
+        return call({ ...context, changes: context.changes.authorizedBy(confirm) }, request);
       },
     };
   }
 
-  async #metrics(message: IncomingMessage, path: string, isList: boolean): Promise<AdminResponse> {
+  async #metrics(exchange: Exchange, path: string, isList: boolean): Promise<AdminResponse> {
+    const { message } = exchange;
     const { context, arePublicMetrics } = this.#options;
     if (message.method !== 'GET') throw new S3Error('MethodNotAllowed');
-    if (!arePublicMetrics) await checkMetricsToken(message, context.authority, context.clock);
+    if (!arePublicMetrics)
+      await checkMetricsToken(message, context.authority, context.clock, (who) => (exchange.requester = who));
     const { metricsV2, metricsV3 } = await import('./prometheus/metrics.js');
     if (path.startsWith(METRICS_V3)) {
       const format = message.headers['content-type'] === 'application/json' ? 'json' : 'table';
@@ -191,7 +208,7 @@ class AdminApi {
     return metrics;
   }
 
-  async #send(message: IncomingMessage, response: ServerResponse, answer: AdminResponse): Promise<void> {
+  async #send({ message, response, authorization, ended }: Exchange, answer: AdminResponse): Promise<void> {
     if ('stream' in answer) {
       response.writeHead(200, {
         ...this.#headers(),
@@ -201,11 +218,18 @@ class AdminApi {
       });
       response.flushHeaders();
       const write = (text: string): boolean => {
-        if (response.destroyed || response.writableLength > STREAM_BUFFER_MAX) return false;
+        try {
+          authorization?.confirm();
+        } catch (error) {
+          ended.abort(error);
+        }
+        if (ended.signal.aborted || response.destroyed || response.writableLength > STREAM_BUFFER_MAX) return false;
         response.write(text);
         return true;
       };
-      await answer.stream(write, hangUpSignal(response, this.#options.closing));
+      await answer.stream(write, AbortSignal.any([ended.signal, this.#options.closing]));
+      // Only a broken connection shows a client whose access was revoked that the response is incomplete.
+      if (!response.destroyed) ended.signal.throwIfAborted();
       response.end();
       return;
     }
@@ -287,14 +311,14 @@ function unknownCall(path: string): AdminError {
   );
 }
 
-function hangUpSignal(response: ServerResponse, closing: AbortSignal): AbortSignal {
+function abortedOnHangUp(response: ServerResponse): AbortController {
   const abort = new AbortController();
   const stop = (): void => {
     if (!response.writableFinished) abort.abort(new Error('the client disconnected'));
   };
   if (response.destroyed) stop();
   else response.once('close', stop);
-  return AbortSignal.any([abort.signal, closing]);
+  return abort;
 }
 
 function ignore(): void {

@@ -12,6 +12,7 @@ import {
   temporaryInfo,
 } from './calls/access-keys.js';
 import { accountInfo } from './calls/account-info.js';
+import { oneImportAtATime } from './calls/archive-body.js';
 import { exportBuckets, importBuckets } from './calls/bucket-archive.js';
 import {
   clearHistory,
@@ -274,8 +275,14 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
   { method: 'POST', path: 'revoke-tokens/', name: 'RevokeTokens', needs: [], call: revokeTokens },
   { method: 'GET', path: 'export-iam', name: 'ExportIAM', needs: ['ExportIAM'], call: exportIam },
-  { method: 'PUT', path: 'import-iam-v2', name: 'ImportIAMV2', needs: ['ImportIAM'], call: importIam },
-  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: importIamV1 },
+  {
+    method: 'PUT',
+    path: 'import-iam-v2',
+    name: 'ImportIAMV2',
+    needs: ['ImportIAM'],
+    call: oneImportAtATime(importIam),
+  },
+  { method: 'PUT', path: 'import-iam', name: 'ImportIAM', needs: ['ImportIAM'], call: oneImportAtATime(importIamV1) },
   {
     method: 'GET',
     path: 'export-bucket-metadata',
@@ -288,7 +295,7 @@ export const ADMIN_CALLS: readonly Row[] = [
     path: 'import-bucket-metadata',
     name: 'ImportBucketMetadata',
     needs: ['ImportBucketMetadata'],
-    call: importBuckets,
+    call: oneImportAtATime(importBuckets),
   },
   { method: 'POST', path: 'start-job', name: 'StartBatchJob', needs: ['StartBatchJob'], call: startBatchJob },
   { method: 'GET', path: 'list-jobs', name: 'ListBatchJobs', needs: ['ListBatchJobs'], call: listBatchJobs },

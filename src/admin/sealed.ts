@@ -1,12 +1,41 @@
 /** Bodies that contain secrets: JSON or text, encrypted with the requester's secret key. */
+import { Slots } from '../base/index.js';
+import { ownTurn, S3Error } from '../s3/index.js';
 import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
 import type { AdminResponse, AdminRequest } from './context.js';
-import { parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
+import { checkJsonSize, documentText, parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
 import { AdminError } from './errors.js';
 
 /** The largest encrypted body: 256 KiB plus the encryption overhead. */
 const SEALED_BYTES_MAX = 262_272;
 const PLAIN_BYTES_MAX = 256 * 1024;
+
+/** How many calls of one user may wait for a key derivation. */
+const WAITING_MAX = 64;
+
+/** By user. Each has one derivation at a time in the queue of the process, so that one cannot delay the others much. */
+const derivations = new Map<string, Slots>();
+/** A call whose body was accepted may have changed something, so its response is not refused. */
+const admitted = new WeakSet<AdminRequest>();
+
+/** Throws SlowDown. */
+async function derivingKey<T>(request: AdminRequest, work: () => Promise<T>): Promise<T> {
+  if (admitted.has(request)) return work();
+  admitted.add(request);
+  const { user } = request.who;
+  const refusal = (): Error =>
+    new S3Error('SlowDown', `${WAITING_MAX} encrypted admin calls of this user are waiting; retry later.`);
+  const slots = derivations.get(user) ?? new Slots(1, { waitingMax: WAITING_MAX, refusal });
+  derivations.set(user, slots);
+  try {
+    return await slots.run(() => {
+      if (request.message.socket.destroyed) throw new S3Error('IncompleteBody', 'The client disconnected.');
+      return work();
+    });
+  } finally {
+    if (slots.isIdle) derivations.delete(user);
+  }
+}
 
 export type Members = Readonly<Record<string, unknown>>;
 
@@ -17,9 +46,13 @@ export const readSealed = async (request: AdminRequest): Promise<Members> =>
 /** Throws XMinioAdminConfigBadJSON if the body is encrypted with another key. */
 export async function readSealedText(request: AdminRequest): Promise<string> {
   const body = await request.body(SEALED_BYTES_MAX);
-  if (request.secretKey === undefined) return body.toString('utf8');
+  const { secretKey } = request;
+  if (secretKey === undefined) return body.toString('utf8');
   try {
-    return Buffer.from(await unsealPayload(request.secretKey, body)).toString('utf8');
+    const plain = await derivingKey(request, () => unsealPayload(secretKey, body));
+    await ownTurn();
+    request.confirm();
+    return plain.toString('utf8');
   } catch (error) {
     if (!(error instanceof UnsealError)) throw error;
     throw new AdminError(
@@ -41,7 +74,18 @@ export const sealedJson = (request: AdminRequest, value: unknown): Promise<Admin
 export async function sealedText(request: AdminRequest, text: string): Promise<AdminResponse> {
   const { secretKey } = request;
   if (secretKey === undefined) return { bytes: Buffer.from(text), contentType: 'application/json' };
-  return { bytes: await sealPayload(secretKey, Buffer.from(text)), contentType: 'application/octet-stream' };
+  const plain = Buffer.from(text);
+  return {
+    bytes: await derivingKey(request, () => sealPayload(secretKey, plain)),
+    contentType: 'application/octet-stream',
+  };
+}
+
+/** A JSON body that may be large, not yet parsed. Throws XMinioAdminConfigBadJSON if parsing it would cost too much. */
+export async function readLargeJson(request: AdminRequest, sizeMax: number): Promise<Buffer> {
+  const body = await request.body(sizeMax);
+  asBadJson(() => checkJsonSize(documentText(body)));
+  return body;
 }
 
 /** Throws XMinioAdminConfigBadJSON. */

@@ -21,6 +21,7 @@ export * from './revalidated.js';
 export * from './sanitize.js';
 export * from './shared-places.js';
 export * from './sizes.js';
+export * from './slots.js';
 export * from './thread.js';
 export * from './trace.js';
 export * from './wildcard.js';

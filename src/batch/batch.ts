@@ -1,5 +1,5 @@
 /** Starts batch jobs, and runs them for the jobs module. */
-import { isStorageError, StorageError } from '../base/index.js';
+import { isStorageError, redactedUrl, StorageError } from '../base/index.js';
 import { allSets } from '../cluster/index.js';
 import { openDocument, sealDocument } from '../content/index.js';
 import type { Job, JobKind, JobStatus } from '../jobs/index.js';
@@ -65,7 +65,9 @@ export async function dryRun(
 
 /** The job's YAML without its secrets. */
 export async function describeBatch({ store }: BatchTools, id: string): Promise<string> {
-  return ((await store.jobs.params(id)) as BatchParams).described;
+  const { described } = (await store.jobs.params(id)) as BatchParams;
+  // Earlier releases stored the path of the notification URL.
+  return described.replace(/(?<=^ *endpoint: ["']?)\w+:\/\/.*?(?=["']?$)/gm, redactedUrl);
 }
 
 async function check(tools: BatchTools, definition: Definition, starter: Starter): Promise<void> {
@@ -97,7 +99,13 @@ export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
         scheme: v.oneOf(['http', 'https']),
       });
       const headers = v.openFields({ 'user-agent': text, referer: text });
-      const delegation = v.openFields({ accessKey: text, user: text, client, headers });
+      const delegation = v.openFields({
+        accessKey: text,
+        user: text,
+        userCreatedAt: v.optional(text),
+        client,
+        headers,
+      });
       return v.openFields({ sealed: text, described: text, delegation, startedMs: v.number(), isBySet: v.boolean() });
     },
     async run(task, job) {

@@ -36,9 +36,7 @@ export class Starter {
       throw new BatchError('denied', `${this.delegation.accessKey} is not allowed ${action} on ${bucket}/${key}*.`);
     };
     for (const prefix of definition.prefixes) {
-      const mayList = (action: string): boolean => delegate.decide(action, { bucket, prefix }) === 'allowed';
-      if (pull === undefined && !mayList('s3:ListBucket') && !mayList('s3:ListBucketVersions'))
-        refuse('s3:ListBucket', prefix);
+      if (pull === undefined && !delegate.mayListVersions(bucket, prefix)) refuse('s3:ListBucket', prefix);
       const key = (pull?.targetPrefix ?? '') + prefix;
       for (const action of actionsOf(definition)) {
         // A prefix such as `logs` is usually meant for `logs/`. Each object is checked again.
@@ -56,7 +54,12 @@ export class Starter {
       (await this.tools.store.bucketSettings(definition.bucket)).versioning === 'unversioned';
     const versionId = isUnversioned ? undefined : version.versionId;
     const wanted = { bucket: definition.bucket, key, versionId, tags: datedVersion(version).tags };
-    const denied = actionsOf(definition).find((action) => delegate.decide(action, wanted) !== 'allowed');
+    const denied =
+      actionsOf(definition).find((action) => delegate.decide(action, wanted) !== 'allowed') ??
+      // A copy takes the tags along.
+      (definition.type === 'replicate' && wanted.tags.size > 0 ? ['s3:GetObjectTagging'] : []).find(
+        (action) => delegate.decide(action, wanted) === 'denied',
+      );
     const deletesVersion = definition.type === 'expire' && versionId !== undefined;
     const isForbidden = deletesVersion && delegate.decide('s3:DeleteObjectVersion', wanted) === 'denied';
     if (denied !== undefined || isForbidden)

@@ -15,8 +15,8 @@ export interface CompletedRequest {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly address: string;
-  /** The parent user of the access key. */
-  readonly parentUser?: string | undefined;
+  /** The authenticated credentials and their owner; undefined if the request was anonymous or failed to authenticate. */
+  readonly requester?: { readonly accessKey: string; readonly user: string } | undefined;
   readonly status: number;
   readonly answerHeaders: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly receivedBytes: number;
@@ -29,8 +29,7 @@ export interface CompletedRequest {
 }
 
 export function auditRecord(request: CompletedRequest): object {
-  const { name, bucket = '', key = '', objects = [], headers, parentUser, error } = request;
-  const accessKey = credentialIn(request);
+  const { name, bucket = '', key = '', objects = [], headers, requester, error } = request;
   const [path = '', query = ''] = request.url.split(/\?(.*)/s);
   const parameters = [...new URLSearchParams(query)].map(([one, value]) => [one, recorded(value, one)]);
   return {
@@ -63,8 +62,8 @@ export function auditRecord(request: CompletedRequest): object {
     ...(parameters.length > 0 && { requestQuery: Object.fromEntries(parameters) as object }),
     requestHeader: shown({ ...headers, host: undefined }),
     responseHeader: shown(request.answerHeaders),
-    ...(accessKey !== '' && { accessKey }),
-    ...(parentUser !== undefined && { parentUser }),
+    ...(requester !== undefined && { accessKey: requester.accessKey }),
+    ...(requester?.user !== requester?.accessKey && { parentUser: requester?.user }),
     ...(error !== undefined && { error: recorded(error) }),
   };
 }
@@ -75,13 +74,6 @@ function decoded(path: string): string {
   } catch {
     return path;
   }
-}
-
-/** The access key that the request claims, unverified; empty for an anonymous request. */
-function credentialIn({ headers, url }: Pick<CompletedRequest, 'headers' | 'url'>): string {
-  const signed = /Credential=([^/,]+)|^AWS ([^:]+):/.exec(headers.authorization ?? '');
-  const presigned = /[?&](?:X-Amz-Credential=(.+?)(?:%2F|\/)|AWSAccessKeyId=([^&]+))/i.exec(url);
-  return signed?.[1] ?? signed?.[2] ?? presigned?.[1] ?? presigned?.[2] ?? '';
 }
 
 function time(name: string, ms: number): Record<string, string> {

@@ -1,5 +1,6 @@
 /** Authenticates requesters and authorizes their requests. */
-import { StorageError, type Clock } from '../base/index.js';
+import { isStorageError, StorageError, type Clock } from '../base/index.js';
+import type { Directory } from './accounts/directory.js';
 import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
 import {
   newTemporary,
@@ -41,7 +42,14 @@ export interface Requester {
   readonly claims: Claims;
   /** The session policy that restricts the credentials, if any. */
   readonly session: Policy | undefined;
+  /** When the credentials expire, if they do. */
+  readonly expiresMs?: number | undefined;
+  /** Distinguishes a built-in user from earlier ones with the same name. */
+  readonly userCreatedAt?: string | undefined;
 }
+
+/** Marks the root user's credentials while a built-in user has the same name. */
+const OF_ROOT = 'mtsRootUser';
 
 /** The cached contents of a session token. */
 interface Session {
@@ -99,11 +107,17 @@ export class Authority {
     }
     if (account === undefined || account.sessionToken === '') {
       if (token !== '') throw refusedToken('the access key is not a temporary credential');
-      return account === undefined ? this.#owner : plain(accessKey, account.groups);
+      if (account !== undefined) return plain(accessKey, account.groups, account.createdAt);
+      return this.#hasNamesake() ? { ...this.#owner, claims: { [OF_ROOT]: true } } : this.#owner;
     }
     const { claims, policy } = this.#sessionOf(account);
     if (!this.sources().covers(account.parent, claims))
       throw new StorageError('account-disabled', `The LDAP settings do not cover the owner of access key ${accessKey}`);
+    if (account.parent === this.root.accessKey && this.#hasNamesake() && claims[OF_ROOT] !== true)
+      throw new StorageError(
+        'account-disabled',
+        `The access key ${accessKey} may belong to the built-in user who has the root user's name; rename the root user`,
+      );
     // A service account's token stays on the server; temporary credentials must send theirs.
     const wanted = account.expiresMs === undefined || 'sa-policy' in claims ? '' : account.sessionToken;
     if (token !== wanted)
@@ -116,7 +130,44 @@ export class Authority {
       groups: account.groups,
       claims,
       session: policy,
+      expiresMs: account.expiresMs,
+      userCreatedAt: this.identities.directory().users.get(account.parent)?.createdAt,
     };
+  }
+
+  /**
+   * The current state of a requester whose signature was verified earlier. Throws account-disabled if the credentials have
+   * expired or were removed, disabled or replaced since, and as `requester` does.
+   */
+  confirm(before: Requester, secretKey: string, token: string): Requester {
+    const { accessKey, user, userCreatedAt } = before;
+    const now = this.secretOf(accessKey) === secretKey ? this.requester(accessKey, token) : undefined;
+    if (now?.user !== user || now.userCreatedAt !== userCreatedAt) throw revoked(accessKey);
+    return now;
+  }
+
+  /** The user whom an access key or temporary credentials belong to. */
+  parentOf(accessKey: string): string | undefined {
+    return this.identities.directory().account(accessKey)?.parent;
+  }
+
+  /** Differs after any change of users, groups, policies or credentials. */
+  get revision(): number {
+    return this.#loadedDirectory()?.revision ?? -1;
+  }
+
+  /** True if the root user was given the name of a built-in user, whose credentials must not become root's. */
+  #hasNamesake(): boolean {
+    return this.#loadedDirectory()?.users.has(this.root.accessKey) === true;
+  }
+
+  #loadedDirectory(): Directory | undefined {
+    try {
+      return this.identities.directory();
+    } catch (error) {
+      if (isStorageError(error, 'not-initialized')) return undefined;
+      throw error;
+    }
   }
 
   /** The decision of the requester's policies. A user without any policy is denied. */
@@ -154,10 +205,19 @@ export class Authority {
    * Issues temporary credentials to a user who signed the request with their own credentials. Throws token-invalid,
    * duration-invalid, policy-invalid.
    */
-  issueTemporary(user: string, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
+  async issueTemporary(user: string, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
+    if (user === this.root.accessKey) {
+      await this.identities.ready();
+      return this.#issue({ user, claims: this.requester(user, '').claims }, options);
+    }
     if ((this.identities.directory().account(user)?.sessionToken ?? '') !== '')
       throw refusedToken('service accounts and temporary credentials cannot request temporary credentials');
-    return this.#issue({ user }, options);
+    const secretKey = this.secretOf(user);
+    const credentials = await this.#issue({ user }, options);
+    // Issuing takes no lock. A removal of the user that did not find these credentials is on the drives by now.
+    await this.identities.learn([pathOf.user(user)]);
+    if (this.secretOf(user) !== secretKey) throw revoked(user);
+    return credentials;
   }
 
   /**
@@ -168,6 +228,8 @@ export class Authority {
     const { user, groups, action } = who;
     await this.identities.learn([pathOf.attachedToOutsider(user)]);
     const directory = this.identities.directory();
+    if (user === this.root.accessKey || directory.account(user) !== undefined)
+      refuseExternalUser(`The name ${JSON.stringify(user)} of this identity belongs to a built-in account`);
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
     const policies = names === undefined ? this.#policiesOf(user, groups, who.claims) : directory.policies(names);
     if (policies.length === 0)
@@ -247,7 +309,7 @@ export class Authority {
   }
 }
 
-const plain = (user: string, groups: readonly string[]): Requester => ({
+const plain = (user: string, groups: readonly string[], userCreatedAt?: string): Requester => ({
   accessKey: user,
   user,
   isRoot: false,
@@ -255,7 +317,11 @@ const plain = (user: string, groups: readonly string[]): Requester => ({
   groups,
   claims: {},
   session: undefined,
+  userCreatedAt,
 });
+
+const revoked = (accessKey: string): StorageError =>
+  new StorageError('account-disabled', `The access key ${accessKey} expired or was revoked during the request`);
 
 function refusedToken(reason: string): StorageError {
   return new StorageError('token-invalid', `The session token is invalid: ${reason}`);

@@ -19,7 +19,7 @@ export class Exchange {
   #sent: Sent | undefined;
   #headers: Readonly<Record<string, string>> = {};
   /** Set after authentication; undefined for an anonymous request. */
-  requester: Requester | undefined;
+  requester: (Pick<Requester, 'accessKey' | 'user'> & Partial<Requester>) | undefined;
   /** The results of a multi-object delete. */
   deletions: readonly Deletion[] = [];
   /** What went wrong, if anything did. */
@@ -107,7 +107,7 @@ export class Exchange {
       url: message.url ?? '',
       headers: message.headers,
       address: clientOf(message).reportedAddress,
-      parentUser: requester?.user === requester?.accessKey ? undefined : requester?.user,
+      requester,
       status: this.status,
       answerHeaders: this.#headers,
       receivedBytes: this.#receivedBytes,

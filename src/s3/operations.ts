@@ -5,7 +5,7 @@
 
 export type Level = 'service' | 'bucket' | 'object';
 
-interface Row {
+interface Route {
   readonly level: Level;
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   /** Parameters that must be present, with any value. */
@@ -15,9 +15,16 @@ interface Row {
   /** A header that must be present. */
   readonly header?: string;
   readonly operation: string;
-  /** The policy actions, all of which are required. If absent, the handler authorizes each bucket or key itself. */
-  readonly actions?: readonly string[];
 }
+
+/** An operation has one of the two lists. */
+type Authorization =
+  /** The policy actions, all of which are required before the handler runs. */
+  | { readonly actions: readonly string[]; readonly deferred?: undefined }
+  /** The actions that the handler authorizes itself, for each bucket or key or with values from the body. */
+  | { readonly deferred: readonly string[]; readonly actions?: undefined };
+
+type Row = Route & Authorization;
 
 const table = [
   {
@@ -27,7 +34,12 @@ const table = [
     operation: 'ListenNotification',
     actions: ['ListenNotification'],
   },
-  { level: 'service', method: 'GET', operation: 'ListBuckets' },
+  {
+    level: 'service',
+    method: 'GET',
+    operation: 'ListBuckets',
+    deferred: ['ListAllMyBuckets', 'ListBucket', 'GetBucketLocation'],
+  },
 
   { level: 'object', method: 'HEAD', operation: 'HeadObject', actions: ['GetObject'] },
   {
@@ -86,7 +98,7 @@ const table = [
   { level: 'object', method: 'GET', query: ['acl'], operation: 'GetObjectAcl', actions: ['GetBucketPolicy'] },
   { level: 'object', method: 'PUT', query: ['acl'], operation: 'PutObjectAcl', actions: ['PutBucketPolicy'] },
   { level: 'object', method: 'GET', query: ['tagging'], operation: 'GetObjectTagging', actions: ['GetObjectTagging'] },
-  { level: 'object', method: 'PUT', query: ['tagging'], operation: 'PutObjectTagging' },
+  { level: 'object', method: 'PUT', query: ['tagging'], operation: 'PutObjectTagging', deferred: ['PutObjectTagging'] },
   {
     level: 'object',
     method: 'DELETE',
@@ -101,7 +113,13 @@ const table = [
     operation: 'GetObjectRetention',
     actions: ['GetObjectRetention'],
   },
-  { level: 'object', method: 'PUT', query: ['retention'], operation: 'PutObjectRetention' },
+  {
+    level: 'object',
+    method: 'PUT',
+    query: ['retention'],
+    operation: 'PutObjectRetention',
+    deferred: ['PutObjectRetention'],
+  },
   {
     level: 'object',
     method: 'GET',
@@ -114,6 +132,7 @@ const table = [
     method: 'PUT',
     query: ['legal-hold'],
     operation: 'PutObjectLegalHold',
+    deferred: ['PutObjectLegalHold'],
   },
   { level: 'object', method: 'PUT', header: 'x-amz-copy-source', operation: 'CopyObject', actions: ['PutObject'] },
   { level: 'object', method: 'GET', operation: 'GetObject', actions: ['GetObject'] },
@@ -373,9 +392,9 @@ const table = [
   { level: 'bucket', method: 'GET', equals: ['list-type', '2'], operation: 'ListObjectsV2', actions: ['ListBucket'] },
   { level: 'bucket', method: 'GET', operation: 'ListObjects', actions: ['ListBucket'] },
   { level: 'bucket', method: 'HEAD', operation: 'HeadBucket', actions: ['HeadBucket'] },
-  { level: 'bucket', method: 'POST', query: ['delete'], operation: 'DeleteObjects' },
+  { level: 'bucket', method: 'POST', query: ['delete'], operation: 'DeleteObjects', deferred: ['DeleteObject'] },
   { level: 'bucket', method: 'POST', operation: 'PostObject', actions: ['PutObject'] },
-  { level: 'bucket', method: 'PUT', operation: 'CreateBucket' },
+  { level: 'bucket', method: 'PUT', operation: 'CreateBucket', deferred: ['CreateBucket'] },
   { level: 'bucket', method: 'DELETE', operation: 'DeleteBucket', actions: ['DeleteBucket'] },
 ] as const satisfies readonly Row[];
 

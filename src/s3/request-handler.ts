@@ -12,7 +12,8 @@ import type { Authority, PolicyListener, Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { AccessLog } from './access-log/access-log.js';
-import { Access, requirePermissions, neededFor, OWNER, type Permission } from './access/access.js';
+import { Access, requirePermissions, neededFor, type Permission } from './access/access.js';
+import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { bucketCorsHeaders, corsHeaders, corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { errorResponse } from './response/error-response.js';
 import { publishEvent } from './response/events.js';
@@ -24,6 +25,7 @@ import { readForm } from './form/reader.js';
 import { acceptForm, isForm } from './form/upload.js';
 import { handlers } from './handlers/index.js';
 import { postObject } from './handlers/post-object.js';
+import { actionsOf, type OperationName } from './operations.js';
 import { checkBucketName, trimKey, checkKey } from './parameters/values.js';
 import { formParameters } from './parameters/write.js';
 import { payloadKind, RequestBody, type UploadBody } from './request/body.js';
@@ -198,17 +200,65 @@ class S3Handler {
     const who = this.#requesterOf(raw, verified?.identity);
     exchange.requester = who;
     const permission = this.#access.of(raw, operation, who);
+    const watch = this.#watch(raw, operation, who, verified?.identity);
     const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
-    const body = new RequestBody(message, response, payload);
+    const body = new RequestBody(message, response, payload, watch);
     const request = new HandlerRequest(raw, body, permission, response, this.#publisher(raw, who, exchange));
     const answer =
-      permission === OWNER
+      watch === undefined
         ? handlers[operation](this.#context, request)
-        : requirePermissions(permission, neededFor(raw, operation)).then(() =>
-            handlers[operation](this.#context, request),
-          );
+        : this.#authorized(request, operation, who, watch);
     return answer instanceof Promise ? answer.catch((error: unknown) => this.#explain(error, target.bucket)) : answer;
   }
+
+  async #authorized(
+    request: HandlerRequest<RequestBody>,
+    operation: OperationName,
+    who: Requester | undefined,
+    watch: RevocationWatch,
+  ): Promise<S3Response> {
+    // These handlers decide only after they have parsed the body.
+    if (who === undefined && actionsOf(operation).length === 0) await this.#requireBucketPolicy(request.bucket);
+    await requirePermissions(request.permission, neededFor(request, operation));
+    const answer = await handlers[operation](this.#context, request);
+    const { body } = answer;
+    if (typeof body !== 'object' || body instanceof Uint8Array) return answer;
+    return { ...answer, body: { length: body.length, stream: watch.guard(body.stream) } };
+  }
+
+  /** Without a bucket policy, an anonymous request is allowed nothing. */
+  async #requireBucketPolicy(bucket: string): Promise<void> {
+    try {
+      if ((await this.#context.store.bucketSettings(bucket)).documents.has('PolicyConfigJSON')) return;
+    } catch (error) {
+      if (!isStorageError(error, 'bucket-not-found')) throw error;
+    }
+    throw new S3Error('AccessDenied');
+  }
+
+  /** undefined for the root user's own credentials, which cannot be revoked. */
+  #watch(
+    raw: RawRequest,
+    operation: OperationName,
+    who: Requester | undefined,
+    identity: Identity | undefined,
+  ): RevocationWatch | undefined {
+    if (who?.isOwner === true && who.accessKey === who.user) return undefined;
+    const { authority, clock } = this.#options;
+    const signer = who && identity && { who, secretKey: identity.secretKey };
+    return new RevocationWatch({ authority, clock, permissionAt: this.#permissionAt }, { raw, operation, signer });
+  }
+
+  readonly #permissionAt = (
+    { raw, operation }: WatchedRequest,
+    who: Requester | undefined,
+    nowMs: number,
+  ): Permission =>
+    new Access(this.#options.authority, this.#options.store, { ...this.#options.clock, now: () => nowMs }).of(
+      raw,
+      operation,
+      who,
+    );
 
   /** `identity` is undefined for an anonymous request. */
   #requesterOf(raw: RawRequest, identity: Identity | undefined): Requester | undefined {
@@ -234,9 +284,13 @@ class S3Handler {
     return (name, about) => publishEvent(context, events, { bucket: target.bucket, name, about }, cause);
   }
 
-  async #receiveSts(raw: RawRequest, { message, response }: Exchange): Promise<S3Response> {
+  async #receiveSts(raw: RawRequest, exchange: Exchange): Promise<S3Response> {
+    const { message, response } = exchange;
     const body = await new RequestBody(message, response, { kind: 'unsigned' }).readAll(STS_BODY_BYTES_MAX);
-    return handleSts(raw, body, this.#authContext(), this.#options);
+    return handleSts(raw, body, this.#authContext(), this.#options, (issued) => {
+      const user = this.#options.authority.parentOf(issued);
+      if (user !== undefined) exchange.requester = { accessKey: user, user };
+    });
   }
 
   /** A form's credentials are in its fields, so those are read first. */
@@ -253,9 +307,13 @@ class S3Handler {
       const who = this.#requesterOf(upload.raw, upload.identity);
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);
-      await requirePermissions(permission, neededFor(upload.raw, 'PostObject'));
+      const watch = this.#watch(upload.raw, 'PostObject', who, upload.identity);
+      // A small file has been read since the signature was verified.
+      await watch?.confirm();
+      const body =
+        watch === undefined ? upload.body : { ...upload.body, stream: () => watch.guard(upload.body.stream()) };
       const publisher = this.#publisher(upload.raw, who, exchange);
-      const request = new HandlerRequest(upload.raw, upload.body, permission, response, publisher);
+      const request = new HandlerRequest(upload.raw, body, permission, response, publisher);
       checkKey(request.key);
       return await postObject(this.#context, request, formParameters(request));
     } catch (error) {

@@ -5,7 +5,9 @@
  * importing it costs no start-up time.
  */
 export type { SchemaBuilders } from './builders.js';
+export { readDictionary, type ValueBudget } from './dictionary.js';
 export { SchemaError } from './error.js';
+export { checkJsonSize } from './json-size.js';
 export { documentText, parseJson } from './json.js';
 export { storedDocument, type StoredDocument, type StoredSchema } from './stored.js';
 export { defineSchema, readJson, validate, type SchemaOutput } from './validate.js';

@@ -104,5 +104,8 @@ function memberOf(node: Jsonc.Node | undefined, name: string): Jsonc.Node | unde
 }
 
 function lineAt(text: string, offset: number): number {
-  return text.slice(0, Math.max(0, offset)).split(/\r\n?|\n/).length;
+  const lineBreak = /\r\n?|\n/g;
+  let line = 1;
+  while (lineBreak.test(text) && lineBreak.lastIndex <= offset) line++;
+  return line;
 }

@@ -3,7 +3,7 @@ import { StorageError, type Clock } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
-import { accountOf, identityAt, parseDocument, SITE_ACCESS_KEY, type Document } from '../iam/index.js';
+import { accountOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY, type Document } from '../iam/index.js';
 import type { IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { SETTINGS } from './buckets/settings.js';
@@ -63,6 +63,9 @@ export class SiteRecorder {
       const nowMs = this.options.clock.now();
       if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY) {
         if (account?.secretKey !== (await this.secretKey()) || !account.isEnabled) throw siteKeyInUse();
+        // With a policy or an expiration, the key would sooner or later stop revocations from arriving.
+        if (account.expiresMs !== undefined || sessionPolicyOf(account.sessionToken) !== undefined)
+          throw siteKeyInUse();
         return apply();
       }
       const hasExpired = subject.kind === 'temporary' && (account?.expiresMs ?? Infinity) <= nowMs;

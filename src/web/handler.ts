@@ -11,13 +11,14 @@ import {
   createAuthenticator,
   encodePath,
   OwnRequests,
-  parseQuery,
   reasonOf,
   toS3Error,
   type Credentials,
   type S3Error,
 } from '../s3/index.js';
+import { parseJson } from '../schema/index.js';
 import { Addresses, type AddressOptions } from './addresses.js';
+import { readArchiveForm } from './api/archive-form.js';
 import { sendArchive } from './api/archive.js';
 import { refuseOtherPages } from './api/own-pages.js';
 import { policyForS3, SANDBOX } from './api/sandbox.js';
@@ -62,7 +63,6 @@ const BUCKET = /^[\w.:-]+$/;
 const JSON_LENGTH_MAX = 64 * 1024;
 /** Ten thousand long names. */
 const FORM_LENGTH_MAX = 12 * 1024 * 1024;
-const ARCHIVE_FILES_MAX = 10_000;
 const LINK_SECONDS_MAX = 7 * 24 * 3600;
 
 export class ConsoleHandler {
@@ -206,6 +206,8 @@ export class ConsoleHandler {
       throw new ConsoleError('CallMalformed');
     if (!(Number.isInteger(seconds) && seconds > 0 && seconds <= LINK_SECONDS_MAX))
       throw new ConsoleError('CallMalformed', 'A presigned URL is valid for at most 7 days.');
+    // Paths below it are the server's own APIs.
+    if (bucket === 'minio') throw new ConsoleError('CallMalformed', 'The bucket name minio is reserved.');
     const endpoint = new URL(this.#addresses.s3Origin(message));
     // The cookie of a revoked session still decrypts, and must not yield a signature of the user.
     this.#sign(message, session.credentials);
@@ -233,20 +235,17 @@ export class ConsoleHandler {
 
   async #archive(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const { credentials } = await this.#sessions.of(message);
-    const form = parseQuery(await readBody(message, FORM_LENGTH_MAX));
-    const [bucket = '', prefix = ''] = [form.get('bucket'), form.get('prefix')];
-    const keys = form.pairs.flatMap(([name, key]) => (name === 'key' && key.startsWith(prefix) ? [key] : []));
-    if (!BUCKET.test(bucket) || keys.length === 0) throw new ConsoleError('CallMalformed');
-    if (keys.length > ARCHIVE_FILES_MAX)
-      throw new ConsoleError(
-        'CallMalformed',
-        `A zip download is limited to ${ARCHIVE_FILES_MAX} objects. Use \`mts cp -r\` instead.`,
-      );
+    // The cookie of a revoked session still decrypts.
+    this.#sign(message, credentials);
+    const { body } = await this.#authenticate(message, response);
+    requireLength(message, FORM_LENGTH_MAX);
+    const form = readArchiveForm(await body.readAll(FORM_LENGTH_MAX));
+    if (!BUCKET.test(form.bucket)) throw new ConsoleError('CallMalformed');
     const s3: RequestHandler = (request, answer) => {
       this.#sign(request, credentials);
       this.#options.s3(request, answer);
     };
-    await sendArchive({ bucket, prefix, keys }, s3, message, response);
+    await sendArchive(form, s3, message, response);
   }
 
   #fail(message: IncomingMessage, response: ServerResponse, error: unknown): void {
@@ -295,9 +294,10 @@ function send(response: ServerResponse, status: number, value: object): void {
 
 /** Throws CallMalformed. */
 async function readMembers(message: IncomingMessage): Promise<Readonly<Record<string, unknown>>> {
-  const text = await readBody(message, JSON_LENGTH_MAX);
+  requireLength(message, JSON_LENGTH_MAX);
+  const text = await readText(message);
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseJson(text);
     if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>;
   } catch {
     // Reported below.
@@ -306,11 +306,10 @@ async function readMembers(message: IncomingMessage): Promise<Readonly<Record<st
 }
 
 /** Throws CallMalformed if Content-Length is missing or exceeds `lengthMax`. */
-async function readBody(message: IncomingMessage, lengthMax: number): Promise<string> {
+function requireLength(message: IncomingMessage, lengthMax: number): void {
   const length = Number(message.headers['content-length'] ?? Number.NaN);
   if (!(length <= lengthMax))
     throw new ConsoleError('CallMalformed', `The request body needs a Content-Length of at most ${lengthMax} bytes.`);
-  return readText(message);
 }
 
 function ignore(): void {

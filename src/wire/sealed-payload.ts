@@ -13,6 +13,7 @@
  */
 import { createCipheriv, createDecipheriv, pbkdf2, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
+import { argon2Key } from './argon2.js';
 
 export type SealKind = 'argon2id-aes' | 'argon2id-chacha' | 'pbkdf2-aes';
 
@@ -95,18 +96,8 @@ function kindOf(sealed: Uint8Array): SealKind | undefined {
   return sealed.length < HEADER_SIZE + TAG_SIZE ? undefined : KINDS[sealed[SALT_SIZE] ?? KINDS.length];
 }
 
-async function deriveKey(kind: SealKind, secret: string, salt: Uint8Array): Promise<Uint8Array> {
-  if (kind === 'pbkdf2-aes') return promisify(pbkdf2)(secret, salt, 8192, KEY_SIZE, 'sha256');
-  const { argon2id } = await import('hash-wasm');
-  return argon2id({
-    password: secret,
-    salt,
-    iterations: 1,
-    memorySize: 64 * 1024,
-    parallelism: 4,
-    hashLength: KEY_SIZE,
-    outputType: 'binary',
-  });
+function deriveKey(kind: SealKind, secret: string, salt: Uint8Array): Promise<Uint8Array> {
+  return kind === 'pbkdf2-aes' ? promisify(pbkdf2)(secret, salt, 8192, KEY_SIZE, 'sha256') : argon2Key(secret, salt);
 }
 
 class ChunkCipher {

@@ -17,6 +17,10 @@ const ELEMENTS_MAX = 100_000;
 const TEXT_LENGTH_MAX = 16 * 1024;
 /** The message of S3. */
 const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not validate against our published schema';
+/** The parser gets the text in slices of this length, so that a limit stops it before it has built much. */
+const SLICE_LENGTH = 16 * 1024;
+/** S3's documents have one for a namespace, and two on a grantee. */
+const ATTRIBUTES_MAX = 50_000;
 const LESS_THAN = 0x3c;
 
 export interface XmlElement {
@@ -52,11 +56,27 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   parser.on('doctype', () => {
     throw malformed('DOCTYPE declarations are not allowed.');
   });
-  parser.on('opentag', (tag) => builder.open(tag.name));
-  parser.on('closetag', () => builder.close());
+  let [attributes, tagEnd] = [0, 0];
+  parser.on('attribute', () => {
+    if (++attributes > Math.max(ATTRIBUTES_MAX, limits.elements / 2))
+      throw malformed('The document has too many attributes.');
+  });
+  parser.on('opentag', (tag) => {
+    tagEnd = parser.position;
+    builder.open(tag.name);
+  });
+  parser.on('closetag', () => {
+    tagEnd = parser.position;
+    builder.close();
+  });
   parser.on('text', (piece) => builder.text(piece));
   parser.on('cdata', (piece) => builder.text(piece));
-  parser.write(text).close();
+  for (let at = 0; at < text.length; at += SLICE_LENGTH) {
+    // Comments, CDATA sections and declarations may contain any number of `<`.
+    if (at - tagEnd > 2 * limits.textLength) throw tooLong(limits.textLength);
+    parser.write(text.slice(at, at + SLICE_LENGTH));
+  }
+  parser.close();
   return builder.root();
 }
 
@@ -87,6 +107,8 @@ class TreeBuilder {
     if (!current) return;
     current.text += piece;
     if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
+    // The parser joins a string for each escape and line break, 32 bytes each. Converting it makes V8 store it flat.
+    Number(piece);
   }
 
   root(): XmlElement {

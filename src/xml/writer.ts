@@ -4,13 +4,13 @@ export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 const S3_NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
 
 const NEEDS_ESCAPE = /[&<>"'\u0000-\u001f\ufffe\uffff\ud800-\udfff]/;
+/** In Unicode mode, which matches only lone surrogates. */
+const ESCAPED = new RegExp(NEEDS_ESCAPE, 'gu');
 
 /** Text as XML content. What XML 1.0 cannot carry (control characters, lone surrogates) becomes U+FFFD. */
 export function escapeXml(text: string): string {
   if (!NEEDS_ESCAPE.test(text)) return text;
-  let out = '';
-  for (const character of text) out += escapeCharacter(character);
-  return out;
+  return text.replace(ESCAPED, escapeCharacter);
 }
 
 /** False if the text has a character that XML 1.0 cannot carry, so that escapeXml would change its meaning. */

@@ -10,9 +10,15 @@ export interface ZipEntry {
 }
 
 const MIB = 1024 * 1024;
-const FILE_SIZE_MAX = 256 * MIB;
-/** Checked separately from the archive's size, because files can be compressed or overlap. */
-const TOTAL_SIZE_MAX = 1024 * MIB;
+
+interface ZipLimits {
+  readonly fileBytes: number;
+  /** Checked separately from the archive's size, because files can be compressed or overlap. */
+  readonly totalBytes: number;
+  readonly files: number;
+}
+
+const LIMITS: ZipLimits = { fileBytes: 256 * MIB, totalBytes: 1024 * MIB, files: Infinity };
 
 /** Stores the entries uncompressed and without modification times. */
 export function writeZip(entries: readonly ZipEntry[]): Buffer {
@@ -39,15 +45,18 @@ export function writeZip(entries: readonly ZipEntry[]): Buffer {
 }
 
 /** The files of an archive, without directories. @throws ZipError */
-export async function readZip(archive: Uint8Array): Promise<ZipEntry[]> {
+export async function readZip(archive: Uint8Array, limits: ZipLimits = LIMITS): Promise<ZipEntry[]> {
   const bytes = Buffer.from(archive.buffer, archive.byteOffset, archive.byteLength);
   const files = await listZipFiles(
     (start, length) => Promise.resolve(bytes.subarray(start, start + length)),
     bytes.length,
   );
+  if (files.length > limits.files) throw new ZipError(`the zip archive has more than ${limits.files} files`);
   const total = files.reduce((sum, { size, storedSize }) => sum + Math.max(size, storedSize), 0);
-  if (total > TOTAL_SIZE_MAX || files.some(({ size }) => size > FILE_SIZE_MAX))
-    throw new ZipError('the files in the zip archive are too large (limit: 256 MiB each, 1 GiB in total)');
+  if (total > limits.totalBytes || files.some(({ size }) => size > limits.fileBytes))
+    throw new ZipError(
+      `the files in the zip archive are too large (limit: ${Math.floor(limits.fileBytes / MIB)} MiB each, ${Math.floor(limits.totalBytes / MIB)} MiB in total)`,
+    );
   const entries: ZipEntry[] = [];
   for (const file of files) {
     const { start, length } = rangeOf(file, bytes.length);

@@ -35,11 +35,12 @@ const clock = { now: () => NOW };
 const READS = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };
 const FOR_EVER = { groups: [], claims: {} };
 
-const validated = (files: object): IdentityArchive =>
-  Object.entries(files).reduce<IdentityArchive>(
-    (archive, [kind, entries]) => ({ ...archive, ...readArchiveFile(kind as ArchiveKind, JSON.stringify(entries)) }),
-    {},
+async function validated(files: object): Promise<IdentityArchive> {
+  const parts = Object.entries(files).map(([kind, entries]) =>
+    readArchiveFile(kind as ArchiveKind, JSON.stringify(entries)),
   );
+  return (await Promise.all(parts)).reduce((archive, part) => ({ ...archive, ...part }), {});
+}
 
 interface Server {
   readonly identities: Identities;
@@ -267,7 +268,7 @@ describe('a change of identities', () => {
     const archive = exportIdentities(there.identities.directory());
 
     for (const time of ['first', 'again']) {
-      const imported = await here.change((draft) => importIdentities(draft, validated(archive)));
+      const imported = await here.change(async (draft) => importIdentities(draft, await validated(archive)));
       expect(
         imported.filter(({ outcome }) => outcome !== 'added'),
         time,
@@ -277,7 +278,7 @@ describe('a change of identities', () => {
     expect(() => here.authority.secretOf('bob')).toThrow('disabled');
 
     const faulty = { users: { root: { secretKey: 'long-enough' } }, groups: { staff: { members: ['nobody'] } } };
-    const refused = await here.change((draft) => importIdentities(draft, validated(faulty)));
+    const refused = await here.change(async (draft) => importIdentities(draft, await validated(faulty)));
     expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
       ['root', expect.stringContaining('root user')],
       ['staff', expect.stringContaining('user does not exist: "nobody"')],
@@ -293,7 +294,7 @@ describe('a change of identities', () => {
     await there.change((draft) => attachPolicies(draft, { outsideGroup: ofLdap }, ['readonly']));
     const archive = exportIdentities(there.identities.directory());
     for (const time of ['first', 'again']) {
-      const imported = await here.change((draft) => importIdentities(draft, validated(archive)));
+      const imported = await here.change(async (draft) => importIdentities(draft, await validated(archive)));
       expect(
         imported.filter(({ kind, outcome }) => kind === 'group_mappings' && outcome !== 'added'),
         time,
@@ -303,7 +304,7 @@ describe('a change of identities', () => {
     expect([groups.get('away')?.isEnabled, groupAttachments.get('away')?.policies]).toEqual([false, ['readonly']]);
     expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
     const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
-    expect(await here.change((draft) => importIdentities(draft, validated(unknown)))).toMatchObject([
+    expect(await here.change(async (draft) => importIdentities(draft, await validated(unknown)))).toMatchObject([
       { outcome: { failure: expect.stringContaining('group does not exist: "nobody"') as string } },
     ]);
   });

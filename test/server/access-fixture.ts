@@ -25,6 +25,7 @@ export class AccessServer {
   readonly logged: string[] = [];
   #server: OpenServer | undefined;
   #operator: Visitor | undefined;
+  #root: Keys = ROOT;
 
   private constructor(private readonly folder: string) {}
 
@@ -38,13 +39,14 @@ export class AccessServer {
     return server;
   }
 
-  async restart(environment: Record<string, string> = {}): Promise<void> {
+  async restart(environment: Record<string, string> = {}, root: Keys = ROOT): Promise<void> {
+    this.#root = root;
     await this.#server?.close(0);
     this.#operator = undefined;
     this.logged.length = 0;
     const keep = (message: string): void => void this.logged.push(message);
     this.#server = await openServer({
-      ...ROOT,
+      ...root,
       drives: [join(this.folder, 'drive')],
       address: '127.0.0.1:0',
       allowRootDrive: true,
@@ -83,7 +85,7 @@ export class AccessServer {
   async admin(method: string, path: string, body?: object | string): Promise<Response> {
     if (this.#operator === undefined) {
       this.#operator = new Visitor(this.url);
-      await this.#operator.logIn(ROOT.accessKey, ROOT.secretKey);
+      await this.#operator.logIn(this.#root.accessKey, this.#root.secretKey);
     }
     const text = typeof body === 'object' ? JSON.stringify(body) : body;
     return this.#operator.call(`admin/${path}`, { method, ...(text !== undefined && { body: text }) });

@@ -1,10 +1,34 @@
 /** Zip archives in admin requests and responses. */
+import { getHeapStatistics } from 'node:v8';
+import { shortened, Slots } from '../../base/index.js';
+import { S3Error } from '../../s3/index.js';
 import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
-import type { AdminResponse, AdminRequest } from '../context.js';
+import type { AdminCall, AdminResponse, AdminRequest } from '../context.js';
 import { AdminError } from '../errors.js';
 
-/** 100,000 access keys with inline policies take half of this. */
-const ARCHIVE_BYTES_MAX = 128 * 1024 * 1024;
+const MIB = 1024 * 1024;
+const NAME_BYTES_MAX = 512;
+const WAITING_MAX = 8;
+
+/**
+ * An archive is validated as a whole before anything is imported, so its limits follow the size of the heap. With 4 GiB,
+ * 100,000 access keys with inline policies take half of each.
+ */
+export function archiveLimits(): Readonly<Record<'bodyBytes' | 'totalBytes' | 'files' | 'values', number>> {
+  const share = (divisor: number): number => Math.floor(getHeapStatistics().heap_size_limit / divisor);
+  return { bodyBytes: Math.min(share(32), 128 * MIB), totalBytes: share(16), files: share(8192), values: share(512) };
+}
+
+const imports = new Slots(1, {
+  waitingMax: WAITING_MAX,
+  refusal: () => new S3Error('SlowDown', `An import is running and ${WAITING_MAX} are waiting; retry later.`),
+});
+
+/** The body of an import is read only when no other import is running. */
+export const oneImportAtATime =
+  (call: AdminCall): AdminCall =>
+  (context, request) =>
+    imports.run(async () => call(context, request));
 
 export const archiveResponse = (entries: readonly ZipEntry[]): AdminResponse => ({
   bytes: writeZip(entries),
@@ -13,9 +37,13 @@ export const archiveResponse = (entries: readonly ZipEntry[]): AdminResponse => 
 
 /** Throws XMinioAdminInvalidArgument if the body is not an archive or is corrupted. */
 export async function readArchiveBody(request: AdminRequest): Promise<readonly ZipEntry[]> {
-  const bytes = await request.body(ARCHIVE_BYTES_MAX);
+  const { bodyBytes, totalBytes, files } = archiveLimits();
+  const bytes = await request.body(bodyBytes);
   try {
-    return await readZip(bytes);
+    const entries = await readZip(bytes, { fileBytes: Math.min(totalBytes, 256 * MIB), totalBytes, files });
+    const long = entries.find(({ name }) => Buffer.byteLength(name) > NAME_BYTES_MAX);
+    if (long !== undefined) throw new Error(`the name ${shortened(long.name)} is longer than ${NAME_BYTES_MAX} bytes`);
+    return entries;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new AdminError('XMinioAdminInvalidArgument', `The body cannot be read as a zip file: ${reason}.`);

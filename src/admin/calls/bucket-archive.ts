@@ -10,6 +10,7 @@ import type { BucketDocumentName } from '../../format/index.js';
 import type { ZipEntry } from '../../zip/index.js';
 import {
   DOCUMENT_BYTES_MAX,
+  ownTurn,
   S3Error,
   APPLY_DOCUMENT,
   wholePolicy,
@@ -164,6 +165,7 @@ export async function importBuckets(context: AdminContext, request: AdminRequest
   const imported = { store: draft, kms, region, events, isImport: true } as const;
   const refusals = new Map<string, string>();
   for (const [bucket, files] of archive) {
+    await ownTurn();
     const unknown = [...files.keys()].find((name) => !FILE_NAMES.includes(name));
     if (unknown !== undefined)
       refusals.set(bucket, `${shortened(unknown)}: unknown file; ${suggestion(unknown, FILE_NAMES)}`);
@@ -175,6 +177,8 @@ export async function importBuckets(context: AdminContext, request: AdminRequest
       if (error !== undefined && file.needsSetup !== true) refusals.set(bucket, `${file.name}: ${error}`);
     }
   for (const bucket of archive.keys()) {
+    await ownTurn();
+    request.confirm();
     const error = refusals.get(bucket) ?? (await failureOf(() => draft.write(bucket)));
     if (error !== undefined) report.noteUnchanged(bucket, error);
   }
@@ -212,6 +216,7 @@ async function takeFile(
   report: ImportReport,
 ): Promise<string | undefined> {
   if (take === undefined) return undefined;
+  await ownTurn();
   const error = await failureOf(() => {
     if (bytes.length > DOCUMENT_BYTES_MAX) throw new S3Error('EntityTooLarge');
     return take(context, bucket, () => Promise.resolve(bytes));

@@ -13,7 +13,7 @@ import {
 } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, type AdminErrorCode } from '../errors.js';
-import { archiveResponse, readArchiveBody } from './archive-body.js';
+import { archiveLimits, archiveResponse, readArchiveBody } from './archive-body.js';
 
 const FOLDER = 'iam-assets';
 /** Older MinIO releases export the group mappings a second time under this name. */
@@ -77,12 +77,13 @@ const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
 });
 
 async function take({ changes }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
-  const archive = readArchive(await readArchiveBody(request));
+  const archive = await readArchive(await readArchiveBody(request));
   return changes.make((draft) => importIdentities(draft, archive));
 }
 
 /** Validates every file, before anything is changed. */
-function readArchive(entries: readonly ZipEntry[]): IdentityArchive {
+async function readArchive(entries: readonly ZipEntry[]): Promise<IdentityArchive> {
+  const budget = { left: archiveLimits().values };
   const files = ARCHIVE_KINDS.map((kind) => `${kind}.json`);
   let archive: IdentityArchive = {};
   for (const { name, bytes } of entries) {
@@ -93,7 +94,7 @@ function readArchive(entries: readonly ZipEntry[]): IdentityArchive {
       refuseArchive('XMinioAdminInvalidArgument', `${shortened(name)}: unknown file; ${suggestion(file, files)}`);
     if (kind in archive) refuseArchive('XMinioAdminInvalidArgument', `${name} is in the archive twice`);
     try {
-      archive = { ...archive, ...readArchiveFile(kind, bytes) };
+      archive = { ...archive, ...(await readArchiveFile(kind, bytes, budget)) };
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       refuseArchive('XMinioAdminConfigBadJSON', `${name}: ${error.message}`);

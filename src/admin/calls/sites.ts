@@ -4,7 +4,8 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { SiteService } from '../../sites/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
 import { AdminError } from '../errors.js';
-import { readSealedText } from '../sealed.js';
+import { readLargeJson, readSealedText } from '../sealed.js';
+import { authorizePeerBucketOperation, authorizePeerIdentity, authorizePeerSetting } from './peer-actions.js';
 
 /** A group with some ten thousand members, or the largest bucket setting in base64. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
@@ -12,13 +13,14 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 type SiteCall = (sites: SiteService, request: AdminRequest) => Promise<object | void> | object;
 
 const queryOf = ({ query }: AdminRequest): Record<string, string> => Object.fromEntries(query.pairs);
-const bodyOf = (request: AdminRequest): Promise<Buffer> => request.body(BODY_BYTES_MAX);
+const bodyOf = (request: AdminRequest): Promise<Buffer> => readLargeJson(request, BODY_BYTES_MAX);
 const isSet = ({ query }: AdminRequest, name: string): boolean => query.get(name) === 'true';
 
-/** A peer receives all secret keys and can create any user, so choosing one requires those permissions. */
+/** A peer receives all secret keys and can create any user with any policy, so choosing one requires those permissions. */
 function demandAllIdentities(request: AdminRequest): void {
   if (request.who.accessKey === SITE_ACCESS_KEY) return;
   for (const action of ['ExportIAM', 'ImportIAM']) request.demand([action]);
+  request.demand(['AttachUserOrGroupPolicy', 'UpdatePolicyAssociation']);
 }
 
 const add: SiteCall = async (sites, request) => {
@@ -44,9 +46,15 @@ const edit: SiteCall = async (sites, request) => {
 };
 
 const receiving =
-  (method: 'receiveIdentity' | 'receiveSetting' | 'receiveEdit' | 'receiveState' | 'receiveRemoval'): SiteCall =>
-  async (sites, request) =>
-    sites[method](request.who, await bodyOf(request));
+  (
+    method: 'receiveIdentity' | 'receiveSetting' | 'receiveEdit' | 'receiveState' | 'receiveRemoval',
+    authorize?: (request: AdminRequest, body: Uint8Array) => void,
+  ): SiteCall =>
+  async (sites, request) => {
+    const body = await bodyOf(request);
+    authorize?.(request, body);
+    return sites[method](request.who, body);
+  };
 
 /** The type of real-time metrics that shows a site's resync. Clients ask for it alone. */
 const SITE_RESYNC = '16';
@@ -97,9 +105,22 @@ export const SITE_CALLS = [
   row('PUT', 'peer/join', 'SRPeerJoin', 'Add', join),
   row('PUT', 'peer/edit', 'SRPeerEdit', 'Add', receiving('receiveEdit')),
   row('PUT', 'peer/remove', 'SRPeerRemove', 'Remove', receiving('receiveRemoval')),
-  row('PUT', 'peer/iam-item', 'SRPeerReplicateIAMItem', 'Operation', receiving('receiveIdentity')),
-  row('PUT', 'peer/bucket-meta', 'SRPeerReplicateBucketItem', 'Operation', receiving('receiveSetting')),
-  row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', (sites, request) =>
-    sites.receiveBucketOperation(request.who, queryOf(request)),
+  row(
+    'PUT',
+    'peer/iam-item',
+    'SRPeerReplicateIAMItem',
+    'Operation',
+    receiving('receiveIdentity', authorizePeerIdentity),
   ),
+  row(
+    'PUT',
+    'peer/bucket-meta',
+    'SRPeerReplicateBucketItem',
+    'Operation',
+    receiving('receiveSetting', authorizePeerSetting),
+  ),
+  row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', (sites, request) => {
+    authorizePeerBucketOperation(request, queryOf(request));
+    return sites.receiveBucketOperation(request.who, queryOf(request));
+  }),
 ];

@@ -1,5 +1,13 @@
 /** Users: `list-users`, `user-info`, `add-user`, `set-user-status`, `remove-user`. */
-import { isAboutBucket, putUser, removeUser, setUserStatus, userOf, type Directory } from '../../iam/index.js';
+import {
+  isAboutBucket,
+  putUser,
+  removeDerived,
+  removeUser,
+  setUserStatus,
+  userOf,
+  type Directory,
+} from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';
@@ -57,6 +65,11 @@ export async function deleteUser({ changes }: AdminContext, request: AdminReques
   // The user's temporary credentials are removed too, and other processes do not announce those that they issue.
   await changes.latest();
   await changes.make((draft) => removeUser(draft, name));
+  // Temporary credentials are issued without a lock, so more may have been stored meanwhile.
+  if ((await changes.latest()).derivedFrom(name).length > 0)
+    await changes.make(async (draft) => {
+      if (!draft.directory.users.has(name)) await removeDerived(draft, draft.directory.derivedFrom(name));
+    });
   return { empty: 200 };
 }
 

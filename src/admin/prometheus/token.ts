@@ -2,13 +2,18 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../base/index.js';
-import type { Authority } from '../../iam/index.js';
+import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
 
 const ISSUER = 'prometheus';
 
 /** @throws S3Error AccessDenied */
-export async function checkMetricsToken(message: IncomingMessage, authority: Authority, clock: Clock): Promise<void> {
+export async function checkMetricsToken(
+  message: IncomingMessage,
+  authority: Authority,
+  clock: Clock,
+  onAuthenticated: (who: Requester) => void,
+): Promise<void> {
   const token = /^Bearer ([\w-]+)\.([\w-]+)\.([\w-]+)$/.exec(message.headers.authorization ?? '');
   const [, head = '', claims = '', signature = ''] = token ?? [];
   const { alg } = parse(head);
@@ -28,6 +33,7 @@ export async function checkMetricsToken(message: IncomingMessage, authority: Aut
   const given = Buffer.from(signature, 'base64url');
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) throw refused();
   const who = authority.requester(sub, '');
+  onAuthenticated(who);
   const request = { message, method: message.method ?? '', target: parseTarget(message.url ?? '/') };
   const decision = new AuthorizationContext(request, who, clock).decide((facts) =>
     authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', facts }),

@@ -1,10 +1,10 @@
 /** Reads and writes the YAML of job definitions. Messages never repeat the text, which contains secrets. */
 import { isMap, isNode, isScalar, LineCounter, parseDocument, stringify, visit, type Document } from 'yaml';
 import { documentText, SchemaError, validate, type defineSchema } from '../../schema/index.js';
+import { checkExpansion, checkYamlSize, withoutStackTraces } from './yaml-limits.js';
 
 /** Scalars stay text, so that a key named `010` or `true` is not changed. The schema converts them. */
 const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] };
-const ALIASES_MAX = 100;
 
 /** Returns the valid value, and the document as it was parsed. Throws SchemaError, with the line of the problem. */
 export function readYaml<Output>(
@@ -15,7 +15,9 @@ export function readYaml<Output>(
   const lineAt = (offset = 0): number => lineCounter.linePos(offset).line;
   // The library's own check for duplicate keys takes quadratic time.
   const options = { ...TEXT_ONLY, lineCounter, merge: true, prettyErrors: false, uniqueKeys: false };
-  const document = parseDocument(documentText(bytes), { ...options, logLevel: 'error' });
+  const text = documentText(bytes);
+  checkYamlSize(text);
+  const document = withoutStackTraces(() => parseDocument(text, { ...options, logLevel: 'error' }));
   const [problem] = [...document.errors, ...document.warnings];
   if (problem !== undefined)
     throw new SchemaError(
@@ -44,20 +46,13 @@ function plainValue(document: Document, lineAt: (offset?: number) => number): un
           seen.add(key.value);
         }
       },
-      Alias: limited(ALIASES_MAX),
     });
-    return document.toJS({ maxAliasCount: ALIASES_MAX });
+    checkExpansion(document);
+    return document.toJS({ maxAliasCount: -1 });
   } catch (error) {
     if (error instanceof SchemaError) throw error;
     throw new SchemaError('invalid YAML: an undefined or excessive alias, or too deep nesting');
   }
-}
-
-function limited(countMax: number): () => void {
-  let count = 0;
-  return () => {
-    if (++count > countMax) throw new SchemaError(`at most ${countMax} aliases are supported`);
-  };
 }
 
 /** Where the field is, or its closest parent if it is missing. */

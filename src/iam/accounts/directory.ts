@@ -114,8 +114,12 @@ export class Directory {
     members: (name, group) => this.#groups.set(name, group),
   });
 
+  /** Increases with every change. */
+  revision = 0;
+
   /** Applies a document's current content; undefined means deleted. Returns false if it is missing or unusable. */
   learn(path: string, document: Document | undefined): boolean {
+    this.revision++;
     const isDeleted = document !== undefined && isTombstone(document);
     const isUsable = this.#put(path, isDeleted ? undefined : document);
     this.revocations.learn(path, document);

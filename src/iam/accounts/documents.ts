@@ -19,6 +19,8 @@ export interface Account {
   /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
+  /** Distinguishes a user from earlier ones with the same name. Only mts stores it. */
+  readonly createdAt?: string | undefined;
   readonly updatedAt: string;
 }
 
@@ -109,6 +111,7 @@ export function accountOf(document: Document, name: string): Account | undefined
     groups: textsOf(credentials['groups']),
     name: textOf(credentials['name']),
     description: textOf(credentials['description']) || textOf(credentials['comment']),
+    createdAt: textOf(document['createdAt']) || undefined,
     updatedAt: timeOf(document['updatedAt']),
   };
 }

@@ -1,5 +1,11 @@
 /** The files of an IAM archive, as MinIO and mts export them. */
-import { defineSchema, readJson, type SchemaBuilders, type SchemaOutput } from '../../schema/index.js';
+import {
+  defineSchema,
+  readDictionary,
+  type SchemaBuilders,
+  type SchemaOutput,
+  type ValueBudget,
+} from '../../schema/index.js';
 import type * as Valibot from 'valibot';
 import { policySchema } from '../policy/schema.js';
 import { isNoPolicy } from '../policy/policy.js';
@@ -115,6 +121,10 @@ export type IdentityArchive = { readonly [Kind in ArchiveKind]?: SchemaOutput<(t
 export type ArchivedKey = SchemaOutput<typeof accessKey>;
 
 /** Throws SchemaError. */
-export function readArchiveFile(kind: ArchiveKind, json: string | Uint8Array): IdentityArchive {
-  return { [kind]: readJson<unknown>(SCHEMAS[kind], json) };
+export async function readArchiveFile(
+  kind: ArchiveKind,
+  json: string | Uint8Array,
+  budget: ValueBudget = { left: Infinity },
+): Promise<IdentityArchive> {
+  return { [kind]: await readDictionary<unknown>(SCHEMAS[kind], json, budget) };
 }

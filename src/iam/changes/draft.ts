@@ -31,6 +31,8 @@ interface ChangesOptions {
   readonly refresh: () => Promise<void>;
   /** Resolves when all other serving processes have reloaded these documents. */
   readonly announce: (paths: readonly string[]) => Promise<void>;
+  /** Throws if the requester of a change may no longer make it. */
+  readonly authorize?: () => void;
 }
 
 export class Changes {
@@ -44,6 +46,11 @@ export class Changes {
   /** The same identities, changed through other documents. */
   through(documents: IamDocuments): Changes {
     return new Changes({ ...this.options, documents });
+  }
+
+  /** The same identities, for one requester. `authorize` runs under the lock, where no revocation can overtake it. */
+  authorizedBy(authorize: () => void): Changes {
+    return new Changes({ ...this.options, authorize });
   }
 
   /** The complete directory, once it is loaded. */
@@ -76,6 +83,7 @@ export class Changes {
     const { identities, documents, root, clock, exclusively, announce } = this.options;
     const directory = await this.directory();
     const result = await exclusively(async () => {
+      this.options.authorize?.();
       const nowMs = clock.now();
       const changed = new Set<string>();
       const change = async (path: string, apply: () => Promise<void>): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Creates, disables and removes users, including everything that they own. */
 import { StorageError } from '../../base/index.js';
 import { objectOf, pathOf, SITE_ACCESS_KEY } from '../accounts/documents.js';
+import { tokenClaims, type Claims } from '../accounts/session-token.js';
 import type { Draft } from './draft.js';
 import { leaveGroup } from './groups.js';
 import { refuseRoot, refuseSiteKey, userOf } from './known.js';
@@ -15,19 +16,33 @@ export async function putUser(
   { secretKey, isEnabled }: { readonly secretKey: string; readonly isEnabled: boolean },
 ): Promise<void> {
   refuseRoot(draft, name, 'To change the root user, restart the server with new root credentials');
-  if (!draft.directory.users.has(name)) {
+  const existing = draft.directory.users.get(name);
+  if (existing === undefined) {
     checkUserName(name);
     refuseSiteKey(name);
     if (draft.directory.account(name) !== undefined)
       throw new StorageError('identity-refused', `${name} is already an access key and cannot also be a user name`);
   }
   checkSecretKey(secretKey, SECRET_LENGTH_MAX);
+  if (existing === undefined) await removeOrphans(draft, name);
   await draft.write(pathOf.user(name), {
     version: 1,
     credentials: { accessKey: name, secretKey, expiration: '1970-01-01T00:00:00Z', status: statusOf(isEnabled) },
+    createdAt: existing === undefined ? draft.updatedAt : existing.createdAt,
     updatedAt: draft.updatedAt,
   });
 }
+
+/** Removes the credentials of an earlier account with this name, which would get the permissions of the new user. */
+async function removeOrphans(draft: Draft, name: string): Promise<void> {
+  const { directory } = draft;
+  const orphans = directory.derivedFrom(name);
+  if (orphans.some((accessKey) => isExternal(tokenClaims(directory.account(accessKey)?.sessionToken ?? ''))))
+    throw new StorageError('identity-refused', `${name} is the name of a user of an identity provider`);
+  await removeDerived(draft, orphans);
+}
+
+const isExternal = (claims: Claims): boolean => ['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
 
 export async function setUserStatus(draft: Draft, name: string, isEnabled: boolean): Promise<void> {
   userOf(draft, name);

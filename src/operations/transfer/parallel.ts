@@ -50,29 +50,6 @@ export async function* mapInOrder<T, R>(
   for (const run of running) yield await run;
 }
 
-/** Slots that many objects share, so that parts of several objects together never exceed one bound. */
-export class Slots {
-  #free: number;
-  readonly #waiting: (() => void)[] = [];
-
-  constructor(count: number) {
-    this.#free = count;
-  }
-
-  /** Runs `task` as soon as a slot is free, first come first served. */
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free -= 1;
-    else await new Promise<void>((resume) => this.#waiting.push(resume));
-    try {
-      return await task();
-    } finally {
-      const next = this.#waiting.shift();
-      if (next) next();
-      else this.#free += 1;
-    }
-  }
-}
-
 /**
  * Pulls from `items` ahead of the reader, at most `limit` items, so that slow planning and slow work overlap.
  * `onItem` is called as soon as each item is pulled.

@@ -4,7 +4,8 @@
 import { join } from 'node:path';
 import type { CopyItem } from './copy-plan.js';
 import { moveItem } from './move.js';
-import { forEachParallel, readAhead, Slots } from './parallel.js';
+import { Slots } from '../../base/index.js';
+import { forEachParallel, readAhead } from './parallel.js';
 import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize } from './parts.js';
 import { RETRY_DEFAULT } from './retry.js';
 import type { TransferContext } from './send.js';

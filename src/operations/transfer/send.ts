@@ -3,7 +3,7 @@
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { PUT_SIZE_MAX, UsageError } from '../../base/index.js';
+import { PUT_SIZE_MAX, UsageError, type Slots } from '../../base/index.js';
 import {
   compositeEtag,
   isS3Error,
@@ -17,7 +17,7 @@ import type { ByteSource, ObjectPlace } from './byte-source.js';
 import type { Checksum } from './checksum.js';
 import { BodyDigest } from './body-digest.js';
 import { Meter } from './metered.js';
-import { forEachParallel, type Slots } from './parallel.js';
+import { forEachParallel } from './parallel.js';
 import { choosePartSize, OBJECT_SIZE_MAX, partSize, planParts, type ByteRange, type PartRange } from './parts.js';
 import type { RateLimit } from './rate-limit.js';
 import { isTransient, withRetry, type RetryPolicy } from './retry.js';

@@ -12,6 +12,8 @@ import { AuthorizationContext } from './context.js';
 export interface Delegation {
   readonly accessKey: string;
   readonly user: string;
+  /** Keeps a later user with the same name from inheriting the work. Earlier releases did not store it. */
+  readonly userCreatedAt?: string | undefined;
   readonly client: ClientInfo;
   readonly headers: { readonly 'user-agent': string; readonly referer: string };
 }
@@ -30,17 +32,18 @@ export interface Delegate {
   readonly credentials: Credentials;
   /** `needs-tags`: the decision depends on tags, and none were given. */
   decide(action: string, wanted?: DelegatedAction): Decision | 'needs-tags';
+  mayListVersions(bucket: string, prefix: string): boolean;
 }
 
-export function delegationOf(message: MessageHead, { accessKey, user }: Requester): Delegation {
+export function delegationOf(message: MessageHead, { accessKey, user, userCreatedAt = '' }: Requester): Delegation {
   const { 'user-agent': userAgent = '', referer = '' } = message.headers;
-  return { accessKey, user, client: clientOf(message), headers: { 'user-agent': userAgent, referer } };
+  return { accessKey, user, userCreatedAt, client: clientOf(message), headers: { 'user-agent': userAgent, referer } };
 }
 
 /** Undefined if the credentials have expired, or were disabled or deleted. Throws not-initialized. */
 export async function currentDelegate(
   { authority, clock }: { readonly authority: Authority; readonly clock: Clock },
-  { accessKey, user, client, headers }: Delegation,
+  { accessKey, user, userCreatedAt, client, headers }: Delegation,
 ): Promise<Delegate | undefined> {
   const found = await findRequester(authority, accessKey).catch((error: unknown) => {
     if (isStorageError(error, 'account-disabled', 'token-invalid')) return undefined;
@@ -48,11 +51,16 @@ export async function currentDelegate(
   });
   if (found?.who.user !== user) return undefined;
   const { who, credentials } = found;
+  if (userCreatedAt !== undefined && userCreatedAt !== (who.userCreatedAt ?? '')) return undefined;
   const socket = {} as MessageHead['socket'];
   actForClient(socket, client);
   const message = { headers: { ...headers, authorization: ALGORITHM }, rawHeaders: [], socket };
-  return {
+  const delegate: Delegate = {
     credentials,
+    mayListVersions(bucket, prefix) {
+      const decision = delegate.decide('s3:ListBucketVersions', { bucket, prefix });
+      return (decision === 'open' ? delegate.decide('s3:ListBucket', { bucket, prefix }) : decision) === 'allowed';
+    },
     decide(action, { bucket = '', key = '', versionId, tags, prefix } = {}) {
       if (who.isOwner) return 'allowed';
       const target = parseTarget(prefix === undefined ? '/' : `/?prefix=${encodeURIComponent(prefix)}`);
@@ -66,6 +74,7 @@ export async function currentDelegate(
       return existing.isNeeded && tags === undefined ? 'needs-tags' : decision;
     },
   };
+  return delegate;
 }
 
 async function findRequester(

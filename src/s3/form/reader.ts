@@ -9,6 +9,10 @@ import { S3Error } from '../errors.js';
 /** S3's limit for the fields before the file. */
 const FIELDS_BYTES_MAX = 20 * 1024;
 
+const PARTS_MAX = 1000;
+/** Everything before the file, which is parsed before the form is authenticated: also boundaries and part headers. */
+const PREAMBLE_BYTES_MAX = 128 * 1024;
+
 type RequestStream = Pick<RequestBody, 'size' | 'stream'>;
 
 export interface Form {
@@ -53,6 +57,7 @@ class FormReader {
   readonly #parser: BusboyInstance;
   readonly #pieces: Buffer[] = [];
   #fieldBytes = 0;
+  #fedBytes = 0;
   #fileName: string | undefined;
   /** The parser may emit `finish` before `end` is called. */
   readonly #finished: Promise<void>;
@@ -65,7 +70,7 @@ class FormReader {
         headers: { 'content-type': contentType },
         // Some clients send a file name with every field.
         isPartAFile: (name) => name?.toLowerCase() === 'file',
-        limits: { fieldSize: FIELDS_BYTES_MAX, files: 1 },
+        limits: { fieldSize: FIELDS_BYTES_MAX, files: 1, parts: PARTS_MAX },
       });
     } catch (error) {
       throw malformed(error);
@@ -77,6 +82,9 @@ class FormReader {
       stream.on('error', (error) => this.#fail(malformed(error)));
     });
     this.#parser.on('filesLimit', () => this.#fail(new S3Error('IncorrectNumberOfFilesInPostRequest')));
+    this.#parser.on('partsLimit', () =>
+      this.#fail(new S3Error('MalformedPOSTRequest', `A form may have at most ${PARTS_MAX} parts.`)),
+    );
     this.#finished = new Promise((resolve) => {
       this.#parser.on('finish', resolve);
       this.#parser.on('error', (error) => {
@@ -91,6 +99,7 @@ class FormReader {
   async untilFile(): Promise<string> {
     while (this.#fileName === undefined) {
       if (this.#isOver) throw new S3Error('IncorrectNumberOfFilesInPostRequest');
+      if (this.#fedBytes > PREAMBLE_BYTES_MAX) throw new S3Error('MaxPostPreDataLengthExceeded');
       await this.#feed();
     }
     return this.#fileName;
@@ -118,6 +127,7 @@ class FormReader {
     } else {
       // Copy the chunk: the source reuses its buffer, and the parser may still hold the end of it.
       const piece = Buffer.from(step.value);
+      this.#fedBytes += piece.length;
       await new Promise<void>((resolve) => this.#parser.write(piece, () => resolve()));
     }
     if (this.#failure !== undefined) throw this.#failure;

@@ -1,6 +1,6 @@
 /** Converts a form to the equivalent PUT: its fields become the headers, and its file the body. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { contentTypeOf } from '../../base/index.js';
+import { contentTypeOf, KEY_BYTES_MAX } from '../../base/index.js';
 import { parseTagging } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { formatTags } from '../parameters/tag-text.js';
@@ -39,6 +39,9 @@ export function isForm(request: RawRequest): boolean {
 /** @throws S3Error for an invalid signature, a policy violation or missing fields */
 export async function acceptForm(raw: RawRequest, form: Form, context: AuthContext): Promise<FormUpload> {
   const { identity, policy } = authenticateForm(form.fields, context);
+  // Every field may repeat the name any number of times.
+  if (form.fileName.length > KEY_BYTES_MAX && [...form.fields.values()].some((value) => value.includes('${filename}')))
+    throw new S3Error('InvalidArgument', `The file name is longer than ${KEY_BYTES_MAX} characters.`);
   const fields = new Map(
     [...form.fields].map(([name, value]) => [name, value.replaceAll('${filename}', () => form.fileName)]),
   );

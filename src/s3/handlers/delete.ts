@@ -1,6 +1,7 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
-import { isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
+import { setImmediate } from 'node:timers/promises';
+import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
 import { removalEvent } from '../../bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../store/index.js';
 import {
@@ -30,6 +31,8 @@ import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
 /** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
+/** Valid ones have 36 characters. An invalid one is repeated in the response. */
+const VERSION_ID_LENGTH_MAX = 256;
 /** Concurrent deletions per request. */
 const CONCURRENT_DELETES = 64;
 
@@ -71,52 +74,52 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
   const work = async (): Promise<void> => {
     for (let index = next++; index < targets.length; index = next++) {
       const target = targets[index];
-      if (target) results[index] = await resultOf(context, request, target, { isQuiet, bypass });
+      if (target) results[index] = await resultOf(context, request, target, bypass);
+      // A refusal needs no I/O, so nothing else would let other requests run.
+      if (results[index]?.errorCode !== undefined) await setImmediate();
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_DELETES }, work));
   return {
     status: 200,
     headers: { 'Content-Type': 'application/xml' },
-    body: xmlDocument('DeleteResult', results.map(({ xml }) => xml).join('')),
-    deletions: results.map(({ deletion }) => deletion),
+    body: Buffer.from(xmlDocument('DeleteResult', results.map((result) => entryOf(result, isQuiet)).join(''))),
+    deletions: results,
   };
 };
 
-interface Result {
-  /** The response entry; empty for a success in quiet mode. */
-  readonly xml: string;
-  readonly deletion: Deletion;
+interface Result extends Deletion {
+  /** The error's message. */
+  readonly message?: string;
+  /** The version ID of a delete marker that was created. */
+  readonly markerId?: string | undefined;
 }
 
-async function resultOf(
-  context: S3Context,
-  request: S3Request,
-  target: Target,
-  { isQuiet, bypass }: { readonly isQuiet: boolean; readonly bypass: boolean },
-): Promise<Result> {
+async function resultOf(context: S3Context, request: S3Request, target: Target, bypass: boolean): Promise<Result> {
   const { bucket, permission } = request;
   const { key, versionId } = target;
   try {
+    // Before policies are matched against it.
+    if (key.length > KEY_BYTES_MAX) checkKey(key);
     if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
     if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
     const result = await deleteOne(context, request, target, bypass);
-    const deletion = { key, versionId, status: 204, errorCode: undefined };
-    if (isQuiet) return { xml: '', deletion };
     // Clients read DeleteMarker as meaning that one was created.
-    const marker =
-      result.isDeleteMarker && target.versionId === undefined
-        ? element('DeleteMarker', true) + element('DeleteMarkerVersionId', result.versionId)
-        : '';
-    return { xml: wrap('Deleted', element('Key', key) + element('VersionId', versionId) + marker), deletion };
+    const markerId = result.isDeleteMarker && versionId === undefined ? result.versionId : undefined;
+    return { key, versionId, status: 204, errorCode: undefined, markerId };
   } catch (error) {
     const { code, message, status } = toS3Error(error);
-    const xml = wrap(
-      'Error',
-      element('Key', key) + element('VersionId', versionId) + element('Code', code) + element('Message', message),
-    );
-    return { xml, deletion: { key, versionId, status, errorCode: code } };
+    // Clients find their entries by key, so only one that is far too long is not repeated in full.
+    return { key: key.length > 2 * KEY_BYTES_MAX ? shortened(key) : key, versionId, status, errorCode: code, message };
   }
+}
+
+function entryOf({ key, versionId, errorCode, message, markerId }: Result, isQuiet: boolean): string {
+  const names = element('Key', key) + element('VersionId', versionId);
+  if (errorCode !== undefined) return wrap('Error', names + element('Code', errorCode) + element('Message', message));
+  const marker =
+    markerId === undefined ? '' : element('DeleteMarker', true) + element('DeleteMarkerVersionId', markerId);
+  return isQuiet ? '' : wrap('Deleted', names + marker);
 }
 
 /** Deleting a nonexistent object succeeds. */
@@ -191,13 +194,16 @@ function parseDelete(bytes: Buffer): { targets: Target[]; isQuiet: boolean } {
 function parseTarget(entry: XmlElement): Target {
   const key = childText(entry, 'Key');
   if (key === undefined || key === '') throw malformed('An object is missing its Key.');
+  const versionId = childText(entry, 'VersionId') || undefined;
+  if (versionId !== undefined && versionId.length > VERSION_ID_LENGTH_MAX)
+    throw malformed(`A VersionId is longer than ${VERSION_ID_LENGTH_MAX} characters.`);
   const modified = childText(entry, 'LastModifiedTime');
   const size = childText(entry, 'Size');
   const etag = child(entry, 'ETag')?.text;
   const modTimeMs = modified === undefined ? undefined : Date.parse(modified);
   return {
     key: trimKey(key),
-    versionId: childText(entry, 'VersionId') || undefined,
+    versionId,
     conditions: {
       etag: etag === undefined ? undefined : stripEtag(etag),
       modTimeMs,

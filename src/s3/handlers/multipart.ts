@@ -4,6 +4,7 @@ import { isReplica } from '../../bucket/index.js';
 import { encryptionKind, etagOpener, NewContent } from '../../content/index.js';
 import type { BodyVerdict, UploadInfo } from '../../store/index.js';
 import { element, etagElement, wrap, xmlDocument } from '../../xml/index.js';
+import { authorizeOrigin } from '../access/replica.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS, checksumScope, digestBase64, parseChecksumName } from '../parameters/checksums.js';
@@ -42,6 +43,7 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   refuseForbiddenAcl(settings, acl);
   const origin = originOf(claim, settings, key);
   await refuseExisting(context, request, claim, origin);
+  await authorizeOrigin(context, request, origin, metaUser);
   // Older sources send the ETag only with this request.
   if (claim?.isReplica === true && claim.etag !== undefined) metaUser.set('etag', claim.etag);
   const wanted = effectiveEncryption(context, settings, encryption);

@@ -51,7 +51,7 @@ const WAITING_MAX = 10_000;
 const BLANK_MS = 500;
 
 export const listenNotification: Handler<ListenParameters> = async ({ store, events }, request, parameters) => {
-  const { bucket, signal } = request;
+  const { bucket, signal, permission } = request;
   if (bucket !== '') await store.bucketSettings(bucket);
   if (events === undefined)
     throw new S3Error('NotImplemented', 'Bucket notifications are not available on this server.');
@@ -59,33 +59,43 @@ export const listenNotification: Handler<ListenParameters> = async ({ store, eve
     (bucket === '' || s3.bucket.name === bucket) &&
     isEventIn(eventName, parameters.events) &&
     isKeyIn(s3.object.key, parameters);
+  // A subscription to all buckets shows only those that the requester may listen to.
+  const mayListen = (name: string): Promise<boolean> | true =>
+    bucket !== '' || permission.may('ListenNotification', name, '');
   return {
     status: 200,
     // Disable proxy buffering.
     headers: { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-cache', 'X-Accel-Buffering': 'no' },
-    body: { stream: lines(events, isWanted, parameters.pingSeconds, signal), length: undefined },
+    body: { stream: lines(events, isWanted, mayListen, parameters.pingSeconds, signal), length: undefined },
   };
 };
 
 async function* lines(
   events: EventDispatcher,
   isWanted: (record: EventRecord) => boolean,
+  mayListen: (bucket: string) => Promise<boolean> | true,
   pingSeconds: number | undefined,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
   const done = new AbortController();
   const ended = AbortSignal.any([signal, done.signal, events.closing]);
-  const waiting: string[] = [];
+  const waiting: EventRecord[] = [];
   let wake = new AbortController();
   events.follow((record) => {
-    if (isWanted(record)) waiting.push(`${JSON.stringify({ Records: [record] })}\n`);
+    if (isWanted(record)) waiting.push(record);
     if (waiting.length > WAITING_MAX) done.abort();
     wake.abort();
   }, ended);
   const [quiet, quietMs] = pingSeconds === undefined ? [' ', BLANK_MS] : ['{"Records":null}\n', pingSeconds * 1000];
+  const takeWaiting = async (): Promise<string> => {
+    let text = '';
+    for (const record of waiting.splice(0))
+      if (await mayListen(record.s3.bucket.name)) text += `${JSON.stringify({ Records: [record] })}\n`;
+    return text;
+  };
   try {
     // The first keep-alive signals to the client that it will miss no events from here on.
-    for (let text = quiet; !ended.aborted; text = waiting.length === 0 ? quiet : waiting.splice(0).join('')) {
+    for (let text = quiet; !ended.aborted; text = (await takeWaiting()) || quiet) {
       yield Buffer.from(text);
       if (waiting.length > 0) continue;
       wake = new AbortController();

@@ -4,6 +4,7 @@ import type { EventName } from '../../bucket/index.js';
 import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
+import { authorizeOrigin } from '../access/replica.js';
 import { expirationHeader } from '../response/expiration.js';
 import { checksumHeaders, checksumMetadata, type ObjectChecksum } from '../response/object-checksum.js';
 import { presented } from '../response/presented.js';
@@ -32,6 +33,7 @@ export async function putObject(
   const origin = originOf(claim, settings, key);
   const etag = keptEtag(claim, encryption);
   await refuseExisting(context, request, claim, origin);
+  await authorizeOrigin(context, request, origin, metaUser);
   // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
   await precondition?.(await currentObject(context, request));
   const size = request.body.uploadSize();

@@ -1,6 +1,7 @@
 /** CopyObject from a replication source: changes tags, lock and metadata of a version without creating a new one. */
 import type { ObjectInfo } from '../../store/index.js';
 import { element, etagElement, xmlDocument } from '../../xml/index.js';
+import { authorizedUpdate } from '../access/replica.js';
 import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
@@ -22,13 +23,14 @@ export const updateReplica: Handler<ReplicaUpdateParameters> = async (context, r
       `The version ${versionId} of ${bucket}/${key} has different content on this server; replicate it again.`,
     );
   const compared = await context.store.stat(bucket, key, { versionId }).catch(asMethodNotAllowed(versionId));
+  const permitted = await authorizedUpdate(request, compared, update);
   if (origin.etag !== undefined && !(await hasEtag(context, bucket, compared, origin.etag))) throw differs();
   const precondition = (current: ObjectInfo): void => {
     if (etagOf(current) !== etagOf(compared)) throw differs();
   };
   const mayBypass = await replicaMayBypass(request, origin);
   const updated = await context.store
-    .updateReplica(bucket, key, { versionId, mayBypass, precondition }, update)
+    .updateReplica(bucket, key, { versionId, mayBypass, precondition }, permitted)
     .catch(asMethodNotAllowed(versionId));
   const etag = etagOf(await presented(context, bucket, updated));
   return {

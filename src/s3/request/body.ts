@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createHash } from 'node:crypto';
 import { PUT_SIZE_MAX } from '../../base/index.js';
 import { S3Error } from '../errors.js';
+import { collectDocument } from './large-documents.js';
 import { MessageReader } from './message-reader.js';
 import { ChunkParser } from '../signature/sigv4/chunk-parser.js';
 import type { SeedSignature, Verified } from '../signature/sigv4/verify.js';
@@ -56,6 +57,7 @@ export class RequestBody implements UploadBody {
     readonly message: IncomingMessage,
     readonly response: ServerResponse,
     readonly payload: PayloadKind,
+    private readonly watch?: { guard<T>(stream: AsyncIterable<T>): AsyncIterable<T> },
   ) {
     const { headers } = message;
     this.sha256Hex = payload.kind === 'sha256' ? payload.hex : undefined;
@@ -99,33 +101,26 @@ export class RequestBody implements UploadBody {
     if (this.size === 0 && !this.#isChunked) return NOTHING;
     this.#wasStarted = true;
     const reader = new MessageReader(this.message);
-    if (this.payload.kind !== 'chunked') return reader;
+    const source = this.watch?.guard(reader) ?? reader;
+    if (this.payload.kind !== 'chunked') return source;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
     this.#parser = new ChunkParser({
       ...(this.payload.seed === undefined ? {} : { seed: this.payload.seed }),
       trailerNames: this.trailerNames,
       size: this.size,
     });
-    return decodeChunks(reader, this.#parser);
+    return decodeChunks(source, this.#parser);
   }
 
   /**
    * The whole payload, for documents, checked against the signed SHA-256.
    *
-   * @throws S3Error MalformedXML if it exceeds the limit, IncompleteBody, XAmzContentSHA256Mismatch
+   * @throws S3Error MalformedXML if it exceeds the limit, IncompleteBody, XAmzContentSHA256Mismatch, SlowDown
    */
   async readAll(sizeMax: number): Promise<Buffer> {
     if (this.size !== undefined && this.size > sizeMax) throw tooLong(sizeMax);
-    const pieces: Uint8Array[] = [];
-    let size = 0;
-    for await (const piece of this.stream()) {
-      size += piece.length;
-      if (size > sizeMax) throw tooLong(sizeMax);
-      // Copy the chunk: the stream frees its buffer.
-      pieces.push(Buffer.from(piece));
-    }
-    if (this.size !== undefined && size !== this.size) throw new S3Error('IncompleteBody');
-    const bytes = Buffer.concat(pieces);
+    const bytes = await collectDocument(upTo(this.size ?? sizeMax, this.stream()), this.size ?? sizeMax);
+    if (this.size !== undefined && bytes.length !== this.size) throw new S3Error('IncompleteBody');
     if (this.sha256Hex !== undefined && createHash('sha256').update(bytes).digest('hex') !== this.sha256Hex) {
       throw new S3Error('XAmzContentSHA256Mismatch');
     }
@@ -133,10 +128,18 @@ export class RequestBody implements UploadBody {
   }
 }
 
-async function* decodeChunks(reader: MessageReader, parser: ChunkParser): AsyncGenerator<Uint8Array> {
+async function* decodeChunks(reader: AsyncIterable<Buffer>, parser: ChunkParser): AsyncGenerator<Uint8Array> {
   // `yield*` would wrap the array in an asynchronous iterator, which costs several promises per piece.
   for await (const bytes of reader) for (const piece of parser.feed(bytes)) yield piece;
   parser.finish();
+}
+
+async function* upTo(sizeMax: number, stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let size = 0;
+  for await (const piece of stream) {
+    if ((size += piece.length) > sizeMax) throw tooLong(sizeMax);
+    yield piece;
+  }
 }
 
 const NOTHING: AsyncIterable<Uint8Array> = {

@@ -1,5 +1,6 @@
 /** Reads a tar archive from a request body. Whatever is wrong with the archive is the client's error, never a 500. */
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import type { Header } from 'tar-stream';
 import { ByteFeed, decodeFrames } from '../../content/index.js';
@@ -14,6 +15,12 @@ export interface TarEntry {
 }
 
 const BLOCK_BYTES = 512;
+/** What may come between the contents of two files, including what the reader has buffered. */
+const HEADERS_BYTES_MAX = 512 * 1024;
+/** Global records are copied for every file. */
+const PAX_RECORDS_MAX = 1000;
+const SLICE_BYTES = 64 * 1024;
+const ZEROS = Buffer.alloc(SLICE_BYTES);
 
 /** The first bytes of compressed streams, in hex. */
 const COMPRESSIONS = [
@@ -35,24 +42,46 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
   let failure: Error | undefined;
   const fromRequest = mapErrors(body, (error) => (failure ??= error));
   const explain = (error: Error): Error => (failure ??= error instanceof S3Error ? error : unreadable(error));
-  const source = Readable.from(decompressed(fromRequest), { objectMode: false });
+  const position = { fed: 0, limit: HEADERS_BYTES_MAX };
+  const source = Readable.from(limited(decompressed(fromRequest), position), { objectMode: false });
   source.on('error', (error) => archive.destroy(explain(error)));
   try {
     for await (const entry of mapErrors(source.pipe(archive), explain)) {
       const { header } = entry;
       if (!Number.isSafeInteger(header.size) || (header.size ?? 0) < 0)
         throw unreadable(new Error('a size is invalid'));
+      position.limit = position.fed + (header.size ?? 0) + HEADERS_BYTES_MAX;
+      const pax = (header as { pax?: TarEntry['pax'] | null }).pax ?? {};
+      if (Object.keys(pax).length > PAX_RECORDS_MAX)
+        throw unreadable(new Error(`a file has more than ${PAX_RECORDS_MAX} PAX records`));
       const chunks = mapErrors(entry as AsyncIterable<Uint8Array>, explain);
       // Without `return`, so that a reader that gives up does not destroy the whole archive.
       const content = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
-      yield { header, pax: (header as { pax?: TarEntry['pax'] | null }).pax ?? {}, content };
+      yield { header, pax, content };
       while ((await chunks.next()).done !== true);
+      // Entries that are skipped need no I/O.
+      await setImmediate();
     }
     if (failure !== undefined) throw failure;
   } finally {
     archive.destroy();
     source.destroy();
   }
+}
+
+/** Throws once more than padding follows the limit, which the reader moves with each file. */
+async function* limited(
+  archive: AsyncIterable<Uint8Array>,
+  position: { fed: number; readonly limit: number },
+): AsyncGenerator<Uint8Array, void> {
+  for await (const chunk of archive)
+    for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
+      const slice = chunk.subarray(at, at + SLICE_BYTES);
+      position.fed += slice.length;
+      if (position.fed > position.limit && !ZEROS.subarray(0, slice.length).equals(slice))
+        throw new Error(`the headers of a file exceed ${HEADERS_BYTES_MAX} bytes`);
+      yield slice;
+    }
 }
 
 async function* mapErrors<T>(items: AsyncIterable<T>, map: (error: Error) => Error): AsyncGenerator<T, void> {

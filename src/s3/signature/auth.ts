@@ -8,8 +8,12 @@ import { verifyHeaderV2, verifyPresignedV2 } from './sigv2.js';
 const SIGNATURE_PARAMETERS = ['X-Amz-Signature', 'X-Amz-Credential', 'X-Amz-Algorithm', 'AWSAccessKeyId', 'Signature'];
 
 /** True if the request has no credentials. It may do only what the bucket policy allows anonymous users. */
-export function isAnonymous({ message, target: { query } }: RawRequest): boolean {
-  return message.headers.authorization === undefined && !SIGNATURE_PARAMETERS.some((name) => query.has(name));
+export function isAnonymous(request: RawRequest): boolean {
+  return request.message.headers.authorization === undefined && !hasQuerySignature(request);
+}
+
+export function hasQuerySignature({ target: { query } }: RawRequest): boolean {
+  return SIGNATURE_PARAMETERS.some((name) => query.has(name));
 }
 
 /** The session token of temporary credentials; empty if there is none. */

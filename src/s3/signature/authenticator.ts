@@ -4,7 +4,8 @@ import type { Clock } from '../../base/index.js';
 import type { Authority, Decision, Requester } from '../../iam/index.js';
 import { AuthorizationContext } from '../access/context.js';
 import type { RequestDetails } from '../access/request-keys.js';
-import { authenticate, sessionToken } from './auth.js';
+import { S3Error } from '../errors.js';
+import { authenticate, hasQuerySignature, sessionToken } from './auth.js';
 import { payloadKind, RequestBody } from '../request/body.js';
 import { refuseRepeatedHeaders } from '../request/headers.js';
 import { parseTarget, type RequestTarget } from '../request/query.js';
@@ -17,6 +18,8 @@ export interface SignedRequest {
   readonly secretKey: string;
   readonly target: RequestTarget;
   readonly body: RequestBody;
+  /** Brings `who` and the decisions up to date. Throws the authority's errors if the credentials were revoked. */
+  refresh(): void;
   /** The decision of the requester's policies on an action, for one bucket or none. */
   decide(
     action: string,
@@ -28,7 +31,8 @@ export interface SignedRequest {
 
 /**
  * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
- * MinIO's admin clients, and throws S3Errors and the authority's errors.
+ * MinIO's admin clients, but no presigned URL: applications presign paths that their users choose. It throws S3Errors and
+ * the authority's errors.
  */
 export function createAuthenticator(
   authority: Authority,
@@ -39,13 +43,22 @@ export function createAuthenticator(
     const target = parseTarget(message.url ?? '/');
     const raw = { message, method: message.method ?? '', target };
     refuseRepeatedHeaders(raw);
+    if (hasQuerySignature(raw))
+      throw new S3Error('AccessDenied', 'This API accepts no presigned URL; sign with the Authorization header.');
     const lookup = identityLookup(authority);
     const verified = authenticate(raw, { nowMs: clock.now(), region: '', keys, lookup });
     const { accessKey, secretKey } = verified.identity;
-    const who = authority.requester(accessKey, sessionToken(raw));
-    const context = new AuthorizationContext(raw, who, clock);
+    const token = sessionToken(raw);
+    let who = authority.requester(accessKey, token);
+    let context = new AuthorizationContext(raw, who, clock);
     return {
-      who,
+      get who() {
+        return who;
+      },
+      refresh() {
+        who = authority.confirm(who, secretKey, token);
+        context = new AuthorizationContext(raw, who, clock);
+      },
       secretKey,
       target,
       body: new RequestBody(message, response, payloadKind(verified)),

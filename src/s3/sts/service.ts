@@ -27,12 +27,13 @@ export function isStsRequest(request: RawRequest): boolean {
   return request.method === 'POST' && bucket === '' && (isForm(request) || query.get('Action') !== undefined);
 }
 
-/** Client errors are returned in the STS error format, never thrown. */
+/** Client errors are returned in the STS error format, never thrown. `onIssued` gets the new access key. */
 export async function handleSts(
   request: RawRequest,
   body: Buffer,
   context: AuthContext,
   { authority, log }: { readonly authority: Authority; readonly log: Log },
+  onIssued: (accessKey: string) => void,
 ): Promise<S3Response> {
   let action = '';
   try {
@@ -48,6 +49,7 @@ export async function handleSts(
     const value = (name: string): string => form.get(name) ?? '';
     const { credentials, more = '' } = await act({ request, body, context, authority, value });
     const { accessKey, secretKey, sessionToken, expiresMs } = credentials;
+    onIssued(accessKey);
     const fields = [
       element('AccessKeyId', accessKey),
       element('SecretAccessKey', secretKey),

@@ -1,6 +1,7 @@
 /** Several objects as one zip file. Each is read by a separate request, with the requester's permissions. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { RequestHandler } from '../../net/index.js';
 import { encodePath } from '../../s3/index.js';
 import { OwnConnection } from './own-connection.js';
@@ -10,7 +11,7 @@ export interface ArchiveOptions {
   readonly bucket: string;
   /** All keys begin with it; names in the archive do not. */
   readonly prefix: string;
-  readonly keys: readonly string[];
+  readonly keys: Iterable<string>;
 }
 
 /**
@@ -33,9 +34,11 @@ export async function sendArchive(
   response.once('close', () => gone.abort());
   const door = new OwnConnection(s3, message);
   const zip = new ZipStream(response);
-  const missing: string[] = [];
+  const missing: Buffer[] = [];
   try {
     for (const key of keys) {
+      // In-memory requests that are refused need no I/O.
+      await setImmediate();
       const answer = await door.get(`/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
         await zip.add({
@@ -46,11 +49,13 @@ export async function sendArchive(
         });
       else {
         answer.resume();
-        missing.push(`${key}: ${answer.statusCode === 403 ? 'access denied' : `status ${answer.statusCode}`}\n`);
+        missing.push(
+          Buffer.from(`${key}: ${answer.statusCode === 403 ? 'access denied' : `status ${answer.statusCode}`}\n`),
+        );
       }
     }
     if (missing.length > 0) {
-      const note = Buffer.from(missing.join(''));
+      const note = Buffer.concat(missing);
       await zip.add({
         name: 'NOT-INCLUDED.txt',
         modifiedMs: Date.now(),

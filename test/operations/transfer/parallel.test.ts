@@ -1,6 +1,7 @@
 import { setImmediate as tick } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { forEachParallel, readAhead, Slots } from '../../../src/operations/transfer/parallel.js';
+import { Slots } from '../../../src/base/index.js';
+import { forEachParallel, readAhead } from '../../../src/operations/transfer/parallel.js';
 
 async function* numbers(count: number, onPull: (n: number) => void = () => {}): AsyncGenerator<number> {
   for (let n = 0; n < count; n += 1) {

@@ -1,0 +1,81 @@
+/**
+ * The actions that the calls of a peer site stand for. The sites' service account needs no permission for them, but a Deny
+ * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
+ */
+import { S3Error } from '../../s3/index.js';
+import type { AdminRequest } from '../context.js';
+import { parseMembers, type Members } from '../sealed.js';
+
+const BUCKET_OPERATIONS: Readonly<Record<string, readonly string[]>> = {
+  'make-with-versioning': ['s3:CreateBucket'],
+  'configure-replication': ['s3:PutReplicationConfiguration'],
+  'delete-bucket': ['s3:DeleteBucket'],
+  'force-delete-bucket': ['s3:DeleteBucket', 's3:ForceDeleteBucket'],
+};
+
+const SETTINGS: Readonly<Record<string, string>> = {
+  'version-config': 's3:PutBucketVersioning',
+  'object-lock-config': 's3:PutBucketObjectLockConfiguration',
+  'public-access-block': 's3:PutBucketPolicy',
+  policy: 's3:PutBucketPolicy',
+  tags: 's3:PutBucketTagging',
+  'sse-config': 's3:PutEncryptionConfiguration',
+  'quota-config': 'admin:SetBucketQuota',
+  'lc-config': 's3:PutLifecycleConfiguration',
+  'cors-config': 's3:PutBucketCors',
+};
+
+/** The value at a path. The sites module validates the message; a malformed one stands for no action here. */
+const at = (value: unknown, ...path: readonly string[]): unknown =>
+  path.reduce((outer, name) => (outer as Members | null | undefined)?.[name], value);
+
+const entryOf = <T>(table: Readonly<Record<string, T>>, name: unknown): T | undefined =>
+  typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined;
+
+const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
+
+/** For each type of identity change, its action if it grants something. */
+const GRANTS: Readonly<Record<string, (item: Members) => string | false>> = {
+  policy: (item) => at(item, 'policy', 'Statement', 'length') !== 0 && Boolean(item['policy']) && 'admin:CreatePolicy',
+  'iam-user': ({ iamUser }) =>
+    at(iamUser, 'isDeleteReq') !== true &&
+    !isOff(at(iamUser, 'userReq', 'status')) &&
+    (at(iamUser, 'userReq', 'secretKey') ? 'admin:CreateUser' : 'admin:EnableUser'),
+  'group-info': ({ groupInfo }) =>
+    at(groupInfo, 'updateReq', 'isRemove') !== true &&
+    !isOff(at(groupInfo, 'updateReq', 'groupStatus')) &&
+    'admin:AddUserToGroup',
+  'policy-mapping': ({ policyMapping }) => Boolean(at(policyMapping, 'policy')) && 'admin:AttachUserOrGroupPolicy',
+  'service-account': ({ serviceAccountChange: change }) => {
+    const [created, updated] = [at(change, 'crSvcAccCreate'), at(change, 'crSvcAccUpdate')];
+    if (!(created ?? updated) || isOff(at(created ?? updated, 'status'))) return false;
+    return created ? 'admin:CreateServiceAccount' : 'admin:UpdateServiceAccount';
+  },
+};
+
+function refuseDenied(request: AdminRequest, actions: readonly string[], bucket = ''): void {
+  const denied = actions.find((action) => request.isDenied(action, bucket));
+  if (denied !== undefined)
+    throw new S3Error('AccessDenied', `A policy of ${request.who.user}, who added this site, denies ${denied}.`);
+}
+
+export function authorizePeerBucketOperation(request: AdminRequest, query: Readonly<Record<string, string>>): void {
+  const locking = query['lockEnabled'] === 'true' ? ['s3:PutBucketObjectLockConfiguration'] : [];
+  refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
+}
+
+export function authorizePeerSetting(request: AdminRequest, body: Uint8Array): void {
+  if (request.who.isOwner) return;
+  const { type, bucket, policy, cors } = parseMembers(body);
+  let action = entryOf(SETTINGS, type);
+  if (type === 'policy' && !policy) action = 's3:DeleteBucketPolicy';
+  if (type === 'cors-config' && !cors) action = 's3:DeleteBucketCors';
+  if (action !== undefined && typeof bucket === 'string') refuseDenied(request, [action], bucket);
+}
+
+export function authorizePeerIdentity(request: AdminRequest, body: Uint8Array): void {
+  if (request.who.isOwner) return;
+  const item = parseMembers(body);
+  const action = entryOf(GRANTS, item['type'])?.(item);
+  if (action) refuseDenied(request, [action]);
+}

@@ -1,0 +1,90 @@
+/**
+ * A replica can do what otherwise takes a deletion or a tagging request. Replication users need no permission for those,
+ * but an explicit Deny applies to them as to any other request.
+ */
+import { isStorageError } from '../../base/index.js';
+import { keyVersioning, type ReplicaUpdate } from '../../bucket/index.js';
+import { NULL_VERSION_ID } from '../../format/index.js';
+import type { ObjectInfo, Origin } from '../../store/index.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request } from '../handler.js';
+import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
+import { formatTags, parseTags } from '../parameters/tag-text.js';
+import { OWNER } from './access.js';
+import type { RequestDetails } from './request-keys.js';
+
+type Subject = Pick<S3Request, 'bucket' | 'key' | 'permission'>;
+
+const DELETING = ['DeleteObject', 'DeleteObjectVersion', 'ReplicateDelete'];
+
+async function deniedAmong(
+  { permission, bucket, key }: Subject,
+  actions: readonly string[],
+  details: RequestDetails,
+  found?: ObjectInfo,
+): Promise<string | undefined> {
+  for (const action of actions) if (await permission.isDenied(action, bucket, key, details, found)) return action;
+  return undefined;
+}
+
+const refusal = (action: string, { bucket, key }: Subject, effect: string): S3Error =>
+  new S3Error('AccessDenied', `A policy denies s3:${action} on ${bucket}/${key}, and this request would ${effect}.`);
+
+/** Authorizes a write with an origin, which replaces any version with its ID. @throws S3Error AccessDenied */
+export async function authorizeOrigin(
+  { store }: S3Context,
+  request: Subject,
+  origin: Origin | undefined,
+  metaUser: ReadonlyMap<string, string>,
+): Promise<void> {
+  if (origin === undefined || request.permission === OWNER) return;
+  const { bucket, key } = request;
+  const { versionId } = origin;
+  if (origin.isReplica === true && metaUser.get(TAGGING_KEY) && (await deniedAmong(request, ['ReplicateTags'], {})))
+    throw refusal('ReplicateTags', request, 'store tags');
+  if (versionId === undefined) return;
+  const denied = await deniedAmong(request, DELETING, { versionId });
+  if (denied === undefined) return;
+  // Without versioning, every write replaces the null version.
+  if (versionId === NULL_VERSION_ID && keyVersioning(await store.bucketSettings(bucket), key) !== 'enabled') return;
+  try {
+    await store.stat(bucket, key, { versionId });
+  } catch (error) {
+    if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
+    if (!isStorageError(error, 'delete-marker')) throw error;
+  }
+  throw refusal(denied, request, `replace the version ${versionId}`);
+}
+
+/**
+ * The part of a metadata change that the requester may make. Sources send the tags with every change, so unchanged ones
+ * are dropped instead of refused.
+ *
+ * @throws S3Error AccessDenied
+ */
+export async function authorizedUpdate(
+  request: Subject,
+  current: ObjectInfo,
+  update: ReplicaUpdate,
+): Promise<ReplicaUpdate> {
+  const { versionId } = current;
+  const { retention, legalHold } = update.lock;
+  const tags = parseTags(update.tags ?? '');
+  const details = { versionId, tags, retention, ...(legalHold !== undefined && { legalHold }) };
+  // The operation's actions were decided on the current version, which need not be this one.
+  const changes = [
+    ...['GetObject', 'PutObject', 'ReplicateObject'],
+    ...('retention' in update.lock ? ['PutObjectRetention'] : []),
+    ...(legalHold === undefined ? [] : ['PutObjectLegalHold']),
+  ];
+  const denied = await deniedAmong(request, changes, details, current);
+  if (denied !== undefined) throw refusal(denied, request, 'copy a version onto itself');
+  if (update.tags === undefined) return update;
+  const tagging = ['ReplicateTags', tags.length === 0 ? 'DeleteObjectTagging' : 'PutObjectTagging'];
+  const deniedTagging = await deniedAmong(request, tagging, details, current);
+  if (deniedTagging === undefined) return update;
+  const sorted = (text: string): string => formatTags(parseTags(text).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  if (sorted(update.tags) !== sorted(metaValue(current, TAGGING_KEY) ?? ''))
+    throw refusal(deniedTagging, request, 'change its tags');
+  return { ...update, tags: undefined };
+}
