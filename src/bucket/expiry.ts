@@ -15,6 +15,8 @@ export interface DatedVersion {
   readonly tags: ReadonlyMap<string, string>;
   /** True while a replication target lacks the version: it does not expire until then. */
   readonly awaitsReplication?: boolean;
+  /** Of a delete marker: a version that it hides may arrive from another site until then. */
+  readonly keptUntilMs?: number;
 }
 
 /**
@@ -76,6 +78,7 @@ export function expiries<V extends DatedVersion>(
         index === 0 ? planOfCurrent(rule, versions, dayMs) : planOfOlder(rule, versions, { index, newerCount, dayMs });
       if (plan === undefined || plan.dueMs >= (nowMs ?? Infinity) || !fits(rule.filter, version)) continue;
       const affected = plan.takes === 'all versions' ? versions : [version];
+      if (version.isDeleteMarker && (version.keptUntilMs ?? 0) > (nowMs ?? Infinity)) continue;
       if (!affected.some((one) => one.awaitsReplication === true)) found.push({ version, ruleId: rule.id, ...plan });
     }
     // A version that expires in this pass does not count among the newer versions to retain.

@@ -63,11 +63,14 @@ export {
   replicationRules,
   type ReplicationRule,
 } from './replication.js';
-export { updatedReplica, type ReplicaUpdate } from './replica-update.js';
+export { updatedReplica, weakensLock, type ReplicaUpdate } from './replica-update.js';
 export {
   afterLocalChange,
   awaitsReplication,
   changeTimeNs,
+  keptMarkerMetadata,
+  keptUntilMs,
+  unsentChanges,
   purgeStatusOf,
   remoteVersionOf,
   REPLICATED_PROPERTIES,
@@ -90,6 +93,7 @@ export {
   afterCreation,
   afterDeletion,
   afterMarking,
+  afterSiteDeletion,
   afterUpdate,
   awaitsDeletion,
   decidingRules,
@@ -99,6 +103,19 @@ export {
   owedSinceMs,
   tagsOf,
 } from './replication-work.js';
+export {
+  BUCKET_IDENTITY_HEADER,
+  bucketIdentityHeaders,
+  bucketSiteState,
+  isCatchingUp,
+  isSiteRule,
+  replaces,
+  siteArns,
+  siteRuleId,
+  siteStateDocuments,
+  type BucketIdentity,
+  type BucketSiteState,
+} from './site-state.js';
 export {
   isRetentionMode,
   parseRetention,
@@ -119,6 +136,7 @@ export {
   type VersionLock,
 } from './version-lock.js';
 export {
+  hasExcludedPrefix,
   isExcludedFromVersioning,
   keyVersioning,
   NEW_VERSIONING_DOCUMENTS,

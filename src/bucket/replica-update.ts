@@ -29,7 +29,7 @@ const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
 /**
  * The metadata of the version after the update. Tags, retention and legal hold each keep their value if it changed here
  * later than on the source. An equal time is accepted: MinIO sends the removal of tags with the time they were set.
- * Throws object-locked if the update would weaken a retention that cannot be bypassed.
+ * But only a later time weakens a lock. Throws object-locked if that lock is a retention that cannot be bypassed.
  */
 export function updatedReplica(
   current: Metadata & Pick<ObjectVersion, 'modTimeNs'>,
@@ -40,7 +40,9 @@ export function updatedReplica(
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
     const sentNs = update.changeTimesNs[property] ?? current.modTimeNs;
-    if (sentNs < changeTimeNs(current, property)) return false;
+    const ownNs = changeTimeNs(current, property);
+    const isWeaker = property !== 'tags' && weakensLock(lockOf(current.metaUser), update.lock, property);
+    if (sentNs < ownNs || (sentNs === ownNs && isWeaker)) return false;
     metaSys = withChangeTime(metaSys, property, sentNs);
     return true;
   };
@@ -53,6 +55,14 @@ export function updatedReplica(
   };
   const lock = replicatedLock(lockOf(current.metaUser), change, asking);
   return { metaUser: withReplicaStatus(withLock(overlaid(current.metaUser, sent), lock)), metaSys };
+}
+
+/** True if the property protects less in `after` than in `before`. */
+export function weakensLock(before: VersionLock, after: VersionLock, property: keyof VersionLock): boolean {
+  if (property === 'legalHold') return before.legalHold === 'ON' && after.legalHold !== 'ON';
+  const [from, to] = [before.retention, after.retention];
+  if (from === undefined) return false;
+  return to === undefined || to.untilMs < from.untilMs || (from.mode === 'COMPLIANCE' && to.mode !== from.mode);
 }
 
 /** User metadata is replaced as a whole if any is sent. Other entries stay unless sent: MinIO omits `Expires`. */

@@ -11,9 +11,13 @@
  * | `tagging-timestamp`, `objectlock-retention-timestamp`, `objectlock-legalhold-timestamp` | both | last change |
  * | `replication-remote-versions`  | source | `ARN=VERSION;` for plain S3 targets, which assign IDs; not MinIO's     |
  * | `replication-exempt`           | both   | `ARN;` for targets to which it is no existing object; not MinIO's     |
+ * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
+ * | `replication-kept-until`       | source | of a delete marker for a version that has not arrived; not MinIO's    |
  */
-import { findName, NS_PER_SECOND, nsToRfc3339, rfc3339ToNs, type DeleteMarker, type Version } from '../format/index.js';
+import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
+import type { DeleteMarker, Version } from '../format/index.js';
 import type { BucketSettings } from './settings.js';
+import { isCatchingUp } from './site-state.js';
 
 export type ReplicationStatus = 'PENDING' | 'COMPLETED' | 'FAILED' | 'REPLICA';
 
@@ -37,6 +41,8 @@ const REPLICA_TIME = 'x-minio-internal-replica-timestamp';
 const PURGE_STATUS = 'x-minio-internal-purgestatus';
 const REMOTE_VERSIONS = 'x-minio-internal-replication-remote-versions';
 const EXEMPT = 'x-minio-internal-replication-exempt';
+const CHANGES = 'x-minio-internal-replication-changes';
+const KEPT_UNTIL = 'x-minio-internal-replication-kept-until';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
   retention: 'x-minio-internal-objectlock-retention-timestamp',
@@ -65,13 +71,23 @@ export function isReplica({ metaSys, metaUser }: StoredVersion): boolean {
   return (textOf(metaSys, REPLICA_STATUS) ?? (metaUser && findName(metaUser, USER_STATUS))) === 'REPLICA';
 }
 
-/** True if a target that the bucket still replicates to has not received the version, or its last change. */
-export function awaitsReplication(version: StoredVersion, { documents }: Pick<BucketSettings, 'documents'>): boolean {
-  const document = documents.get('ReplicationConfigXML');
+/**
+ * True if a target that the bucket still replicates to has not received the version or its last change, and while other
+ * versions of its key may still arrive from another site.
+ */
+export function awaitsReplication(version: StoredVersion, settings: BucketSettings): boolean {
+  const document = settings.documents.get('ReplicationConfigXML');
   if (document === undefined || document.length === 0) return false;
+  if (isCatchingUp(settings)) return true;
   const configuration = Buffer.from(document.buffer, document.byteOffset, document.byteLength);
   return [...targetStatuses(version)].some(([arn, status]) => status !== 'COMPLETED' && configuration.includes(arn));
 }
+
+/** The internal metadata of a delete marker that lifecycle rules must not remove before this time. */
+export const keptMarkerMetadata = (untilNs: bigint): InternalMetadata =>
+  withText(new Map(), KEPT_UNTIL, nsToRfc3339(untilNs));
+
+export const keptUntilMs = ({ metaSys }: StoredVersion): number => nsToMs(timeOf(metaSys, KEPT_UNTIL) ?? 0n);
 
 /** Internal metadata with the mark of a replica that is received now. */
 export function markedAsReplica(metaSys: InternalMetadata, nowNs: bigint): InternalMetadata {
@@ -107,6 +123,18 @@ export function afterLocalChange(version: TimedVersion, property: ReplicatedProp
 /** True if the property was changed after the version was written. */
 export function wasChanged(version: TimedVersion, property: ReplicatedProperty): boolean {
   return changeTimeNs(version, property) !== version.modTimeNs;
+}
+
+/** The properties that a client changed here, and that some target may lack. */
+export function unsentChanges(version: TimedVersion): ReplicatedProperty[] {
+  if ([...targetStatuses(version).values()].every((status) => status === 'COMPLETED')) return [];
+  // MinIO and earlier releases keep no list.
+  const listed = textOf(version.metaSys, CHANGES)?.split(',');
+  return REPLICATED_PROPERTIES.filter((property) => listed?.includes(property) ?? wasChanged(version, property));
+}
+
+export function withUnsentChanges(metaSys: InternalMetadata, changes: readonly ReplicatedProperty[]): InternalMetadata {
+  return withText(metaSys, CHANGES, [...new Set(changes)].join());
 }
 
 export type SourceStatus = Exclude<ReplicationStatus, 'REPLICA'>;

@@ -1,5 +1,6 @@
 /** Which targets a change must reach, and what a target still lacks of a stored version. */
-import { findName, isPurged, nsToMs, type DeleteMarker, type ObjectVersion, type Version } from '../format/index.js';
+import { findName, isPurged, nsToMs, NULL_VERSION_ID } from '../format/index.js';
+import type { DeleteMarker, ObjectVersion, Version } from '../format/index.js';
 import { replicationRules, type ReplicationRule } from './replication.js';
 import {
   changeTimeNs,
@@ -11,12 +12,15 @@ import {
   sentTimeNs,
   statusOf,
   tombstoneOf,
+  unsentChanges,
   withChangeTime,
   withExemption,
   withStatus,
+  withUnsentChanges,
   type ReplicatedProperty,
 } from './replication-state.js';
 import type { BucketSettings } from './settings.js';
+import { siteArns } from './site-state.js';
 import { lockOf } from './version-lock.js';
 import { hasExcludedPrefix } from './versioning.js';
 
@@ -88,7 +92,7 @@ export function afterUpdate(
     ({ replicaModifications }) => replicaModifications || !isReplica(after),
   );
   if (rules.length === 0) return after;
-  let { metaSys } = after;
+  let metaSys = withUnsentChanges(after.metaSys, [...unsentChanges(before), ...changed]);
   for (const property of changed) {
     const previousNs = changeTimeNs(before, property);
     metaSys = withChangeTime(metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
@@ -112,7 +116,20 @@ export function afterDeletion(
   const sent = decidingRules(settings, key, undefined, ({ arn }) => statusOf(version, arn) !== undefined);
   const rules = [...matching, ...sent.filter(({ arn }) => !matching.some((rule) => rule.arn === arn))];
   const arns = rules.filter(({ deletes }) => deletes).map(({ arn }) => arn);
-  return arns.length === 0 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), nowNs);
+  // The version may come from a site whose clock is ahead.
+  const deletedNs = nowNs > version.modTimeNs ? nowNs : version.modTimeNs;
+  return arns.length === 0 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), deletedNs);
+}
+
+/**
+ * The same for a deletion that came from another server. With a third site it is passed on: this site may have sent the
+ * version there after the deletion had arrived.
+ */
+export function afterSiteDeletion(settings: BucketSettings, version: Version, nowNs: bigint): DeleteMarker | undefined {
+  const arns = siteArns(settings);
+  // The deletion of a null version spares a later one, and the time of the original deletion is not known.
+  const deletedNs = version.versionId === NULL_VERSION_ID ? version.modTimeNs : nowNs;
+  return arns.length < 2 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), deletedNs);
 }
 
 function pendingFor<V extends Version>(rules: readonly ReplicationRule[], version: V, nowNs: bigint): V {

@@ -28,6 +28,7 @@ const DOCUMENTS = [
   'OwnershipControlsXML',
   'LoggingConfigXML',
   'ServicePolicyJSON',
+  'SiteStateJSON',
 ] as const;
 /** MinIO 2025-10 does not know these and skips them. They are written only if they were ever set. */
 const OPTIONAL: ReadonlySet<BucketDocumentName> = new Set([
@@ -36,6 +37,7 @@ const OPTIONAL: ReadonlySet<BucketDocumentName> = new Set([
   'OwnershipControlsXML',
   'LoggingConfigXML',
   'ServicePolicyJSON',
+  'SiteStateJSON',
 ]);
 
 /** The times of change in the order of the file, each with its document. */
@@ -56,6 +58,7 @@ const CHANGE_TIMES: readonly (readonly [member: string, document: BucketDocument
   ['OwnershipControlsUpdatedAt', 'OwnershipControlsXML'],
   ['LoggingConfigUpdatedAt', 'LoggingConfigXML'],
   ['ServicePolicyUpdatedAt', 'ServicePolicyJSON'],
+  ['SiteStateUpdatedAt', 'SiteStateJSON'],
 ];
 const DOCUMENT_NAMES: ReadonlySet<string> = new Set(DOCUMENTS);
 const DOCUMENT_OF_TIME = new Map(CHANGE_TIMES);

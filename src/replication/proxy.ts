@@ -1,6 +1,12 @@
 /** Passes a request for an object that this server lacks to the bucket's targets, which may have it already. */
 import type { Clock } from '../base/index.js';
-import { decidingRules, type BucketSettings } from '../bucket/index.js';
+import {
+  bucketIdentityHeaders,
+  decidingRules,
+  siteArns,
+  type BucketSettings,
+  type ReplicationRule,
+} from '../bucket/index.js';
 import type { S3ClientResponse } from '../client/index.js';
 import type { Kms } from '../content/index.js';
 import type { TargetClients } from './target-clients.js';
@@ -12,6 +18,9 @@ const RESPONSE_MS = 3000;
 const SKIP_MS = 5000;
 /** They show that the target has the object. */
 const CONDITION_STATUSES = [304, 412, 416];
+
+const usable = (response: S3ClientResponse | number | undefined): S3ClientResponse | number | undefined =>
+  typeof response === 'number' && !CONDITION_STATUSES.includes(response) ? undefined : response;
 
 const METHODS = { get: 'GET', head: 'HEAD', get_tagging: 'GET', put_tagging: 'PUT', delete_tagging: 'DELETE' } as const;
 
@@ -33,6 +42,12 @@ export interface ProxyOptions {
   readonly onProxied: (bucket: string, operation: string, isFailed: boolean) => void;
 }
 
+/** A version on a target. Nothing is known of one that a site may have, but that it could not show. */
+interface TargetCopy {
+  readonly versionId?: string | undefined;
+  readonly modifiedMs?: number;
+}
+
 export class TargetProxy {
   readonly #skipUntilMs = new Map<string, number>();
 
@@ -42,7 +57,7 @@ export class TargetProxy {
   async read(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | number | undefined> {
     const targets = await this.#targetsFor(settings, request);
     let response: S3ClientResponse | number | undefined;
-    for (const target of targets) response ??= await this.#ask(target, request);
+    for (const target of targets) response ??= usable(await this.#ask(settings, target, request));
     if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, response === undefined);
     return response;
   }
@@ -50,29 +65,61 @@ export class TargetProxy {
   /** Sends a change of tags to all targets. Returns the response of one that applied it. Never rejects. */
   async change(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | undefined> {
     const targets = await this.#targetsFor(settings, request);
-    const responses = await Promise.all(targets.map((target) => this.#ask(target, request)));
+    const responses = await Promise.all(targets.map((target) => this.#ask(settings, target, request)));
     const applied = responses.filter((response) => typeof response === 'object');
     for (const { body } of applied) body.resume();
     if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, applied.length === 0);
     return applied[0];
   }
 
-  async #targetsFor(settings: BucketSettings, { bucket, key }: ProxiedRequest): Promise<RemoteTarget[]> {
-    const { kms, clock } = this.options;
-    const rules = decidingRules(settings, key, undefined);
+  /** The version, or the key's current object, on each target to which its deletion would replicate. Never rejects. */
+  async copiesOf(
+    settings: BucketSettings,
+    {
+      bucket,
+      key,
+      versionId,
+    }: { readonly bucket: string; readonly key: string; readonly versionId?: string | undefined },
+  ): Promise<TargetCopy[]> {
+    const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
+    const deletes = (rule: ReplicationRule): boolean => (versionId === undefined ? rule.deleteMarkers : rule.deletes);
+    const copyOn = async (target: RemoteTarget): Promise<TargetCopy[]> => {
+      const response = await this.#ask(settings, target, request);
+      if (response === 404) return [];
+      // 400: an SSE-C object. 405: a delete marker.
+      if (response === 400 || response === 405) return [{}];
+      if (typeof response !== 'object') return siteArns(settings).includes(target.arn) ? [{}] : [];
+      const { body, headers } = response;
+      body.resume();
+      const modifiedMs = Date.parse(headers['last-modified'] ?? '') || 0;
+      return [{ versionId: headers['x-amz-version-id']?.toString() ?? 'null', modifiedMs }];
+    };
+    return (await Promise.all((await this.#targetsFor(settings, request, deletes)).map(copyOn))).flat();
+  }
+
+  async #targetsFor(
+    settings: BucketSettings,
+    { bucket, key }: ProxiedRequest,
+    accepts: (rule: ReplicationRule) => boolean = () => true,
+  ): Promise<RemoteTarget[]> {
+    const { kms } = this.options;
+    const rules = decidingRules(settings, key, undefined).filter(accepts);
     if (rules.length === 0) return [];
     return (await readTargets(bucket, settings, kms).catch(() => [])).filter(
-      ({ arn, disableProxy, plainS3, endpoint }) =>
-        rules.some((rule) => rule.arn === arn) &&
-        disableProxy !== true &&
-        plainS3 !== true &&
-        clock.monotonicMs() >= (this.#skipUntilMs.get(endpoint) ?? 0),
+      ({ arn, disableProxy, plainS3 }) =>
+        rules.some((rule) => rule.arn === arn) && disableProxy !== true && plainS3 !== true,
     );
   }
 
-  async #ask(target: RemoteTarget, request: ProxiedRequest): Promise<S3ClientResponse | number | undefined> {
-    const { operation, key, query, headers, body } = request;
+  /** The response, the status of a refusal, or undefined for a target that is offline. */
+  async #ask(
+    settings: BucketSettings,
+    target: RemoteTarget,
+    request: ProxiedRequest,
+  ): Promise<S3ClientResponse | number | undefined> {
+    const { operation, bucket, key, query, headers, body } = request;
     const { clients, clock } = this.options;
+    if (clock.monotonicMs() < (this.#skipUntilMs.get(target.endpoint) ?? 0)) return undefined;
     const { isS3Error, md5Header } = await import('../client/index.js');
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), RESPONSE_MS);
@@ -83,13 +130,18 @@ export class TargetProxy {
         bucket: target.targetbucket,
         key,
         query,
-        headers: { ...headers, ...(body && md5Header(body)), 'x-minio-source-proxy-request': 'true' },
+        headers: {
+          ...headers,
+          ...(body && md5Header(body)),
+          ...(siteArns(settings).includes(target.arn) && bucketIdentityHeaders(bucket, settings)),
+          'x-minio-source-proxy-request': 'true',
+        },
         body,
         attempts: 2,
         signal: deadline.signal,
       });
     } catch (error) {
-      if (isS3Error(error) && error.status < 500) return CONDITION_STATUSES.find((status) => status === error.status);
+      if (isS3Error(error) && error.status < 500) return error.status;
       // The target may be unable to serve only this object.
       const { checkVersioning } = await import('./target-checks.js');
       await clients

@@ -42,7 +42,7 @@ export interface Cluster {
   readonly service: PeerService;
 }
 
-export interface SendersOptions extends Omit<TargetSenderOptions, 'bucket' | 'store' | 'load'> {
+export interface SendersOptions extends Omit<TargetSenderOptions, 'bucket' | 'store' | 'load' | 'onPending'> {
   readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open' | 'listBuckets'>;
   readonly locker: Locker;
   readonly clients: TargetClients;
@@ -252,7 +252,12 @@ export class Senders {
       throw error;
     });
     if (lock === undefined) return;
-    const sender = new BucketSender({ ...this.options, bucket, load: new LoadMeter(clock, this.#load) }, lock);
+    const onPending = (arn: string, key: string): void =>
+      void sender.targets.get(arn)?.add(key, { count: 1, bytes: 0 });
+    const sender: BucketSender = new BucketSender(
+      { ...this.options, bucket, onPending, load: new LoadMeter(clock, this.#load) },
+      lock,
+    );
     this.#own.set(bucket, sender);
     // Only a lock in a cluster can be lost.
     if (this.options.cluster !== undefined)

@@ -189,7 +189,11 @@ class S3Handler {
     if (isStsRequest(raw)) return this.#receiveSts(raw, exchange);
     let verified: Verified | undefined;
     try {
-      verified = isAnonymous(raw) ? undefined : authenticate(raw, this.#authContext());
+      // ListBuckets concerns no region. MinIO signs it for us-east-1 when it adds a site.
+      const context = this.#authContext();
+      verified = isAnonymous(raw)
+        ? undefined
+        : authenticate(raw, target.bucket === '' ? { ...context, region: '' } : context);
     } catch (error) {
       return lookForSigner(error, this.#options.authority).then(() => this.#handle(raw, exchange));
     }

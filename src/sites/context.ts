@@ -3,7 +3,7 @@ import type { Clock, Log } from '../base/index.js';
 import type { Kms } from '../content/index.js';
 import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
-import type { ObjectStore } from '../store/index.js';
+import type { Store } from '../store/index.js';
 import type { KnownIdentities } from './identities/known.js';
 import type { Outbox } from './outbox.js';
 import type { PeerClients } from './peer.js';
@@ -16,7 +16,7 @@ export interface SiteOptions {
   readonly recorder: SiteRecorder;
   readonly documents: SiteDocuments;
   /** Changes through `store`, `changes` and `identityDocuments` are not recorded for the peers. */
-  readonly store: ObjectStore;
+  readonly store: Store;
   readonly changes: Changes;
   readonly identityDocuments: Pick<IamDocuments, 'read'>;
   readonly replication: Replication;

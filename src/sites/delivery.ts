@@ -2,11 +2,14 @@
 import { isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
+import { findBucket } from './buckets/identity.js';
+import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { reasonOf } from './errors.js';
+import { confirmRevocation } from './identities/confirm.js';
 import { sendIdentity } from './identities/send.js';
-import { LANES, type Entry, type Lane } from './outbox.js';
+import { FORWARDED, LANES, type Entry, type Lane } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
 
@@ -160,16 +163,17 @@ export class Delivery {
         continue;
       peer ??= await clients.connect(site);
       channel.responses++;
-      const entry = await outbox.read(path);
-      if (entry === undefined) continue;
+      let entry: Entry | undefined;
       try {
+        entry = await outbox.read(path);
+        if (entry === undefined) continue;
         await this.#send(state, peer, entry);
         channel.refusals.delete(path);
         hasSent = true;
       } catch (error) {
         // Throws if the peer has gone offline, as opposed to refusing this entry.
         if (!isS3Error(error)) await clients.connect(site);
-        const reason = `${describe(entry)}: ${reasonOf(error)}`;
+        const reason = entry === undefined ? reasonOf(error) : `${describe(entry)}: ${reasonOf(error)}`;
         const attempts = (refusal?.attempts ?? 0) + 1;
         const retryMs = clock.monotonicMs() + Math.min(RETRY_MS * 2 ** (attempts - 2), RETRY_MAX_MS);
         if (attempts === 2) log.warn(`site ${site.name} refused a change; retrying`, { reason });
@@ -195,12 +199,19 @@ export class Delivery {
     if (entry === undefined) return;
     const document = bytes && parseDocument(bytes);
     if (bytes !== undefined && document === undefined) throw new Error('its document on this site cannot be read');
-    if (isIdentity) await sendIdentity(context, peer, entry, document);
-    else if (kind === 'site') await this.#sendSite(state, peer, entry);
+    if (isIdentity) {
+      await sendIdentity(context, peer, entry, document);
+      // The peer may have a later state than what another site has passed on.
+      if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
+    } else if (kind === 'site') await this.#sendSite(state, peer, entry);
+    else if (kind === 'bucket-removal') await sendRemoval(context, state, peer, entry);
     else await sendBucketChange(context, state, peer, entry);
     if (isIdentity && !peer.isMts) known.note(peer.site, entry, document !== undefined);
     const isRevoked = document === undefined || accountOf(document, name)?.isEnabled === false;
-    await outbox.settle(peer.site, entry, isIdentity ? isRevoked : kind === 'bucket-removal');
+    await outbox.settle(peer.site, entry, isIdentity && isRevoked);
+    // A bucket that has been created again could not be linked with this peer until now.
+    if (kind === 'bucket-removal' && (await findBucket(context.store, name)) !== undefined)
+      await outbox.queue([peer.site], { kind: 'bucket', name, atMs: context.clock.now(), detail: 'resync' });
   }
 
   async #sendSite({ sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {

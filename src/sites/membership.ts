@@ -4,6 +4,8 @@ import { isS3Error } from '../client/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
 import { parseJson, type SchemaOutput } from '../schema/index.js';
+import { changeSiteState } from './buckets/identity.js';
+import { recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
 import { reasonOf, SiteError } from './errors.js';
@@ -158,10 +160,11 @@ export async function joinSites(
   if (before === undefined) {
     if (join.svcAcctParent !== who.accessKey)
       throw new SiteError('The parent of the service account must be the user who signs the request');
-    await createSiteKey(context, who, join.svcAcctSecretKey);
   } else if (join.svcAcctSecretKey !== (await recorder.secretKey())) {
     throw new SiteError('This site already replicates with other sites; send the request to one of them');
   }
+  await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey);
+  if (before === undefined) await createSiteKey(context, who, join.svcAcctSecretKey);
   // The mode and bandwidth of each peer are this site's own settings.
   const sites = join.peers.map((site) => {
     const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
@@ -184,12 +187,21 @@ export async function saveSites(
   const forget = async (site: Site): Promise<void> => void (await Promise.all([outbox.clear(site), known.clear(site)]));
   // What is left of an earlier membership must not be taken for current knowledge.
   for (const site of lacking(after, before)) await forget(site);
+  if (lacking(after, before).length > 0)
+    await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
   if (after === undefined) await documents.remove(SITE_REPLICATION_PATH);
   else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
   if (after === undefined) await disableSiteKey(context);
   // A new peer gets its rules with each bucket, once it has that bucket.
   if (lacking(after, before).length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
   for (const site of lacking(before, after)) await forget(site);
+}
+
+/** The bucket of a new site is merged with this one, however old it is. */
+async function forgetPredecessor(context: SiteContext, state: SiteState | undefined, name: string): Promise<void> {
+  for (const peer of state?.peers ?? [])
+    if ((await context.outbox.pending(peer, { kind: 'bucket-removal', name })) !== undefined) return;
+  await changeSiteState(context, name, () => ({ replacedMs: 0 }));
 }
 
 export async function eachBucket({ store }: SiteContext, work: (bucket: string) => Promise<void>): Promise<void> {

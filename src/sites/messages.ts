@@ -28,6 +28,8 @@ const text = (v: SchemaBuilders) => v.nullish(v.string(), '');
 const required = (v: SchemaBuilders) => v.pipe(v.string(), v.nonEmpty());
 const flag = (v: SchemaBuilders) => v.nullish(v.boolean(), false);
 const names = (v: SchemaBuilders) => v.nullish(v.array(v.string()), []);
+const milliseconds = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const identityFields = (v: SchemaBuilders) => ({ originMs: milliseconds(v), replacedMs: milliseconds(v) });
 /** Undefined where the message leaves it as it is. */
 const isEnabled = (v: SchemaBuilders) =>
   v.pipe(
@@ -155,6 +157,10 @@ export const identityItemSchema = defineSchema((v) => {
         isComplete: flag(v),
         /** The LDAP groups of temporary credentials. */
         groups: v.nullish(v.array(v.string())),
+        /** The sender's deployment ID. */
+        from: text(v),
+        /** The last removal of this identity that the sender knows. */
+        removedMs: v.nullish(milliseconds(v), 0),
       }),
       {},
     ),
@@ -171,11 +177,20 @@ export const bucketItemSchema = defineSchema((v) =>
       type: v.oneOf(SETTINGS.map(wireType)),
       bucket: required(v),
       updatedAt: timeField(v),
+      mts: v.optional(wireObject(v, { from: text(v), ...identityFields(v) })),
     }),
     v.transform((item) => ({ ...item, members: membersOf(item) })),
   ),
 );
 export type BucketItem = SchemaOutput<typeof bucketItemSchema>;
+
+/** The parameter `mts` of the bucket operations. */
+export const newBucketSchema = defineSchema((v) =>
+  wireObject(v, { ...identityFields(v), awaited: v.pipe(v.array(v.string()), v.maxLength(SITES_MAX + 1)) }),
+);
+export const bucketRemovalSchema = defineSchema((v) =>
+  wireObject(v, { atMs: milliseconds(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) }),
+);
 
 /** The response of `metainfo`. */
 export const siteInfoSchema = defineSchema((v) => {
@@ -190,6 +205,7 @@ export const siteInfoSchema = defineSchema((v) => {
       bucketTimestamp: updatedAt,
       bucketDeletedTimestamp: updatedAt,
       replicationConfig: text(v),
+      mts: v.optional(wireObject(v, { ...identityFields(v), awaited: names(v) })),
     }),
     v.transform((info) => ({ ...info, members: membersOf(info) })),
   );
@@ -204,6 +220,7 @@ export const siteInfoSchema = defineSchema((v) => {
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
+    mtsTombstones: v.optional(v.boolean(), false),
   });
 });
 export type SiteInfo = SchemaOutput<typeof siteInfoSchema>;

@@ -2,9 +2,9 @@
  * `metainfo`: this site's buckets and identities as its peers compare them. MinIO overwrites whatever has an older time
  * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
  */
-import { bucketLifecycle, storedLifecycle, type BucketSettings } from '../bucket/index.js';
+import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../bucket/index.js';
 import { isExternalGroup, SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
-import { findBucket } from './buckets/receive.js';
+import { findBucket } from './buckets/identity.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
@@ -30,6 +30,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
       State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
     }),
     mts: true,
+    mtsTombstones: true,
   };
 }
 
@@ -55,15 +56,14 @@ async function bucketInfo({ store }: SiteContext, state: SiteState, query: InfoQ
 }
 
 function wireBucket(state: SiteState, bucket: string, settings: BucketSettings): object {
-  // MinIO takes a bucket without a creation time for a missing one.
-  const createdMs = Math.max(settings.createdMs, 1);
+  const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(bucket, settings);
   const members = sharedSettings(state, true).flatMap((setting): [string, unknown][] => {
     const bytes = sharedDocument(setting, settings);
     const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
-    const isUnset = bytes === undefined && updatedMs <= createdMs;
+    const isUnset = bytes === undefined && updatedMs <= originMs;
     return [
       [setting.listed, encodeMember(setting.listed, bytes)],
-      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, createdMs))],
+      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, originMs))],
     ];
   });
   return {
@@ -71,8 +71,9 @@ function wireBucket(state: SiteState, bucket: string, settings: BucketSettings):
     ...Object.fromEntries(members),
     replicationConfig: encodeMember('replicationConfig', settings.documents.get('ReplicationConfigXML')),
     replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
-    bucketTimestamp: wireTime(createdMs),
+    bucketTimestamp: wireTime(liveMs),
     bucketDeletedTimestamp: wireTime(0),
+    mts: { originMs, replacedMs, awaited },
   };
 }
 

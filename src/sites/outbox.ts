@@ -8,7 +8,8 @@ import type { Clock } from '../base/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { IdentityKind } from '../iam/index.js';
-import type { SettingType } from './buckets/settings.js';
+import { storedDocument } from '../schema/index.js';
+import { SETTINGS, type SettingType } from './buckets/settings.js';
 import { OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
 
 export type SubjectKind = IdentityKind | SettingType | 'site' | 'bucket' | 'bucket-removal';
@@ -22,10 +23,27 @@ export interface Change extends Subject {
   readonly atMs: number;
   /**
    * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. Of the
-   * deletion of a bucket: `forwarded` if another site made it.
+   * removal of an identity: `forwarded` if another site made it.
    */
   readonly detail?: string | undefined;
+  /** Of an identity: when it was last removed. This stays if the identity is created again. */
+  readonly removedMs?: number | undefined;
+  /** Of a bucket setting: the digests of the values that it replaced. */
+  readonly replaced?: readonly string[] | undefined;
+  /** Of the deletion of a bucket: oldest first, because a name can be deleted several times. */
+  readonly removals?: readonly BucketRemoval[] | undefined;
 }
+
+export interface BucketRemoval {
+  /** It applies to a bucket whose `liveMs` is not later. */
+  readonly atMs: number;
+  /** The client forced it. */
+  readonly isForced: boolean;
+  /** The deployment ID of the site where the client deleted it; empty if that is unknown. */
+  readonly by: string;
+}
+
+export const FORWARDED = 'forwarded';
 
 export interface Entry extends Change {
   /** Differs for each write. */
@@ -53,8 +71,48 @@ const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
 const LOCK_TIMEOUT_MS = 30_000;
 /** MinIO heals from listings that are up to a minute old, so it may send back what was just removed or disabled. */
-const TOMBSTONE_MS = 2 * 60_000;
+const RECENT_MS = 2 * 60_000;
+/** The outbox keeps a removal until each peer has it. A tombstone has to outlast only what is on its way. */
+const TOMBSTONE_MS = 7 * 24 * 3_600_000;
+/** Of `replaced` and `removals`. */
+const HISTORY_MAX = 16;
 const TOMBSTONES = `${OWN_PREFIX}removed/`;
+
+const stored = storedDocument<Entry>({
+  name: 'site replication record',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      kind: v.oneOf([...IDENTITY_ORDER, ...BUCKET_ORDER, ...SETTINGS.map(({ type }) => type)]),
+      name: v.string(),
+      atMs: v.number(),
+      id: v.string(),
+      writtenMs: v.number(),
+      detail: v.optional(v.string()),
+      removedMs: v.optional(v.number()),
+      replaced: v.optional(v.array(v.string())),
+      removals: v.optional(v.array(v.openFields({ atMs: v.number(), isForced: v.boolean(), by: v.string() }))),
+    }),
+});
+
+/** A change together with what the peer still needs of the one before it. */
+function combined(before: Change | undefined, change: Change): Change {
+  if (before === undefined) return change;
+  const removals = [...(before.removals ?? []), ...(change.removals ?? [])]
+    .filter((one, index, all) => all.findIndex(({ atMs }) => atMs === one.atMs) === index)
+    .sort((a, b) => a.atMs - b.atMs);
+  // A peer that missed them all has the first value or bucket.
+  const shortened = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
+    items.length === 0 ? undefined : items.toSpliced(1, Math.max(0, items.length - HISTORY_MAX));
+  return {
+    ...change,
+    atMs: Math.max(change.atMs, before.atMs),
+    detail: change.detail ?? (change.kind === 'bucket' ? before.detail : undefined),
+    removedMs: change.removedMs ?? before.removedMs,
+    replaced: shortened([...new Set([...(before.replaced ?? []), ...(change.replaced ?? [])])]),
+    removals: shortened(removals),
+  };
+}
 
 function fileOf({ kind, name }: Subject): string {
   const hash = createHash('sha256').update(`${kind}/${name}`).digest('hex').slice(0, 32);
@@ -102,9 +160,8 @@ export class Outbox {
   async add(peers: readonly Site[], change: Change): Promise<void> {
     await Promise.all(
       peers.map(async (peer) => {
-        const before = await this.pending(peer, change);
-        const atMs = Math.max(change.atMs, before?.atMs ?? 0);
-        await this.#write(peer, { ...change, atMs, id: randomUUID(), writtenMs: this.clock.now() });
+        const all = combined(await this.pending(peer, change), change);
+        await this.#write(peer, { ...all, id: randomUUID(), writtenMs: this.clock.now() });
       }),
     );
   }
@@ -119,17 +176,34 @@ export class Outbox {
       const entry = await this.pending(peer, sent);
       if (entry !== undefined && entry.id !== sent.id) {
         // The peer may have stamped what it received with its own time, and would then drop the newer change as older.
-        await this.#write(peer, { ...entry, atMs: Math.max(entry.atMs, this.clock.now() + 1) });
+        if (entry.kind !== 'bucket-removal' && entry.detail !== FORWARDED)
+          await this.#write(peer, { ...entry, atMs: Math.max(entry.atMs, this.clock.now() + 1) });
         return;
       }
-      if (wasRevocation) await this.noteRemoval(sent);
+      if (wasRevocation) await this.noteTombstone({ kind: sent.kind, name: sent.name, atMs: sent.atMs });
       await this.documents.remove(prefixOf(peer) + fileOf(sent));
     });
   }
 
-  noteRemoval({ kind, name, atMs }: Change): Promise<void> {
-    const tombstone: Entry = { kind, name, atMs, id: '', writtenMs: this.clock.now() };
-    return this.documents.writePlain(TOMBSTONES + fileOf(tombstone), Buffer.from(JSON.stringify(tombstone)));
+  /** Records a removal, a revocation, or any change that is dated ahead of this site's clock. */
+  async noteTombstone({ kind, name, atMs, removedMs }: Change, { replaces = false } = {}): Promise<void> {
+    const before = await this.tombstone({ kind, name });
+    const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs });
+    await this.documents.writePlain(
+      TOMBSTONES + fileOf(change),
+      stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),
+    );
+  }
+
+  tombstone(subject: Subject): Promise<Entry | undefined> {
+    return this.read(TOMBSTONES + fileOf(subject));
+  }
+
+  /** Drops the changes of a subject that a peer's change has made obsolete. The caller holds the subject's lock. */
+  async discard(peers: readonly Site[], subject: Subject): Promise<void> {
+    for (const peer of peers)
+      if ((await this.pending(peer, subject)) !== undefined)
+        await this.documents.remove(prefixOf(peer) + fileOf(subject));
   }
 
   /**
@@ -138,11 +212,13 @@ export class Outbox {
    */
   async overrides(peers: readonly Site[], subject: Subject, sentMs: number): Promise<boolean> {
     const [tombstone, ...pending] = await Promise.all([
-      this.read(TOMBSTONES + fileOf(subject)),
+      this.tombstone(subject),
       ...peers.map((peer) => this.pending(peer, subject)),
     ]);
-    const isRecent = tombstone !== undefined && this.clock.now() - tombstone.writtenMs < TOMBSTONE_MS;
-    return [...pending, isRecent ? tombstone : undefined].some((entry) => entry !== undefined && entry.atMs >= sentMs);
+    // MinIO dates a new bucket by its own clock, which may be behind the deletion of the previous one.
+    const isDated = sentMs > 0 && subject.kind !== 'bucket-removal';
+    const applies = tombstone !== undefined && (isDated || this.clock.now() - tombstone.writtenMs < RECENT_MS);
+    return [...pending, applies ? tombstone : undefined].some((entry) => entry !== undefined && entry.atMs >= sentMs);
   }
 
   /** In the order of delivery. */
@@ -168,7 +244,7 @@ export class Outbox {
 
   async read(path: string): Promise<Entry | undefined> {
     const bytes = await this.documents.read(path);
-    return bytes && (JSON.parse(Buffer.from(bytes).toString()) as Entry);
+    return bytes && stored.decode(bytes, path);
   }
 
   async clear(peer: Site): Promise<void> {
@@ -177,10 +253,10 @@ export class Outbox {
 
   async pruneTombstones(): Promise<void> {
     for await (const { path, changedMs } of this.documents.list(TOMBSTONES))
-      if (this.clock.now() - changedMs > 2 * TOMBSTONE_MS) await this.documents.remove(path);
+      if (this.clock.now() - changedMs > TOMBSTONE_MS) await this.documents.remove(path);
   }
 
   #write(peer: Site, entry: Entry): Promise<void> {
-    return this.documents.writePlain(prefixOf(peer) + fileOf(entry), Buffer.from(JSON.stringify(entry)));
+    return this.documents.writePlain(prefixOf(peer) + fileOf(entry), stored.encode(entry));
   }
 }

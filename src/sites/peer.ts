@@ -1,14 +1,17 @@
 /** Calls to another site. */
+import { withLimit, type Clock } from '../base/index.js';
 import { S3 } from '../client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../wire/index.js';
 import { reasonOf, SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
+import { PeerClock } from './peer-clock.js';
 import type { Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
 /** A site that does not respond to a trivial call within this time is offline. */
 const PROBE_TIMEOUT_MS = 10_000;
+const CLOCK_WAIT_MS = 2000;
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
 type Query = Readonly<Record<string, string>>;
@@ -28,11 +31,13 @@ interface Access {
 
 export class PeerClient {
   readonly s3: S3;
+  readonly peerClock = new PeerClock();
 
   constructor(
     { name, endpoint, accessKey, secretKey }: Access,
     authorities: readonly string[],
     readonly signal: AbortSignal,
+    private readonly clock: Clock,
   ) {
     const url = new URL(endpoint).origin;
     this.s3 = new S3({ name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' }, { authorities });
@@ -49,7 +54,9 @@ export class PeerClient {
     try {
       const plainPath = `/minio/admin/v3/${path}`;
       const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts: 2 };
+      const sentMs = this.clock.now();
       const response = await this.s3.request({ ...request, signal: deadline.signal });
+      this.peerClock.observe(response.headers.date, sentMs, this.clock.now());
       const chunks: Buffer[] = [];
       let size = 0;
       for await (const chunk of response.body as AsyncIterable<Buffer>) {
@@ -78,7 +85,12 @@ export class PeerClient {
   }
 
   async bucketOperation(bucket: string, operation: string, query: Query = {}): Promise<void> {
-    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { ...query, bucket, operation } });
+    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { mts: '{}', ...query, bucket, operation } });
+  }
+
+  /** `metainfo`, also of a server that is no member yet. */
+  probe(query: Query): Promise<Buffer> {
+    return this.call('GET', 'site-replication/metainfo', { query, timeoutMs: PROBE_TIMEOUT_MS });
   }
 
   async deploymentId(): Promise<string> {
@@ -104,6 +116,10 @@ export interface Peer {
   readonly site: Site;
   readonly client: PeerClient;
   readonly isMts: boolean;
+  /** False for MinIO and earlier releases of mts, which delete whichever bucket has the name. */
+  readonly takesTombstones: boolean;
+  /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
+  readonly clock: PeerClock;
   /** Its view of the membership. */
   readonly state: SiteInfo['State'];
 }
@@ -111,17 +127,20 @@ export interface Peer {
 /** One client for each peer, signed with the shared service account. */
 export class PeerClients {
   readonly #clients = new Map<string, PeerClient>();
+  /** By deployment ID: the last connection to each peer. */
+  readonly #connected = new Map<string, Peer | undefined>();
 
   constructor(
     private readonly deploymentId: string,
     private readonly secretKey: () => Promise<string>,
     private readonly authorities: readonly string[],
     private readonly signal: AbortSignal,
+    private readonly clock: Clock,
   ) {}
 
   /** Runs work with a client that is closed afterwards. */
   async using<T>(access: Access, work: (client: PeerClient) => Promise<T>): Promise<T> {
-    const client = new PeerClient(access, this.authorities, this.signal);
+    const client = new PeerClient(access, this.authorities, this.signal, this.clock);
     try {
       return await work(client);
     } catch (error) {
@@ -137,7 +156,12 @@ export class PeerClients {
     const known = this.#clients.get(site.deploymentID);
     if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
     known?.s3.transport.close();
-    const client = new PeerClient({ ...site, accessKey: SITE_ACCESS_KEY, secretKey }, this.authorities, this.signal);
+    const client = new PeerClient(
+      { ...site, accessKey: SITE_ACCESS_KEY, secretKey },
+      this.authorities,
+      this.signal,
+      this.clock,
+    );
     this.#clients.set(site.deploymentID, client);
     return client;
   }
@@ -145,10 +169,29 @@ export class PeerClients {
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
     const client = await this.of(site);
-    const { State: state, mts: isMts } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    const {
+      State: state,
+      mts: isMts,
+      mtsTombstones: takesTombstones,
+    } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
     if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
-    return { site, client, isMts, state };
+    const peer = { site, client, isMts, takesTombstones, clock: isMts ? new PeerClock() : client.peerClock, state };
+    this.#connected.set(site.deploymentID, peer);
+    return peer;
+  }
+
+  /** A time in a message from MinIO, by this site's clock. With several MinIO peers, the smallest correction applies. */
+  async minioTime(peers: readonly Site[], sentMs: number): Promise<number> {
+    const unknown = peers.filter(({ deploymentID }) => !this.#connected.has(deploymentID));
+    for (const { deploymentID } of unknown) this.#connected.set(deploymentID, undefined);
+    if (unknown.length > 0)
+      await withLimit(Promise.allSettled(unknown.map((site) => this.connect(site))), CLOCK_WAIT_MS);
+    const times = peers.flatMap(({ deploymentID }) => {
+      const peer = this.#connected.get(deploymentID);
+      return peer === undefined || peer.isMts ? [] : [peer.clock.latest(sentMs)];
+    });
+    return times.sort((a, b) => Math.abs(a - sentMs) - Math.abs(b - sentMs))[0] ?? sentMs;
   }
 
   close(): void {

@@ -1,12 +1,13 @@
 /** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
 import { StorageError, type Clock } from '../base/index.js';
-import type { BucketSettings } from '../bucket/index.js';
+import { bucketSiteState, isCatchingUp, siteStateDocuments, type BucketSettings } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { accountOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY, type Document } from '../iam/index.js';
 import type { IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore } from '../store/index.js';
-import { SETTINGS } from './buckets/settings.js';
+import { settingDigest } from './buckets/precedence.js';
+import { SETTINGS, sharedDocument } from './buckets/settings.js';
 import { Outbox } from './outbox.js';
 import { decodeState, replicatesExpiry, timeMs, type SiteDocuments, type SiteState } from './state.js';
 
@@ -71,9 +72,16 @@ export class SiteRecorder {
       const hasExpired = subject.kind === 'temporary' && (account?.expiresMs ?? Infinity) <= nowMs;
       if (account?.parent === this.options.root || hasExpired) return apply();
       // The previous version may come from a site whose clock is ahead.
-      const atMs = Math.max(nowMs, documentTimeMs(before) + 1);
+      const tombstone = subject.kind === 'temporary' ? undefined : await this.outbox.tombstone(subject);
+      const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1);
+      const isRemoval = bytes === undefined && subject.kind !== 'temporary';
+      const detail = subject.kind === 'temporary' ? account?.parent : undefined;
+      const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined };
       hasRecorded = true;
-      return this.outbox.record(state.peers, { ...subject, atMs, detail: account?.parent }, apply);
+      return this.outbox.record(state.peers, recorded, async () => {
+        await apply();
+        if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded);
+      });
     };
     return {
       ...documents,
@@ -102,43 +110,70 @@ export class SiteRecorder {
   ): Promise<void> {
     const state = await this.state();
     if (state === undefined) return store.makeBucket(name, options);
-    const change = { kind: 'bucket', name, atMs: this.options.clock.now() } as const;
+    const removal = { kind: 'bucket-removal', name } as const;
     // Recorded afterwards: a refused creation must not make an existing bucket look new, and healing finds a missed one.
-    await this.outbox.locked(change, async () => {
-      await store.makeBucket(name, { ...options, versioning: 'enabled', createdMs: change.atMs });
-      await this.outbox.add(state.peers, change);
+    await this.outbox.locked(removal, async () => {
+      const replacedMs = (await this.outbox.tombstone(removal))?.atMs ?? 0;
+      const atMs = Math.max(this.options.clock.now(), replacedMs + 1);
+      const identity = { originMs: atMs, replacedMs, liveMs: atMs, awaited: [], isPartlyLinked: true };
+      await store.makeBucket(name, { ...options, versioning: 'enabled', createdMs: atMs });
+      if (replacedMs > 0) await store.updateBucket(name, siteStateDocuments(identity));
+      await this.outbox.queue(state.peers, { kind: 'bucket', name, atMs });
     });
     await this.options.deliver(name);
   }
 
   async #updateBucket(store: ObjectStore, name: string, documents: BucketSettings['documents']): Promise<void> {
-    let apply = (): Promise<void> => store.updateBucket(name, documents);
     const state = await this.state();
-    if (state === undefined) return apply();
-    const settings = await store.bucketSettings(name);
     const changed = SETTINGS.filter(
-      ({ document, type }) => documents.has(document) && (type !== 'lc-config' || replicatesExpiry(state)),
+      ({ document, type }) => state && documents.has(document) && (type !== 'lc-config' || replicatesExpiry(state)),
     );
-    for (const { type, document } of changed) {
-      const atMs = Math.max(this.options.clock.now(), (settings.updatedMs.get(document) ?? 0) + 1);
+    if (state === undefined || changed.length === 0) return store.updateBucket(name, documents);
+    const settings = await store.bucketSettings(name);
+    // The previous value, or the bucket itself, may come from a site whose clock is ahead.
+    const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
+    const atMs = Math.max(this.options.clock.now(), Math.max(bucketSiteState(name, settings).originMs, ...before) + 1);
+    let apply = (): Promise<void> => store.updateBucket(name, documents, atMs);
+    for (const setting of changed) {
+      const replaced = [settingDigest(setting, sharedDocument(setting, settings))];
       const inner = apply;
-      apply = () => this.outbox.record(state.peers, { kind: type, name, atMs }, inner);
+      apply = () => this.outbox.record(state.peers, { kind: setting.type, name, atMs, replaced }, inner);
     }
     await apply();
-    if (changed.length > 0) await this.options.deliver();
+    await this.options.deliver();
   }
 
   async #deleteBucket(store: ObjectStore, name: string, options: { readonly force: boolean }): Promise<void> {
+    const { clock, deploymentId } = this.options;
     const state = await this.state();
     if (state === undefined) return store.deleteBucket(name, options);
-    const change = { kind: 'bucket-removal', name, atMs: this.options.clock.now() } as const;
+    const subject = { kind: 'bucket-removal', name } as const;
     // Recorded afterwards: after a crash in between, the peers restore the bucket, which loses nothing.
-    await this.outbox.locked(change, async () => {
+    await this.outbox.locked(subject, async () => {
+      const settings = await store.bucketSettings(name);
+      const { liveMs, awaited } = bucketSiteState(name, settings);
+      if (!options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
+      const atMs = Math.max(clock.now(), liveMs);
       await store.deleteBucket(name, options);
-      await this.outbox.add(state.peers, change);
+      await this.outbox.add(state.peers, {
+        ...subject,
+        atMs,
+        removals: [{ atMs, isForced: options.force, by: deploymentId }],
+      });
+      await this.outbox.noteTombstone({ ...subject, atMs });
     });
     await this.options.deliver();
   }
+}
+
+function stillCatchingUp(bucket: string, { peers }: SiteState, awaited: readonly string[]): StorageError {
+  const names = peers.flatMap(({ deploymentID, name }) => (awaited.includes(deploymentID) ? [name] : []));
+  return new StorageError(
+    'bucket-not-empty',
+    `The bucket ${bucket} may hold objects on site ${names.join(' and ')} that have not been replicated here yet. ` +
+      'See "mts admin replicate status"',
+    { bucket },
+  );
 }
 
 const siteKeyInUse = (): StorageError =>

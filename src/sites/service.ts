@@ -4,9 +4,11 @@ import { isStorageError, withLimit } from '../base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
 import { S3Error } from '../s3/index.js';
+import { CatchUp } from './buckets/catch-up.js';
 import { healBuckets } from './buckets/heal.js';
+import { restoreAfterJoin } from './buckets/join-record.js';
 import { receiveBucket, receiveSetting } from './buckets/receive.js';
-import { receiveRemoval } from './buckets/removal.js';
+import { receiveRemoval, receiveUndatedRemoval } from './buckets/removal.js';
 import { linkBucket } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
 import { Delivery, RETRY_MS } from './delivery.js';
@@ -18,14 +20,19 @@ import { idpSettings } from './idp-settings.js';
 import { addSites, editSite, joinSites, removedSites, removeSites, saveSites, withExpiry } from './membership.js';
 import type { AddOptions } from './membership.js';
 import { addSchema, bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
-import { removeSchema, stateEditSchema } from './messages.js';
+import { bucketRemovalSchema, newBucketSchema, removeSchema, stateEditSchema } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { PeerClients } from './peer.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
-import { replicatesExpiry, siteSchema, timeMs, type Site, type SiteState } from './state.js';
+import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
 
 const HEAL_MS = 30_000;
+/** Between two checks of the buckets that are catching up. */
+const CATCH_UP_MS = 3000;
+/** How long a peer's call waits for the first such check, which is all that a new, empty bucket needs. */
+const CATCH_UP_WAIT_MS = 1000;
+const PRUNE_MS = 3_600_000;
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
 
@@ -37,14 +44,18 @@ export class SiteService {
   readonly #delivery: Delivery;
   readonly #healing: PeriodicTask;
   readonly #retrying: PeriodicTask;
+  readonly #catchUp: CatchUp;
+  readonly #catchingUp: PeriodicTask;
   #missedPeer = false;
+  #isCatchingUp = false;
+  #prunedMs = -Infinity;
 
   constructor(options: SiteOptions) {
-    const { recorder, documents, deploymentId, authorities, log } = options;
+    const { recorder, documents, deploymentId, authorities, clock, log } = options;
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
-    const clients = new PeerClients(deploymentId, () => recorder.secretKey(), authorities, signal);
+    const clients = new PeerClients(deploymentId, () => recorder.secretKey(), authorities, signal, clock);
     this.#context = { ...options, outbox, clients, signal, known: new KnownIdentities(documents, outbox, signal, log) };
     this.#delivery = new Delivery(this.#context);
     const failed = (error: unknown): void =>
@@ -53,6 +64,10 @@ export class SiteService {
     this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
     const retry = async (): Promise<void> => (this.#delivery.hasFailures ? this.deliver() : undefined);
     this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, retry, failed);
+    this.#catchUp = new CatchUp(this.#context);
+    const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
+    this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
+    this.#catchingUp.start();
     this.#healing.start();
     this.#retrying.start();
   }
@@ -60,7 +75,7 @@ export class SiteService {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#context.clients.close();
-    await Promise.all([this.#healing.close(), this.#retrying.close(), this.#delivery.idle()]);
+    await Promise.all([this.#healing.close(), this.#retrying.close(), this.#catchingUp.close(), this.#delivery.idle()]);
     await this.#context.known.saved();
   }
 
@@ -68,7 +83,7 @@ export class SiteService {
   async deliver(newBucket?: string): Promise<void> {
     const state = await this.#context.recorder.state();
     if (state === undefined) return this.#delivery.reset();
-    if (newBucket !== undefined) await linkBucket(this.#context, newBucket);
+    if (newBucket !== undefined) await linkBucket(this.#context, newBucket, state.peers);
     await this.#delivery.run(state);
   }
 
@@ -149,29 +164,44 @@ export class SiteService {
 
   async receiveIdentity(who: Requester, body: Body): Promise<void> {
     const state = await this.#stateFor(who);
-    await receiveIdentity(this.#context, state, readMessage(identityItemSchema, body));
+    await receiveIdentity(
+      this.#context,
+      state,
+      readMessage(identityItemSchema, body),
+      who.accessKey === SITE_ACCESS_KEY,
+    );
     if (state.peers.length > 1) void this.#delivery.run(state);
   }
 
   async receiveSetting(who: Requester, body: Body): Promise<void> {
-    await receiveSetting(this.#context, await this.#stateFor(who), readMessage(bucketItemSchema, body));
+    const state = await this.#stateFor(who);
+    await receiveSetting(this.#context, state, readMessage(bucketItemSchema, body));
+    if (state.peers.length > 1) void this.#delivery.run(state);
   }
 
   async receiveBucketOperation(who: Requester, query: InfoQuery): Promise<void> {
     const context = this.#context;
     const state = await this.#stateFor(who);
-    const { bucket = '', operation } = query;
+    const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
         return receiveBucket(context, state, bucket, {
-          createdMs: timeMs(query['createdAt']),
+          ...(mts !== undefined && readMessage(newBucketSchema, mts)),
+          liveMs: timeMs(query['createdAt']),
           objectLock: query['lockEnabled'] === 'true',
         });
       case 'configure-replication':
-        return linkBucket(context, bucket);
+        await linkBucket(context, bucket);
+        // MinIO makes this call after it has reset the bucket on all sites.
+        if (mts === undefined && (await restoreAfterJoin(context, state, bucket))) await this.#delivery.run(state);
+        await withLimit(
+          this.#catchUp.check(state, bucket).catch(() => true),
+          CATCH_UP_WAIT_MS,
+        );
+        return this.#wakeCatchUp();
       case 'delete-bucket':
       case 'force-delete-bucket':
-        return receiveRemoval(context, state, bucket, operation === 'force-delete-bucket').finally(
+        return this.#removeBucket(state, bucket, operation === 'force-delete-bucket', mts).finally(
           () => void this.#delivery.run(state),
         );
       // MinIO's marker of a deleted bucket has no counterpart here.
@@ -181,6 +211,14 @@ export class SiteService {
       default:
         throw new SiteError(`Unknown bucket operation ${JSON.stringify(operation?.slice(0, 64) ?? '')}`);
     }
+  }
+
+  async #removeBucket(state: SiteState, bucket: string, isForced: boolean, mts: string | undefined): Promise<void> {
+    if (mts === undefined) return receiveUndatedRemoval(this.#context, state, bucket, { isForced });
+    const removal = readMessage(bucketRemovalSchema, mts);
+    if (removal.atMs > this.#context.clock.now() + SKEW_MS)
+      throw new SiteError('The deletion is dated in the future; check the clocks of the sites');
+    return receiveRemoval(this.#context, state, bucket, { ...removal, isForced });
   }
 
   receiveEdit(who: Requester, body: Body): Promise<void> {
@@ -248,11 +286,29 @@ export class SiteService {
     for (const { name, createdMs } of await store.listBuckets())
       await outbox.queue(added, { kind: 'bucket', name, atMs: createdMs });
     await this.#delivery.run(await this.#state(), { waitsForAll: true });
+    this.#wakeCatchUp();
     return added.flatMap((site) => this.#delivery.errorsOf(site).map((error) => `Site ${site.name}: ${error}`));
   }
 
-  async #heal(): Promise<void> {
+  /** A task that is running at its short interval is not woken, because a join calls this for each bucket. */
+  #wakeCatchUp(): void {
+    if (!this.#isCatchingUp) this.#catchingUp.wake();
+    this.#isCatchingUp = true;
+  }
+
+  async #checkCatchUp(): Promise<void> {
     const { recorder, outbox } = this.#context;
+    const state = await recorder.state();
+    const check = async (): Promise<boolean> => state !== undefined && this.#catchUp.check(state);
+    this.#isCatchingUp = await outbox.exclusively('catch-up', check, RETRY_MS).catch((error: unknown) => {
+      // Another node is checking.
+      if (!isStorageError(error, 'timed-out')) throw error;
+      return true;
+    });
+  }
+
+  async #heal(): Promise<void> {
+    const { recorder, outbox, clock } = this.#context;
     this.#missedPeer = false;
     const state = await recorder.state();
     if (state === undefined) return;
@@ -260,6 +316,8 @@ export class SiteService {
     await this.deliver();
     const compare = async (): Promise<void> => {
       for (const site of state.peers) await this.#compare(site);
+      if (clock.monotonicMs() - this.#prunedMs < PRUNE_MS) return;
+      this.#prunedMs = clock.monotonicMs();
       await outbox.pruneTombstones();
     };
     await outbox.exclusively('healing', compare, RETRY_MS).catch((error: unknown) => {
@@ -267,6 +325,7 @@ export class SiteService {
       if (!isStorageError(error, 'timed-out')) throw error;
     });
     await this.deliver();
+    this.#wakeCatchUp();
   }
 
   async #compare({ deploymentID }: Site): Promise<void> {

@@ -1,8 +1,7 @@
 /** Loads the site replication service when this site has peers, or when an administrator calls it. */
-import { replicationDocument, replicationRules, type ReplicationRule } from '../bucket/index.js';
+import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../bucket/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
-import { isSiteRule } from './buckets/rules.js';
 import type { SiteOptions } from './context.js';
 import { reasonOf } from './errors.js';
 import type { SiteService } from './service.js';

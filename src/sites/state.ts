@@ -5,6 +5,8 @@ import { defineSchema, readJson, SchemaError, type SchemaBuilders, type SchemaOu
 /** Documents that only mts uses. None contains a secret. */
 export const OWN_PREFIX = 'config/site-replication/mts/';
 export const SITES_MAX = 32;
+/** The clock skew that request signatures allow. */
+export const SKEW_MS = 15 * 60_000;
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 /** Small documents in the system volume. */

@@ -1,8 +1,9 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
+import { siteRuleId } from '../bucket/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, TargetStatus } from '../replication/index.js';
-import { siteRuleId } from './buckets/rules.js';
-import { isLive, remoteDocument } from './buckets/send.js';
+import { remoteDocument } from './buckets/compare.js';
+import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
 import { canonicalJson } from './canonical.js';
 import type { SiteContext } from './context.js';
@@ -176,6 +177,7 @@ export async function siteStatus(
     ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
     Metrics: query['metrics'] === 'true' ? await objectMetrics(context, peers) : {},
     mts: {
+      incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
       peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
         name,
         deploymentID,
@@ -186,6 +188,14 @@ export async function siteStatus(
       })),
     },
   };
+}
+
+/** The buckets of a site that still wait for the existing versions of other sites. */
+function incompleteBuckets({ sites }: SiteState, { DeploymentID, Buckets }: SiteInfo): object[] {
+  const nameOf = (id: string): string => sites.find(({ deploymentID }) => deploymentID === id)?.name ?? id;
+  return [...Buckets].flatMap(([bucket, { mts }]) =>
+    mts?.awaited.length ? [{ bucket, site: nameOf(DeploymentID), awaited: mts.awaited.map(nameOf) }] : [],
+  );
 }
 
 /** Lists the entities that differ, and counts those that each site has and those that are equal everywhere. */

@@ -1,6 +1,6 @@
 /** Versions as the store returns them. */
 import { StorageError } from '../base/index.js';
-import { purgeStatus, replicationStatus } from '../bucket/index.js';
+import { purgeStatus, replicationStatus, sentTimeNs } from '../bucket/index.js';
 import { isPurged } from '../format/index.js';
 import type { FoundVersion } from './read/read-version.js';
 import type { ObjectRef } from './context.js';
@@ -27,7 +27,7 @@ export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
     bucket,
     key,
     versionId: info.versionId,
-    modTimeNs: info.modTimeNs,
+    modTimeNs: (isPurged(info.metaSys) ? sentTimeNs(info) : undefined) ?? info.modTimeNs,
     replication: {
       ofDeletion: purgeStatus(info),
       ofMarker: info.kind === 'object' ? undefined : replicationStatus(info),

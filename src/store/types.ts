@@ -161,6 +161,12 @@ export interface DeleteOptions {
   readonly mayBypass?: boolean;
   /** The deletion is not replicated: it came from another server, or from a lifecycle rule. */
   readonly isLocal?: boolean;
+  /** With `isLocal`: the deletion came from another server, and other sites may still need it. */
+  readonly isReplicated?: boolean;
+  /** The deletion of a version is replicated even if the version is not here. */
+  readonly isUnarrived?: boolean;
+  /** Called if nothing changed, because the version is missing, or the key is missing or hidden by a marker. */
+  readonly onAbsent?: () => void;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
   readonly marker?: Origin & { readonly metaSys?: ReadonlyMap<string, Uint8Array> };
   /** Called under the object's lock with the version that has the given id, or the marker's; without one, the latest. */
@@ -224,6 +230,8 @@ export interface UploadInfo {
   readonly key: string;
   readonly uploadId: string;
   readonly initiatedMs: number;
+  /** `null` for the replica of a null version. */
+  readonly versionId?: string;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
   /** True for an upload from a release before 2021: its parts are rewritten on completion. */

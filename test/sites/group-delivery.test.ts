@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import type { SiteContext } from '../../src/sites/context.js';
 import { sendIdentity } from '../../src/sites/identities/send.js';
 import type { Change, Entry } from '../../src/sites/outbox.js';
+import { PeerClock } from '../../src/sites/peer-clock.js';
 import type { Peer } from '../../src/sites/peer.js';
 
 it('completes a change of a group whose delivery was interrupted', async () => {
@@ -23,8 +24,11 @@ it('completes a change of a group whose delivery was interrupted', async () => {
     },
   };
   const queue = (_: unknown, change: Change) => Promise.resolve(void (entry = { ...entry, ...change }));
-  const context = { clock: { now: () => nowMs }, outbox: { queue } } as unknown as SiteContext;
-  const peer = { isMts: false, client } as unknown as Peer;
+  const context = {
+    clock: { now: () => nowMs },
+    outbox: { queue, tombstone: () => undefined },
+  } as unknown as SiteContext;
+  const peer = { isMts: false, client, clock: new PeerClock() } as unknown as Peer;
   const send = () => sendIdentity(context, peer, entry, { status: 'disabled', members: ['stayer'] });
 
   await expect(send()).rejects.toThrow(/reset/);

@@ -1,12 +1,19 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../../src/view/index.js';
+import {
+  argument,
+  EXIT,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../../src/view/index.js';
 
 export default class AdminReplicateStatus extends ReplicationCommand<typeof AdminReplicateStatus> {
   static override summary = 'Compare the sites of a site replication.';
   static override description =
     'It lists the buckets, policies, users and groups that differ. mts also reports the changes that each peer' +
-    ` lacks, and why. ${EXIT_HELP}`;
+    ` lacks, and why. It fails if a site could not be compared. ${EXIT_HELP}`;
   static override args = { alias: argument('ALIAS') };
   static override flags = {
     all: Flags.boolean({ description: 'compare everything (default)' }),
@@ -29,7 +36,7 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
   async run(): Promise<void> {
     const [alias = ''] = await this.given(1, 1);
     const admin = await this.site(alias);
-    const { SITE_SECTIONS, sitesStatusText } = await loadReplicationView();
+    const { SITE_SECTIONS, sitesStatusText, uncomparedSites } = await loadReplicationView();
     const [one, ...others] = SITE_SECTIONS.filter(({ entity }) => this.flags[entity] !== undefined);
     const chosen = SITE_SECTIONS.filter(({ flag }) => this.flags[flag]);
     if (one !== undefined && (others.length + chosen.length > 0 || this.flags.all))
@@ -42,5 +49,6 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
         : { entity: one.entity, entityvalue: this.flags[one.entity] ?? '' };
     const status = await admin.sitesStatus(query).catch(failWith('Unable to get the site replication status.'));
     this.say(status, sitesStatusText(status, query));
+    if (uncomparedSites(status).length > 0) process.exitCode = EXIT.failed;
   }
 }

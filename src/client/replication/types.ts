@@ -125,7 +125,15 @@ export interface SitesStatus {
       Record<string, { readonly isOnline: boolean; readonly replicatedCount: number; readonly replicatedSize: number }>
     > | null;
   };
+  /** By deployment ID, for the sites that were compared. */
+  readonly StatsSummary?: Readonly<Record<string, object>> | null;
   readonly mts?: {
+    /** The buckets that have not yet received the existing versions of the `awaited` sites. */
+    readonly incomplete?: readonly {
+      readonly bucket: string;
+      readonly site: string;
+      readonly awaited: readonly string[];
+    }[];
     readonly peers: readonly {
       readonly name: string;
       readonly online: boolean;

@@ -6,6 +6,7 @@ import { isStorageError, StorageError, type Clock } from '../../base/index.js';
 import {
   afterDeletion,
   awaitsDeletion,
+  bucketIdentityHeaders,
   changeTimeNs,
   decidingRules,
   isExistingFor,
@@ -15,6 +16,7 @@ import {
   remoteVersionOf,
   REPLICATED_PROPERTIES,
   replicationRules,
+  siteArns,
   statusOf,
   tagsOf,
   withoutFormerTargets,
@@ -30,10 +32,10 @@ import { exportVersion, type Store } from '../../store/index.js';
 import { reasonOf } from '../errors.js';
 import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
 import type { Amount } from '../status.js';
-import { TransferRefusal, type Destination, type Outcome } from '../transfer/destination.js';
+import { TransferRefusal, type Destination } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
 import type { TransferCounts } from './transfer-counts.js';
-import { syncPlainCopy, syncReplica } from './version-sync.js';
+import { syncPlainCopy, syncReplica, type SyncOutcome } from './version-sync.js';
 
 export interface KeyFailure {
   readonly message: string;
@@ -70,6 +72,8 @@ export interface KeySyncOptions {
   readonly counts: Pick<TransferCounts, 'uploaded'>;
   /** Called for each version that was sent, and for its first failure. Never rejects. */
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
+  /** Called when another target needs a deletion again. */
+  readonly onPending: (arn: string, key: string) => void;
 }
 
 export interface KeyRequest {
@@ -147,7 +151,7 @@ export class KeySync {
     const { key } = this.request;
     const { version } = work;
     let object: OutgoingObject | undefined;
-    let outcome: Outcome;
+    let outcome: SyncOutcome;
     const startedMs = clock.monotonicMs();
     try {
       if (version.kind === 'object' && !isPurged(version.metaSys))
@@ -175,12 +179,17 @@ export class KeySync {
     return undefined;
   }
 
-  async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<Outcome> {
-    const { arn, destination, startedMs } = this.options;
+  async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<SyncOutcome> {
+    const { bucket, arn, destination, startedMs } = this.options;
     const { key, mayBeSent } = this.request;
     const [rule] = decidingRules(settings, key, tagsOf(version), (one) => one.arn === arn);
+    const sites = siteArns(settings);
+    const isSite = sites.includes(arn);
+    const headers = isSite ? bucketIdentityHeaders(bucket, settings) : {};
     const task = {
-      destination: { ...destination, storageClass: rule?.storageClass || destination.storageClass },
+      destination: { ...destination, headers, storageClass: rule?.storageClass || destination.storageClass },
+      isSite,
+      isDeletedElsewhere: isSite && sites.some((one) => one !== arn && purgeStatusOf(version, one) === 'COMPLETED'),
       arn,
       key,
       version,
@@ -195,14 +204,15 @@ export class KeySync {
     return outcome;
   }
 
-  async #confirm({ versionId, modTimeNs }: Version): Promise<void> {
+  async #confirm({ versionId, modTimeNs }: Version): Promise<Version> {
     const versions = await this.options.store.records.ofKey(this.options.bucket, this.request.key);
-    if (!versions.some(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs))
-      throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
+    const entry = versions.find(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
+    if (entry === undefined) throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
+    return decodeVersion(entry);
   }
 
   /** Returns false where the target still lacks something of the version. */
-  async #recordSuccess(settings: BucketSettings, sent: Version, outcome: Outcome): Promise<boolean> {
+  async #recordSuccess(settings: BucketSettings, sent: Version, outcome: SyncOutcome): Promise<boolean> {
     const { store, bucket, arn, clock } = this.options;
     const { key } = this.request;
     const remoteId = this.#isPlain ? outcome.versionId : undefined;
@@ -211,6 +221,7 @@ export class KeySync {
     let isComplete = true;
     // Read again, because a rule may have been added during the transfer.
     const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
+    const repeated = outcome.mayHaveSpread === true ? siteArns(settings).filter((one) => one !== arn) : [];
     await store.records.update(bucket, key, sent.versionId, (found) => {
       if (found === undefined) {
         // The target's own deletion may have overtaken this copy, which must not survive there alone.
@@ -224,9 +235,11 @@ export class KeySync {
         isComplete = false;
         return current === found ? undefined : current;
       }
-      const next = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+      let next = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+      for (const one of repeated) next = withPurgeStatus(next, one, 'PENDING', msToNs(clock.now()));
       return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
     });
+    for (const one of repeated) this.options.onPending(one, key);
     return isComplete;
   }
 

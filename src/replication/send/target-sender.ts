@@ -31,7 +31,10 @@ const EARLY_RETRY_MS = 3000;
 const SCAN_RETRY_MS = 5000;
 const PARKED_SCAN_MS = 300_000;
 
-export interface TargetSenderOptions extends Pick<KeySyncOptions, 'store' | 'kms' | 'clock' | 'bucket' | 'onOutcome'> {
+export interface TargetSenderOptions extends Pick<
+  KeySyncOptions,
+  'store' | 'kms' | 'clock' | 'bucket' | 'onOutcome' | 'onPending'
+> {
   readonly log: Log;
   readonly node: string;
   readonly load: LoadMeter;

@@ -1,12 +1,20 @@
 /** Makes one version on a target match its state here, with the fewest requests that are safe. */
-import { remoteVersionOf, REPLICATED_PROPERTIES, wasChanged } from '../../bucket/index.js';
-import { isS3Error, type ObjectHead } from '../../client/index.js';
-import { isPurged, nsToMs, NULL_VERSION_ID, type Version } from '../../format/index.js';
+import {
+  type ReplicatedProperty,
+  remoteVersionOf,
+  REPLICATED_PROPERTIES,
+  sentTimeNs,
+  unsentChanges,
+  wasChanged,
+} from '../../bucket/index.js';
+import { isS3Error, type Marker, type ObjectHead } from '../../client/index.js';
+import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../format/index.js';
 import type { Destination, Outcome } from '../transfer/destination.js';
-import { inspectVersion, type Found } from '../transfer/inspect.js';
+import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
-import { differences, updateByS3Requests, updateReplica } from '../transfer/send-metadata.js';
+import { updateOnMinio } from '../transfer/send-metadata-minio.js';
+import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
 export interface VersionTask {
@@ -22,47 +30,83 @@ export interface VersionTask {
    * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
    * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
    */
-  readonly confirm: () => Promise<void>;
+  readonly confirm: () => Promise<Version>;
+  /** The target is a peer site, whose own changes replicate to this server. */
+  readonly isSite: boolean;
+  /** Another site has received this deletion already, and this target may have sent it the version since. */
+  readonly isDeletedElsewhere: boolean;
 }
 
 const KEPT: Outcome = { wasSent: false, versionId: undefined };
 
+export interface SyncOutcome extends Outcome {
+  /** The target held the deleted version, and does not pass its deletion on to other sites. */
+  readonly mayHaveSpread?: boolean;
+}
+
+const changedProperties = (version: Version): ReplicatedProperty[] =>
+  REPLICATED_PROPERTIES.filter((property) => wasChanged(version, property));
+
 /** To MinIO or mts. */
-export async function syncReplica({
-  destination,
-  key,
-  version,
-  object,
-  isFirstAttempt,
-  confirm,
-}: VersionTask): Promise<Outcome> {
-  if (isPurged(version.metaSys)) {
-    await deleteVersion(destination, key, version.versionId);
-    return KEPT;
-  }
-  if (object === undefined)
-    return version.kind === 'object' ? KEPT : sendDeleteMarker(destination, key, version, confirm);
-  const hasChanges = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
+export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
+  const { destination, key, version, object, isFirstAttempt } = task;
+  const confirm = async (): Promise<void> => void (await task.confirm());
+  if (isPurged(version.metaSys)) return syncDeletion(task);
   const isNull = version.versionId === NULL_VERSION_ID;
-  const found = isFirstAttempt && !hasChanges && !isNull ? 'absent' : await inspectIfAllowed(destination, object);
+  if (object === undefined) {
+    if (version.kind === 'object') return KEPT;
+    if (isNull && (await isLaterThere(task, await inspectIfAllowed(task), version.modTimeNs))) return KEPT;
+    return sendDeleteMarker(destination, key, version, confirm);
+  }
+  const hasChanges = changedProperties(version).length > 0;
+  const found = isFirstAttempt && !hasChanges && !isNull ? 'absent' : await inspectIfAllowed(task);
   // The version was deleted there, and that deletion is on its way here.
   if (found === 'marker' && !isNull) return KEPT;
   const head = typeof found === 'object' ? found : undefined;
-  if (head !== undefined && isNull && isNewerOriginal(head, version)) return KEPT;
   const isSealed = found === 'sealed' || found === 'sealed-on-mts';
   const isThere = head === undefined ? isSealed && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
   if (!isThere) {
+    if (isNull && (await isLaterThere(task, found, version.modTimeNs))) return KEPT;
     if (object.length === 0) await confirm();
     const outcome = await sendObject(destination, object);
-    if (outcome.wasSent) return outcome;
+    // A null version that is refused is an older one, or has other content than its metadata describes.
+    if (outcome.wasSent || (isNull && head !== undefined)) return outcome;
   }
-  const isOutdated = head === undefined ? hasChanges : differences(object.version, head).length > 0;
-  if (isOutdated) await updateReplica(destination, object, found);
+  if (head === undefined ? hasChanges : differences(object.version, head).length > 0)
+    await syncProperties(task, object, found);
   return KEPT;
 }
 
+async function syncProperties(task: VersionTask, object: OutgoingObject, before: Found): Promise<void> {
+  const { destination, version } = task;
+  const found = before === 'absent' ? await inspectIfAllowed(task) : before;
+  if (isOnMts(found)) return copyOntoItself(destination, object);
+  const reload = async (): Promise<ObjectVersion> => {
+    const current = await task.confirm();
+    return current.kind === 'object' ? current : object.version;
+  };
+  if (typeof found === 'object') return updateOnMinio({ destination, object, reload }, found);
+  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsentChanges(version));
+  // Credentials that may only write.
+  if (found === 'absent')
+    await (object.encryption === undefined
+      ? copyOntoItself(destination, object)
+      : putProperties(destination, object, version.versionId, unsentChanges(version)));
+}
+
+async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
+  const { destination, key, version, isDeletedElsewhere } = task;
+  const { versionId } = version;
+  const deletedNs = versionId === NULL_VERSION_ID ? sentTimeNs(version) : undefined;
+  const found = deletedNs !== undefined || isDeletedElsewhere ? await inspectIfAllowed(task) : 'absent';
+  if (deletedNs !== undefined && (await isLaterThere(task, found, deletedNs))) return KEPT;
+  await deleteVersion(destination, key, versionId, deletedNs);
+  const wasThere = typeof found === 'object' || found === 'sealed';
+  return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isOnMts(found) };
+}
+
 /** Credentials that may only write still work: the target refuses a version that it has. */
-async function inspectIfAllowed(destination: Destination, { key, version }: OutgoingObject): Promise<Found> {
+async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Found> {
   try {
     return await inspectVersion(destination, key, version.versionId);
   } catch (error) {
@@ -78,10 +122,33 @@ function isSame(head: ObjectHead, { etag, size, version }: OutgoingObject): bool
   return head.etag === etag && head.sizeBytes === size && isSameTime;
 }
 
-/** Two servers that replicate to each other would otherwise swap their null versions. */
-function isNewerOriginal({ headers, modifiedAt }: ObjectHead, version: Version): boolean {
-  const status = headers['x-amz-replication-status'] ?? 'REPLICA';
-  return status !== 'REPLICA' && modifiedAt.getTime() > nsToMs(version.modTimeNs);
+/**
+ * True if the target's null version is later than this time, and must stay: unlike other versions, it would be replaced.
+ * A replica counts only on a site, where it can come from a third one.
+ */
+async function isLaterThere({ destination, key, isSite }: VersionTask, found: Found, thanNs: bigint): Promise<boolean> {
+  if (found === 'absent') return false;
+  const thanMs = nsToMs(thanNs);
+  if (typeof found === 'object') {
+    if (!isSite && found.headers['x-amz-replication-status'] === 'REPLICA') return false;
+    const thereMs = found.modifiedAt.getTime();
+    if (seconds(thereMs) !== seconds(thanMs)) return thereMs > thanMs;
+  } else if (!isSite) return false;
+  // Only a listing has milliseconds, and the times of markers and SSE-C objects.
+  const { s3, bucket, signal } = destination;
+  let marker: Marker | undefined;
+  do {
+    const page = await s3
+      .listVersions(bucket, { prefix: key, delimiter: '/', marker, signal })
+      .catch((error: unknown) => {
+        if (isS3Error(error, 'AccessDenied')) return undefined;
+        throw error;
+      });
+    const there = page?.entries.find((entry) => entry.key === key && entry.versionId === NULL_VERSION_ID);
+    if (there !== undefined) return there.modifiedAt.getTime() > thanMs;
+    marker = page?.entries.at(-1)?.key === key ? page.next : undefined;
+  } while (marker !== undefined);
+  return false;
 }
 
 export interface PlainContext {
@@ -101,7 +168,7 @@ export async function syncPlainCopy(task: VersionTask, { claimed, isSuperseded }
   }
   const versionId = isSuperseded ? undefined : await existingCopy(task, known, claimed);
   if (versionId !== undefined) {
-    if (object !== undefined) await updateByS3Requests(destination, object, versionId);
+    if (object !== undefined) await putProperties(destination, object, versionId, changedProperties(version));
     return { wasSent: false, versionId };
   }
   let outcome = KEPT;

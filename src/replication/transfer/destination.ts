@@ -18,6 +18,8 @@ export interface Destination {
   readonly acceptsChecksums?: boolean | undefined;
   /** The default is the version's own. */
   readonly storageClass?: string | undefined;
+  /** Sent with every write, except with `plain`. */
+  readonly headers?: Headers | undefined;
   readonly signal: AbortSignal;
   /** Called before each piece of a body is sent; the piece waits for the result. */
   readonly onBytes?: ((count: number) => Promise<void> | undefined) | undefined;
@@ -37,10 +39,10 @@ export interface Outcome {
 export type Headers = Record<string, string | undefined>;
 
 /** The headers that every write of a protocol has. */
-export function protocolHeaders({ protocol }: Destination): Headers {
+export function protocolHeaders({ protocol, headers }: Destination): Headers {
   if (protocol === 'plain') return {};
   const status = protocol === 'replica' ? 'REPLICA' : undefined;
-  return { 'x-minio-source-replication-request': 'true', 'x-amz-replication-status': status };
+  return { ...headers, 'x-minio-source-replication-request': 'true', 'x-amz-replication-status': status };
 }
 
 /** Sends a request and reads its response. By default it is repeated once, because a kept connection may have closed. */

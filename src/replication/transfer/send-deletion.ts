@@ -34,10 +34,22 @@ export async function writeDeleteMarker(destination: Destination, key: string, m
   await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers, attempts: 1 });
 }
 
-/** Succeeds also where the destination lacks the version. Throws S3Error, ConnectionError. */
-export async function deleteVersion(destination: Destination, key: string, versionId: string): Promise<void> {
+/**
+ * Succeeds also where the destination lacks the version. Throws S3Error, ConnectionError.
+ * @param deletedNs mts keeps a null version that was written after this time
+ */
+export async function deleteVersion(
+  destination: Destination,
+  key: string,
+  versionId: string,
+  deletedNs?: bigint,
+): Promise<void> {
+  const headers = {
+    ...protocolHeaders(destination),
+    'x-minio-source-mtime': deletedNs ? nsToRfc3339(deletedNs) : undefined,
+  };
   try {
-    await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers: protocolHeaders(destination) });
+    await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers });
   } catch (error) {
     if (!isS3Error(error, 'NoSuchKey', 'NoSuchVersion')) throw error;
   }

@@ -2,7 +2,6 @@
 import {
   legalHoldDocument,
   lockOf,
-  REPLICATED_PROPERTIES,
   retentionDocument,
   retentionTime,
   taggingDocument,
@@ -14,7 +13,7 @@ import { encodeStrict, md5Header, type ObjectHead } from '../../client/index.js'
 import { msToNs, nsToRfc3339, type ObjectVersion } from '../../format/index.js';
 import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
 import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
-import { inspectVersion, isOnMts, type Found } from './inspect.js';
+import { inspectVersion } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
 
 /** The properties in which the destination's copy differs. */
@@ -36,34 +35,11 @@ export function differences(version: ObjectVersion, { headers }: ObjectHead): Re
   return (Object.keys(differs) as ReplicatedProperty[]).filter((property) => differs[property]);
 }
 
-/**
- * Updates a replica in place; for each property the later change wins there. MinIO clears retention and legal hold on
- * every such request and restores only those with a strictly later time. So a lock that it has already is sent with
- * the current time, and so is one that is missing afterwards.
- */
-export async function updateReplica(destination: Destination, object: OutgoingObject, found: Found): Promise<void> {
-  const { version } = object;
-  const head = typeof found === 'object' ? found : undefined;
-  const isMts = isOnMts(found);
-  // For a copy onto itself MinIO rewrites an encrypted replica, which loses its encryption, or its tags and lock.
-  if (!isMts && object.encryption !== undefined)
-    return updateByS3Requests(destination, object, version.versionId, head);
-  const lock = lockOf(version.metaUser);
-  const held = (['retention', 'legalHold'] as const).filter((property) => lock[property] !== undefined);
-  const mayLoseLock = held.length > 0 && !isMts;
-  const different = head === undefined ? [] : differences(version, head);
-  await copyOntoItself(destination, object, mayLoseLock ? held.filter((one) => !different.includes(one)) : []);
-  if (!mayLoseLock || head === undefined) return;
-  const after = await inspectVersion(destination, object.key, version.versionId);
-  const shown = { retention: 'x-amz-object-lock-mode', legalHold: 'x-amz-object-lock-legal-hold' };
-  if (typeof after === 'object' && held.some((property) => !after.headers[shown[property]]))
-    await copyOntoItself(destination, object, held);
-}
-
-async function copyOntoItself(
+/** Updates a replica in place; for each property the later change wins there. @param changedMs dates all properties */
+export async function copyOntoItself(
   destination: Destination,
   object: OutgoingObject,
-  renewed: readonly ReplicatedProperty[],
+  changedMs?: number,
 ): Promise<void> {
   const { version } = object;
   const { versionId } = version;
@@ -83,15 +59,17 @@ async function copyOntoItself(
     'x-amz-tagging': tagsOf(version),
     'x-amz-tagging-directive': 'REPLACE',
   };
-  for (const property of renewed) headers[TIME_HEADERS[property]] = nsToRfc3339(msToNs(Date.now()));
+  if (changedMs !== undefined)
+    for (const name of Object.values(TIME_HEADERS)) headers[name] = nsToRfc3339(msToNs(changedMs));
   await exchange(destination, object.key, { method: 'PUT', query: { versionId }, headers });
 }
 
-/** The same with ordinary S3 requests. Without `head`, for the properties that changed after the version was written. */
-export async function updateByS3Requests(
+/** Sets properties of the destination's copy with ordinary S3 requests. */
+export async function putProperties(
   destination: Destination,
-  { key, version }: OutgoingObject,
+  { key, version }: Pick<OutgoingObject, 'key' | 'version'>,
   versionId: string,
+  changed: readonly ReplicatedProperty[],
   head?: ObjectHead,
 ): Promise<void> {
   const put = async (resource: string, document: string, more?: Headers): Promise<void> => {
@@ -100,8 +78,6 @@ export async function updateByS3Requests(
     const request = { query: { [resource]: '', versionId }, body, headers: { ...origin, ...more, ...md5Header(body) } };
     await exchange(destination, key, { method: 'PUT', ...request });
   };
-  const changed =
-    head === undefined ? REPLICATED_PROPERTIES.filter((one) => wasChanged(version, one)) : differences(version, head);
   const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
   if (changed.includes('tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
   if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));

@@ -38,7 +38,7 @@ import { originOf } from '../parameters/origin.js';
 import { continued, refuseForeignUpload } from '../request/new-content.js';
 import { uploadChecksum } from './multipart.js';
 import { versionHeader } from './put-object.js';
-import { authorizeUpload } from './replica.js';
+import { authorizeUpload, refuseOlderUpload } from './replica.js';
 
 /** 10,000 parts with an etag and a SHA-256 each, generously indented. */
 const COMPLETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
@@ -54,6 +54,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   const judge = async (chosen: readonly PartInfo[], upload: UploadInfo): Promise<BodyVerdict> => {
     refuseForeignUpload(upload);
     await authorizeUpload(request, upload, claim);
+    await refuseOlderUpload(context, request, claim, upload);
     checkSize('x-amz-mp-object-size', parameters.objectSize, chosen);
     // The ciphertext of an object that was also compressed is not readable as what the source says it is.
     if (isReplica(upload) && encryptionKind(upload.metaSys) === 'SSE-C')

@@ -26,6 +26,7 @@ import { requireSigned } from '../parameters/origin.js';
 import { checkKey, trimKey } from '../parameters/values.js';
 import type { RequestBody } from '../request/body.js';
 import { verifyDocument } from '../request/document-body.js';
+import { deleteEverywhere } from './delete-unarrived.js';
 import { forceDelete } from './force-delete.js';
 import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
@@ -143,7 +144,7 @@ async function deleteOne(
       checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
   };
   try {
-    const deleted = await context.store.delete(bucket, key, {
+    const deleted = await deleteEverywhere(context, bucket, key, {
       mayBypass,
       ...(versionId !== undefined && { versionId }),
       ...((isConditional(conditions) || permission.dependsOnTags()) && { precondition }),

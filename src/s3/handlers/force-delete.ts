@@ -3,6 +3,7 @@
  * markers.
  */
 import { isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
+import { isCatchingUp } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
 import { S3Error } from '../errors.js';
@@ -15,7 +16,13 @@ const CONCURRENT_DELETES = 64;
 export async function forceDelete(context: S3Context, request: S3Request): Promise<S3Response> {
   const { bucket, key } = request;
   checkKey(key);
-  if ((await context.store.bucketSettings(bucket)).objectLockEnabled)
+  const settings = await context.store.bucketSettings(bucket);
+  if (isCatchingUp(settings))
+    throw new S3Error(
+      'InvalidBucketState',
+      `The bucket ${bucket} has not received all objects from the other sites yet. Force the deletion on a site that has them.`,
+    );
+  if (settings.objectLockEnabled)
     throw new S3Error('InvalidArgument', 'Force deletion is not allowed in a bucket with object lock enabled.');
   await removeListed(context, request, key, (found) => found === key);
   await removeListed(context, request, key.endsWith('/') ? key : `${key}/`, () => true);

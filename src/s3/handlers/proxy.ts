@@ -1,12 +1,12 @@
 /** Reads and tag changes of an object that this server lacks are answered by a replication target that has it. */
 import { isStorageError } from '../../base/index.js';
-import type { BucketSettings } from '../../bucket/index.js';
+import { bucketSiteState, type BucketSettings } from '../../bucket/index.js';
 import type { ProxiedOperation } from '../../replication/index.js';
 import { hideLock } from '../access/seen-lock.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { failed } from '../parameters/conditions.js';
-import { mayBeProxied } from '../parameters/origin.js';
+import { mayBeProxied, requireSameBucket, sourceBucket } from '../parameters/origin.js';
 import { header, type RawRequest } from '../request/request.js';
 
 type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
@@ -18,6 +18,7 @@ const RETURNED_HEADERS =
 
 export function proxied(operation: ProxiedOperation, local: Operation): Operation {
   return async (context, request) => {
+    if (header(request, 'x-minio-source-proxy-request') === 'true') await refuseOtherBucket(context, request);
     try {
       return await local(context, request);
     } catch (error) {
@@ -27,6 +28,14 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
       return response;
     }
   };
+}
+
+/** A site that still has the previous bucket with this name would serve the object under that bucket's policy. */
+async function refuseOtherBucket({ store }: S3Context, request: S3Request & RawRequest): Promise<void> {
+  const [source, settings] = [sourceBucket(request), await store.bucketSettings(request.bucket)];
+  requireSameBucket(source, settings);
+  // MinIO does not name its bucket.
+  if (source === undefined && bucketSiteState(request.bucket, settings).isPartlyLinked) throw new S3Error('NoSuchKey');
 }
 
 export const isMissing = (error: unknown): boolean => isStorageError(error, 'object-not-found', 'version-not-found');

@@ -5,9 +5,9 @@ import type { VersionInfo } from '../../store/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
-import { originOf, type OriginClaim } from '../parameters/origin.js';
+import { originOf, requireSameBucket, type OriginClaim } from '../parameters/origin.js';
 import { checkKey } from '../parameters/values.js';
-import { replicaMayBypass, versionExists } from './replica.js';
+import { isSuperseded, replicaMayBypass, versionExists } from './replica.js';
 
 /** Aborts the write of a delete marker, under the object's lock, if the marker exists. */
 class MarkerExists extends Error {
@@ -15,6 +15,9 @@ class MarkerExists extends Error {
     super('The delete marker exists');
   }
 }
+
+/** Aborts a deletion, under the object's lock, if the null version was written after it. */
+class Superseded extends Error {}
 
 /**
  * MinIO sends the same request for the creation of a marker and for its removal. For a marker that exists, the marker's
@@ -34,6 +37,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
     if (existing.kind === 'delete-marker') throw new MarkerExists(existing.modTimeNs);
     if (versionId !== NULL_VERSION_ID)
       throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
+    if (await isSuperseded(context, bucket, origin, existing)) throw new Superseded();
     await refuseVersionDeletion(request.permission, bucket, key, versionId);
   };
   const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
@@ -41,6 +45,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
     await context.store.delete(bucket, key, { marker: { ...origin, metaSys }, precondition, isLocal: claim.isReplica });
     if (!claim.isReplication) await request.tell('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
   } catch (error) {
+    if (error instanceof Superseded) return { status: 204 };
     if (!(error instanceof MarkerExists)) throw error;
     if (modTimeNs !== undefined && modTimeNs !== error.modTimeNs) await removeMarker(context, request, versionId);
   }
@@ -54,12 +59,12 @@ async function removeMarker({ store }: S3Context, request: S3Request, versionId:
     if (current?.kind === 'object')
       throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
   };
-  await store.delete(bucket, key, { versionId, precondition, isLocal: true });
+  await store.delete(bucket, key, { versionId, precondition, isLocal: true, isReplicated: true });
 }
 
 /** Also succeeds if the version is already gone. Compliance retention and legal holds still protect it. */
 export async function receiveVersionDeletion(
-  { store }: S3Context,
+  context: S3Context,
   request: S3Request,
   claim: OriginClaim,
   versionId: string,
@@ -68,7 +73,17 @@ export async function receiveVersionDeletion(
   checkKey(key);
   await refuseVersionDeletion(permission, bucket, key, versionId);
   const mayBypass = await replicaMayBypass(request, claim);
-  const deleted = await store.delete(bucket, key, { versionId, mayBypass, isLocal: true });
+  requireSameBucket(claim.source, await context.store.bucketSettings(bucket));
+  const precondition = async (current: VersionInfo | undefined): Promise<void> => {
+    if (current !== undefined && (await isSuperseded(context, bucket, claim, current))) throw new Superseded();
+  };
+  const options = { versionId, mayBypass, isLocal: true, isReplicated: true };
+  const deleted = await context.store
+    .delete(bucket, key, versionId === NULL_VERSION_ID ? { ...options, precondition } : options)
+    .catch((error: unknown) => {
+      if (!(error instanceof Superseded)) throw error;
+      return { isDeleteMarker: false };
+    });
   return {
     status: 204,
     headers: { ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }), 'x-amz-version-id': versionId },

@@ -3,6 +3,8 @@ import { isStorageError } from '../../base/index.js';
 import {
   isReplica,
   markedAsReplica,
+  replicationRules,
+  siteArns,
   withChangeTime,
   withReplicaStatus,
   type ReplicatedProperty,
@@ -47,7 +49,8 @@ export function sealedContent(
 
 /**
  * An imported version never overwrites one with its ID. A replication source, which treats PreconditionFailed as
- * success, gets that error only if the identical version exists; anything else under the ID is replaced.
+ * success, gets that error only if the identical version exists, or a later null version that replicates back to the
+ * source; anything else under the ID is replaced.
  *
  * @throws S3Error PreconditionFailed
  */
@@ -60,7 +63,7 @@ export async function refuseExisting(
   if (claim === undefined || origin?.versionId === undefined) return;
   try {
     const existing = await context.store.stat(bucket, key, { versionId: origin.versionId });
-    if (claim.isReplication) {
+    if (claim.isReplication && !(await isSuperseded(context, bucket, origin, existing))) {
       // The request that begins a multipart upload has no time. Only the null version's id is ever reused.
       const isSameTime =
         claim.modTimeNs === undefined ? origin.versionId !== 'null' : claim.modTimeNs === existing.modTimeNs;
@@ -70,10 +73,37 @@ export async function refuseExisting(
     if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
     if (!isStorageError(error, 'delete-marker')) throw error;
     // A version that was deleted here must not come back before that deletion has reached the source.
-    const isDeleted = error.replication?.ofDeletion !== undefined && origin.versionId !== 'null';
+    const isDeleted =
+      origin.versionId === 'null'
+        ? await isSuperseded(context, bucket, origin, { modTimeNs: error.modTimeNs ?? 0n, metaSys: new Map() })
+        : error.replication?.ofDeletion !== undefined;
     if (claim.isReplication && !isDeleted) return;
   }
   throw versionExists();
+}
+
+/** True if a null version, or its deletion, is later here than the one that another server sends. */
+export async function isSuperseded(
+  { store }: S3Context,
+  bucket: string,
+  { versionId, modTimeNs }: Pick<OriginClaim | Origin, 'versionId' | 'modTimeNs'>,
+  existing: Pick<ObjectInfo, 'modTimeNs' | 'metaSys'>,
+): Promise<boolean> {
+  if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
+  const settings = await store.bucketSettings(bucket);
+  // Among sites, a replica can be a third site's later version.
+  return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
+}
+
+/** The time of a multipart replica arrives only with its completion. @throws S3Error PreconditionFailed */
+export async function refuseOlderUpload(
+  context: S3Context,
+  request: Pick<S3Request, 'bucket' | 'key'>,
+  claim: OriginClaim | undefined,
+  upload: UploadInfo,
+): Promise<void> {
+  if (claim?.modTimeNs === undefined || !isReplica(upload) || upload.versionId !== 'null') return;
+  await refuseExisting(context, request, claim, { versionId: 'null', modTimeNs: claim.modTimeNs });
 }
 
 export function versionExists(): S3Error {

@@ -16,7 +16,8 @@
  * All of them need `s3:ReplicateObject`, or `s3:ReplicateDelete` on a DELETE, and a signature in the `Authorization`
  * header: the holder of a presigned URL could add headers that nobody signed.
  */
-import { keyVersioning, type BucketSettings, type ReplicaUpdate, type ReplicatedProperty } from '../../bucket/index.js';
+import { BUCKET_IDENTITY_HEADER, bucketSiteState, keyVersioning, replaces } from '../../bucket/index.js';
+import type { BucketIdentity, BucketSettings, ReplicaUpdate, ReplicatedProperty } from '../../bucket/index.js';
 import { isUuid, NULL_VERSION_ID, rfc3339ToNs } from '../../format/index.js';
 import type { Origin } from '../../store/index.js';
 import { S3Error } from '../errors.js';
@@ -50,6 +51,8 @@ export interface OriginClaim {
   readonly isPermissionCheck: boolean;
   readonly changeTimesNs: ReplicaUpdate['changeTimesNs'];
   readonly sealed: SealedReplica | undefined;
+  /** The sender's bucket, where the sender is an mts site. */
+  readonly source: SourceBucket | undefined;
   /** With the `Authorization` header, not with a presigned URL or a form. */
   readonly isSigned: boolean;
 }
@@ -108,8 +111,30 @@ export function originClaim(request: RawRequest): OriginClaim | undefined {
     isPermissionCheck: header(request, REPLICATION_CHECK) !== undefined,
     changeTimesNs,
     sealed: sealedReplica(request),
+    source: sourceBucket(request),
     isSigned: request.message.headers.authorization !== undefined,
   };
+}
+
+interface SourceBucket extends BucketIdentity {
+  readonly name: string;
+}
+
+/** @throws S3Error InvalidArgument */
+export function sourceBucket(request: RawRequest): SourceBucket | undefined {
+  const text = header(request, BUCKET_IDENTITY_HEADER);
+  if (text === undefined) return undefined;
+  const [, origin, replaced] = /^(\d{1,15}),(\d{1,15})$/.exec(text) ?? [];
+  if (origin === undefined) throw new S3Error('InvalidArgument', `${BUCKET_IDENTITY_HEADER} must be two times.`);
+  return { name: request.target.bucket, originMs: Number(origin), replacedMs: Number(replaced) };
+}
+
+/** A bucket that was deleted and its successor exchange no objects. @throws S3Error NoSuchBucket */
+export function requireSameBucket(source: SourceBucket | undefined, settings: BucketSettings): void {
+  if (source === undefined) return;
+  const own = bucketSiteState(source.name, settings);
+  if (replaces(own, source) || replaces(source, own))
+    throw new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
 }
 
 /** 64 bits of nanoseconds, as xl.meta stores times, end in 2262. */
@@ -139,6 +164,7 @@ export function originOf(claim: OriginClaim | undefined, settings: BucketSetting
   if (claim === undefined) return undefined;
   const versionId = namedVersion(claim.versionId)?.toLowerCase();
   requireSigned(claim);
+  requireSameBucket(claim.source, settings);
   if (versionId !== undefined && versionId !== NULL_VERSION_ID) {
     if (!isUuid(versionId)) throw new S3Error('InvalidArgument', 'The version id is not a UUID.');
     if (!hasVersions(settings, key))

@@ -1,14 +1,17 @@
 /** Compares the buckets of this site with those of a peer, and repairs what no outbox entry covers. */
 import { isStorageError } from '../../base/index.js';
+import { bucketSiteState, siteRuleId } from '../../bucket/index.js';
 import type { SiteContext } from '../context.js';
 import { reasonOf } from '../errors.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
-import { applySetting, findBucket, receiveBucket } from './receive.js';
-import { receiveRemoval } from './removal.js';
-import { linkBucket, siteArn, siteRuleId } from './rules.js';
-import { compareSetting, isLive, remoteDocument, remoteTimeMs } from './send.js';
+import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
+import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
+import { recordedBuckets, restoreAfterJoin } from './join-record.js';
+import { applySetting, receiveBucket } from './receive.js';
+import { receiveUndatedRemoval, reconcileIdentity } from './removal.js';
+import { linkBucket, siteArn } from './rules.js';
 import { sharedSettings } from './settings.js';
 
 export async function healBuckets(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
@@ -16,10 +19,16 @@ export async function healBuckets(context: SiteContext, state: SiteState, peer: 
   const startedMs = clock.now();
   const { Buckets: remote } = await peer.client.info(peer.site, { buckets: 'true', showDeleted: 'true' });
   const names = new Set([...(await store.listBuckets()).map(({ name }) => name), ...remote.keys()]);
+  const recorded = await recordedBuckets(context);
   for (const name of names) {
     signal.throwIfAborted();
     try {
-      await healBucket(context, state, peer, { name, remote: remote.get(name), startedMs });
+      await healBucket(context, state, peer, {
+        name,
+        remote: remote.get(name),
+        startedMs,
+        isRecorded: recorded.has(name),
+      });
     } catch (error) {
       if (signal.aborted) throw error;
       if (!isStorageError(error, 'bucket-not-found', 'bucket-not-empty'))
@@ -35,6 +44,8 @@ interface Compared {
   readonly remote: BucketInfo | undefined;
   /** The peer's listing is at least this new. */
   readonly startedMs: number;
+  /** A join may have reset its settings. */
+  readonly isRecorded: boolean;
 }
 
 async function healBucket(context: SiteContext, state: SiteState, peer: Peer, compared: Compared): Promise<void> {
@@ -45,31 +56,40 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
     // Each site sends the buckets that it has, but MinIO only those that it created last.
     if (!isLive(remote) || peer.isMts) return;
     const objectLock = remote.members['objectLockConfig'] !== undefined;
-    return receiveBucket(context, state, name, { createdMs: timeMs(remote.bucketTimestamp), objectLock });
+    return receiveBucket(context, state, name, { liveMs: timeMs(remote.bucketTimestamp), objectLock });
   }
   const subject = { kind: 'bucket', name } as const;
-  if (settings.createdMs >= startedMs || (await outbox.pending(peer.site, subject)) !== undefined) return;
-  const deletedMs = timeMs(remote?.bucketDeletedTimestamp);
+  for (const kind of ['bucket', 'bucket-removal'] as const)
+    if ((await outbox.pending(peer.site, { kind, name })) !== undefined) return;
   if (!isLive(remote)) {
-    if (deletedMs > Math.max(settings.createdMs, 0)) return receiveRemoval(context, state, name, true);
+    // The bucket may have been created since the listing.
+    const current = await bucketOn(peer, name);
+    const deletedMs = timeMs(current?.bucketDeletedTimestamp);
+    if (isLive(current)) return;
+    const { liveMs } = bucketSiteState(name, settings);
+    if (deletedMs > liveMs) return receiveUndatedRemoval(context, state, name, { isForced: false, deletedMs });
     const hadBucket = siteArn(settings, peer.site) !== undefined;
-    return outbox.queue([peer.site], {
-      ...subject,
-      atMs: settings.createdMs,
-      detail: hadBucket ? 'resync' : undefined,
-    });
+    return outbox.queue([peer.site], { ...subject, atMs: liveMs, detail: hadBucket ? 'resync' : undefined });
   }
+  // The listing may show the previous bucket with this name.
+  if (settings.createdMs >= startedMs && settings.createdMs <= context.clock.now()) return;
+  if (!(await reconcileIdentity(context, peer, name, remote))) return;
   await linkBucket(context, name);
   if (!Buffer.from(remote.replicationConfig, 'base64').includes(siteRuleId(deploymentId)))
     await peer.client.bucketOperation(name, 'configure-replication');
+  if (compared.isRecorded && !peer.isMts && (await restoreAfterJoin(context, state, name, remote))) return;
+  const current = await store.bucketSettings(name);
+  const source = { ...remoteIdentity(remote), from: peer.site.deploymentID };
   for (const setting of sharedSettings(state, peer.isMts)) {
-    const ownMs = settings.updatedMs.get(setting.document) ?? 0;
-    const verdict = ownMs >= startedMs ? 'same' : compareSetting(setting, settings, remote);
-    const change = { kind: setting.type, name, atMs: ownMs };
-    if (verdict === 'newer' && (await outbox.pending(peer.site, change)) === undefined)
-      await outbox.queue([peer.site], change);
-    if (verdict !== 'older') continue;
-    const sentMs = remoteTimeMs(setting, remote);
-    await applySetting(context, state, name, { setting, bytes: remoteDocument(setting, remote), sentMs });
+    const change = { kind: setting.type, name, atMs: current.updatedMs.get(setting.document) ?? 0 };
+    const compare = (info: BucketInfo | undefined): string =>
+      isLive(info) ? compareSetting(setting, { peer, name, settings: current, remote: info }) : 'same';
+    if (compare(remote) === 'same' || (await outbox.pending(peer.site, change)) !== undefined) continue;
+    // A change may have been delivered since the listing.
+    const latest = await bucketOn(peer, name);
+    if (compare(latest) === 'newer') await outbox.queue([peer.site], change);
+    if (latest === undefined || compare(latest) !== 'older') continue;
+    const sentMs = Math.max(remoteTimeMs(peer, setting, latest), source.originMs);
+    await applySetting(context, state, name, { setting, bytes: remoteDocument(setting, latest), sentMs, source });
   }
 }

@@ -3,6 +3,9 @@ import { isStorageError } from '../../base/index.js';
 import {
   bucketLifecycle,
   bucketQuota,
+  bucketSiteState,
+  replaces,
+  type BucketIdentity,
   parseLifecycle,
   parseVersioning,
   storedLifecycle,
@@ -11,48 +14,65 @@ import {
   type LifecycleRule,
 } from '../../bucket/index.js';
 import { APPLY_DOCUMENT, type SettingsContext } from '../../s3/index.js';
-import type { ObjectStore } from '../../store/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { BucketItem } from '../messages.js';
-import { timeMs, type SiteState } from '../state.js';
+import { SKEW_MS, timeMs, type SiteState } from '../state.js';
+import { ownSetting } from './compare.js';
+import { changeSiteState, findBucket } from './identity.js';
+import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
-import { canonicalSetting, decodeMember, expiryRules, sharedDocument, sharedSettings, wireType } from './settings.js';
+import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType } from './settings.js';
 import type { Setting } from './settings.js';
 
-export async function findBucket(store: ObjectStore, bucket: string): Promise<BucketSettings | undefined> {
-  try {
-    return await store.bucketSettings(bucket);
-  } catch (error) {
-    if (isStorageError(error, 'bucket-not-found')) return undefined;
-    throw error;
-  }
+interface NewBucket {
+  readonly liveMs: number;
+  readonly objectLock: boolean;
+  /** These three come only from mts. */
+  readonly originMs?: number;
+  readonly replacedMs?: number;
+  /** The sites that may hold versions of it. */
+  readonly awaited?: readonly string[];
 }
 
-/** A bucket that this site has deleted since `createdMs` is not created again. */
+/** A bucket that this site has deleted since `liveMs` is not created again. */
 export async function receiveBucket(
   context: SiteContext,
   { peers }: SiteState,
   name: string,
-  { createdMs, objectLock }: { readonly createdMs: number; readonly objectLock: boolean },
+  sent: NewBucket,
 ): Promise<void> {
   const { store, outbox, clock } = context;
-  const isKnown = (await findBucket(store, name)) !== undefined;
-  if (!isKnown && (await outbox.overrides(peers, { kind: 'bucket-removal', name }, createdMs))) return;
-  try {
-    const options = {
-      versioning: 'enabled',
-      objectLock,
-      createdMs: Math.min(createdMs || Infinity, clock.now()),
-    } as const;
-    if (!isKnown) await store.makeBucket(name, options);
-  } catch (error) {
-    if (!isStorageError(error, 'bucket-exists')) throw error;
+  const { objectLock, awaited } = sent;
+  const removal = { kind: 'bucket-removal', name } as const;
+  let isNew = false;
+  if ((await findBucket(store, name)) === undefined) {
+    if (await outbox.overrides(peers, removal, sent.liveMs)) return;
+    const deletedMs = (await outbox.tombstone(removal))?.atMs ?? 0;
+    const liveMs = Math.min(sent.liveMs || clock.now(), clock.now() + SKEW_MS);
+    if (awaited !== undefined && liveMs <= deletedMs) return;
+    const originMs = Math.min(sent.originMs || liveMs, liveMs);
+    const replacedMs = Math.min(sent.replacedMs ?? (deletedMs < originMs ? deletedMs : 0), originMs - 1);
+    try {
+      await store.makeBucket(name, { versioning: 'enabled', objectLock, createdMs: originMs });
+      await changeSiteState(context, name, () => ({ replacedMs, liveMs }));
+      isNew = true;
+    } catch (error) {
+      if (!isStorageError(error, 'bucket-exists')) throw error;
+    }
   }
+  const empty =
+    isNew && awaited !== undefined ? peers.filter(({ deploymentID }) => !awaited.includes(deploymentID)) : [];
   // At once, so that objects that clients write here from now on are replicated.
-  await linkBucket(context, name);
-  if (objectLock && !(await store.bucketSettings(name)).objectLockEnabled)
-    await store.updateBucket(name, new Map([['ObjectLockConfigXML', Buffer.from(OBJECT_LOCK_DOCUMENT)]]));
+  await linkBucket(context, name, empty);
+  const settings = await store.bucketSettings(name);
+  // Dated like the bucket, so that the default retention that follows prevails.
+  if (objectLock && !settings.objectLockEnabled)
+    await store.updateBucket(
+      name,
+      new Map([['ObjectLockConfigXML', Buffer.from(OBJECT_LOCK_DOCUMENT)]]),
+      Math.max(settings.createdMs, 1),
+    );
 }
 
 export async function receiveSetting(context: SiteContext, state: SiteState, item: BucketItem): Promise<void> {
@@ -61,10 +81,13 @@ export async function receiveSetting(context: SiteContext, state: SiteState, ite
   const { member, type } = setting;
   // MinIO's initial sync and its healing put the object lock configuration into the member for tags.
   const value = item.members[member] ?? (type === 'object-lock-config' ? item.members['tags'] : undefined);
+  const shownMs = timeMs(item.updatedAt);
+  const sentMs = item.mts === undefined ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   await applySetting(context, state, item.bucket, {
     setting,
     bytes: decodeMember(member, value),
-    sentMs: timeMs(item.updatedAt),
+    sentMs,
+    source: item.mts,
   });
 }
 
@@ -74,42 +97,66 @@ interface ReceivedSetting {
   readonly bytes: Uint8Array | undefined;
   /** 0 if the peer gave no time. */
   readonly sentMs: number;
+  /** The peer and its bucket, if they are known. */
+  readonly source?: (BucketIdentity & { readonly from: string }) | undefined;
 }
 
-/** The later change wins. */
+/** The later change wins. One without a time, or with an equal one, weakens nothing. */
 export function applySetting(
   context: SiteContext,
   { peers }: SiteState,
   name: string,
-  { setting, bytes, sentMs }: ReceivedSetting,
+  { setting, bytes, sentMs, source }: ReceivedSetting,
 ): Promise<void> {
   const { store, outbox, clock } = context;
   const subject = { kind: setting.type, name };
   return outbox.locked(subject, async () => {
     const settings = await store.bucketSettings(name);
-    const ownMs = settings.updatedMs.get(setting.document) ?? 0;
-    const own = sharedDocument(setting, settings);
-    const isSame = canonicalSetting(setting, own) === canonicalSetting(setting, bytes);
+    const identity = bucketSiteState(name, settings);
+    if (source !== undefined && replaces(source, identity))
+      throw new SiteError(`This site still has the previous bucket with the name ${name}`);
+    // It may be meant for the previous bucket. If it is not, healing fetches it.
+    if (source === undefined ? identity.isPartlyLinked : replaces(identity, source)) return;
+    if (sentMs > 0 && sentMs <= identity.replacedMs) return;
+    const own = ownSetting(setting, name, settings);
+    const sent = { bytes, atMs: sentMs > (source ?? identity).originMs ? sentMs : 0 };
+    const isSame = canonicalSetting(setting, own.bytes) === canonicalSetting(setting, bytes);
     const isStored =
-      isSame && (setting.type === 'lc-config' || Buffer.from(own ?? []).equals(bytes ?? Buffer.alloc(0)));
-    if (isStored && sentMs <= Math.max(ownMs, settings.createdMs)) return;
-    if (sentMs > 0 && ownMs > settings.createdMs && ownMs > sentMs) return;
-    if (await outbox.overrides(peers, subject, sentMs)) return;
+      isSame && (setting.type === 'lc-config' || Buffer.from(own.bytes ?? []).equals(bytes ?? Buffer.alloc(0)));
+    if (
+      isSame ? sent.atMs < own.atMs || (isStored && sent.atMs === own.atMs) : isOverridden(setting, own, sent, sentMs)
+    )
+      return;
+    const pending = (await Promise.all(peers.map((peer) => outbox.pending(peer, subject)))).flatMap((one) => one ?? []);
+    // MinIO's healing sends back what it has, dated by when it received that.
+    const isEcho = pending.some(({ replaced }) => sentMs === 0 || replaced?.includes(settingDigest(setting, bytes)));
+    if (source === undefined && isEcho && (sentMs === 0 || weakens(setting, own.bytes, bytes))) return;
     // The time of the change, not of its arrival: otherwise it would override a later change that is still on its way.
-    // A setting as old as its bucket counts as a default.
-    const atMs = Math.max(Math.min(sentMs || Infinity, clock.now()), settings.createdMs + 1);
-    const write = (content: Uint8Array | undefined): Promise<void> =>
-      store.updateBucket(name, new Map([[setting.document, content ?? new Uint8Array()]]), atMs);
+    const nowMs = clock.now();
+    const changedMs = sentMs === 0 ? Math.max(nowMs, own.atMs + 1) : Math.min(sentMs, nowMs + SKEW_MS);
+    const atMs = sentMs > 0 && sent.atMs === 0 ? identity.originMs : Math.max(changedMs, identity.originMs + 1);
+    const write = async (content: Uint8Array | undefined): Promise<void> => {
+      // This site may have sent the replaced value to a MinIO peer, where it now looks later than this one.
+      const others = peers.filter(({ deploymentID }) => source !== undefined && deploymentID !== source.from);
+      if (!isSame && own.atMs > 0)
+        await outbox.add(others, { ...subject, atMs, replaced: [settingDigest(setting, own.bytes)] });
+      await store.updateBucket(name, new Map([[setting.document, content ?? new Uint8Array()]]), atMs);
+    };
     if (!isStored) return storeSetting(context, name, settings, { setting, bytes, write });
     const document = settings.documents.get(setting.document);
     if (document !== undefined || isRemovable(setting.type)) await write(document);
   });
 }
 
+function isOverridden(setting: Setting, own: DatedSetting, sent: DatedSetting, sentMs: number): boolean {
+  if (sentMs > 0) return !prevails(setting, sent, own);
+  return (own.bytes !== undefined || own.atMs > 0) && weakens(setting, own.bytes, sent.bytes);
+}
+
 /** MinIO sends the removal of the other two when its own site lacks them. */
 const isRemovable = (type: Setting['type']): boolean => type !== 'version-config' && type !== 'object-lock-config';
 
-interface SettingWrite extends Omit<ReceivedSetting, 'sentMs'> {
+interface SettingWrite extends Pick<ReceivedSetting, 'setting' | 'bytes'> {
   readonly write: (content: Uint8Array | undefined) => Promise<void>;
 }
 

@@ -1,97 +1,209 @@
-/** Deletes a bucket that a peer has deleted, unless this site holds versions that no peer has received. */
-import { isStorageError, LIST_KEYS_MAX, StorageError } from '../../base/index.js';
-import { replicationStatus } from '../../bucket/index.js';
-import type { ObjectStore, VersionInfo } from '../../store/index.js';
+/**
+ * Deletes a bucket that a peer has deleted. Versions that the deleting site never had are kept, and the bucket is
+ * restored with them on all sites.
+ */
+import { isStorageError, StorageError } from '../../base/index.js';
+import {
+  bucketSiteState,
+  hasExcludedPrefix,
+  isReplica,
+  owedSinceMs,
+  replaces,
+  siteStateDocuments,
+} from '../../bucket/index.js';
+import { decodeVersion, isHidden, type Version } from '../../format/index.js';
+import { keyPages } from '../../replication/index.js';
+import type { VersionInfo } from '../../store/index.js';
 import type { SiteContext } from '../context.js';
 import { reasonOf, SiteError } from '../errors.js';
-import type { Site, SiteState } from '../state.js';
-import { findBucket } from './receive.js';
+import type { BucketInfo } from '../messages.js';
+import type { BucketRemoval } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import { timeMs, type Site, type SiteState } from '../state.js';
+import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { siteArn, withoutReplication } from './rules.js';
+import { SETTINGS, type Setting } from './settings.js';
 
 const CONCURRENT_DELETES = 32;
-const FORWARDED = 'forwarded';
+
+/** The settings that grant access, delete objects or describe a bucket. Its successor starts without them. */
+export const NOT_INHERITED: readonly Setting[] = SETTINGS.filter(({ type }) =>
+  ['policy-config', 'lc-config', 'cors-config', 'tags', 'quota-config'].includes(type),
+);
 
 /** Throws bucket-not-empty if the bucket stays. */
-export async function receiveRemoval(
+export function receiveRemoval(
   context: SiteContext,
   state: SiteState,
   name: string,
-  isForced: boolean,
+  removal: BucketRemoval,
 ): Promise<void> {
-  const { store, outbox } = context;
-  await outbox.exclusively(`removal/${name}`, async () => {
+  const { store, outbox, clock, log } = context;
+  const { atMs, by } = removal;
+  const subject = { kind: 'bucket-removal', name, atMs } as const;
+  return outbox.locked(subject, async () => {
     const settings = await findBucket(store, name);
-    if (settings === undefined) return;
-    if (await isNewerThanPeers(context, state, name))
-      throw new SiteError(`The bucket ${name} was created again on this site, and the other sites do not have it yet`);
+    const isCovered = settings !== undefined && bucketSiteState(name, settings).liveMs <= atMs;
+    if (!isCovered && ((await outbox.tombstone(subject))?.atMs ?? 0) >= atMs) return;
+    let reason: string | undefined;
     try {
-      await (isForced ? forceDelete(context, name) : store.deleteBucket(name, { force: false }));
+      if (isCovered) await deleteBucket(context, state, name, removal);
     } catch (error) {
-      if (!isForced || !isStorageError(error, 'bucket-not-empty', 'object-locked')) throw error;
-      await restoreOnPeers(context, state, name, error.message);
-      throw new StorageError('bucket-not-empty', error.message, { bucket: name });
+      if (!isStorageError(error, 'bucket-not-empty')) throw error;
+      reason = error.message;
     }
-    // A third site that is offline now would otherwise send the bucket back. The time spares a later one of this name.
-    if (state.peers.length > 1)
-      await outbox.queue(state.peers, { kind: 'bucket-removal', name, atMs: settings.createdMs, detail: FORWARDED });
+    await outbox.noteTombstone(subject);
+    // A third site that is offline now would otherwise send the bucket back.
+    const others = state.peers.length > 1 ? state.peers.filter(({ deploymentID }) => deploymentID !== by) : [];
+    if (isCovered) await outbox.add(others, { ...subject, removals: [removal] });
+    if (reason === undefined) return;
+    log.warn(`another site deleted the bucket ${name}; it is kept and restored on all sites`, { bucket: name, reason });
+    await changeSiteState(context, name, () => ({ liveMs: atMs + 1 }));
+    await outbox.queue(state.peers, { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
+    throw new StorageError('bucket-not-empty', reason, { bucket: name });
   });
 }
 
-async function isNewerThanPeers({ outbox }: SiteContext, { peers }: SiteState, name: string): Promise<boolean> {
-  const pending = (kind: 'bucket' | 'bucket-removal'): Promise<boolean[]> =>
-    Promise.all(
-      peers.map(async (peer) => {
-        const entry = await outbox.pending(peer, { kind, name });
-        return entry !== undefined && entry.detail !== FORWARDED;
-      }),
+/**
+ * The same for MinIO and earlier releases of mts, which name neither the bucket's identity nor the deleting site.
+ * @param deletedMs if the peer shows when it deleted the bucket
+ */
+export async function receiveUndatedRemoval(
+  context: SiteContext,
+  state: SiteState,
+  name: string,
+  { isForced, deletedMs = 0 }: { readonly isForced: boolean; readonly deletedMs?: number },
+): Promise<void> {
+  const { store, outbox } = context;
+  const settings = await findBucket(store, name);
+  if (settings === undefined) return;
+  const { liveMs, replacedMs } = bucketSiteState(name, settings);
+  const unsent = await Promise.all(
+    state.peers.map(async (peer) => (await outbox.pending(peer, { kind: 'bucket', name })) !== undefined),
+  );
+  // A peer that lacks this bucket means the previous one.
+  if (unsent.every(Boolean) || (replacedMs > 0 && unsent.some(Boolean) && isForced))
+    throw new SiteError(`The bucket ${name} was created again on this site, and the other sites do not have it yet`);
+  const mayForce = isForced && (await wasForced(context, state, name));
+  await receiveRemoval(context, state, name, { atMs: Math.max(liveMs, deletedMs), isForced: mayForce, by: '' });
+}
+
+/**
+ * No client can force the deletion of a replicated bucket on MinIO, but its healing forces every deletion that a peer
+ * refused. So a forced one comes from an earlier release of mts. Throws while a current one may have it pending.
+ */
+async function wasForced({ clients }: SiteContext, { peers }: SiteState, name: string): Promise<boolean> {
+  const origins = await Promise.all(
+    peers.map(async (site) => {
+      const peer = await clients.connect(site).catch(() => undefined);
+      if (peer === undefined) return 'unknown';
+      return peer.isMts && !peer.takesTombstones && !isLive(await bucketOn(peer, name));
+    }),
+  );
+  if (origins.includes(true)) return true;
+  if (!origins.includes('unknown')) return false;
+  throw new SiteError(
+    `The bucket ${name} is kept until all sites are online, because one may have forced its deletion`,
+  );
+}
+
+async function deleteBucket(
+  context: SiteContext,
+  state: SiteState,
+  bucket: string,
+  removal: BucketRemoval,
+): Promise<void> {
+  const { store } = context;
+  if (removal.isForced) await deleteReplicated(context, state, bucket, removal.by);
+  const [left] = (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions;
+  if (left !== undefined)
+    throw new StorageError(
+      'bucket-not-empty',
+      `The bucket ${bucket} holds versions that the deleting site did not have, such as ${JSON.stringify(left.key)}`,
     );
-  return (await pending('bucket')).every(Boolean) || (await pending('bucket-removal')).some(Boolean);
+  // Without rules, deletions that still wait for a site do not keep the bucket.
+  await withoutReplication(context, bucket, () => store.deleteBucket(bucket, { force: false }));
 }
 
 /** Version by version, so that a version that is written meanwhile keeps the bucket. */
-async function forceDelete(context: SiteContext, bucket: string): Promise<void> {
-  const { store, signal } = context;
-  const check = (version: VersionInfo | undefined): void => {
-    const status = version && replicationStatus(version);
-    if (version === undefined || status === 'REPLICA' || status === 'COMPLETED') return;
-    throw new StorageError(
-      'bucket-not-empty',
-      `The bucket ${bucket} holds versions that were never replicated, such as ${JSON.stringify(version.key)}`,
+async function deleteReplicated(
+  { store, signal }: SiteContext,
+  { peers }: SiteState,
+  bucket: string,
+  by: string,
+): Promise<void> {
+  const settings = await store.bucketSettings(bucket);
+  const deleter = peers.find(({ deploymentID }) => deploymentID === by);
+  const arns = (deleter === undefined ? peers : [deleter]).map((peer) => siteArn(settings, peer));
+  // The site that wrote a replica decides for it.
+  const wasSent = (key: string, version: Version): boolean =>
+    !hasExcludedPrefix(settings, key) &&
+    arns.every((arn) =>
+      arn === undefined ? isReplica(version) : owedSinceMs(settings, key, version, arn) === undefined,
     );
+  const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
+    // Markers stay with the objects that they may hide.
+    const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));
+    for (const version of versions.toReversed()) {
+      if (version.kind === 'object' ? !wasSent(key, version) : keepsObjects) continue;
+      const precondition = (current: VersionInfo | undefined): void => {
+        if (current !== undefined && current.modTimeNs !== version.modTimeNs)
+          throw new StorageError('precondition-failed', `${bucket}/${key} was replaced`);
+      };
+      await store
+        .delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition })
+        .catch((error: unknown) => {
+          if (!isStorageError(error, 'precondition-failed', 'object-locked')) throw error;
+        });
+    }
   };
-  for await (const page of pages(store, bucket, signal)) page.forEach(check);
-  // Without rules, these deletions are not replicated to sites that may keep the bucket.
-  await withoutReplication(context, bucket, async () => {
-    for await (const page of pages(store, bucket, signal))
-      for (let at = 0; at < page.length; at += CONCURRENT_DELETES)
-        await Promise.all(
-          page
-            .slice(at, at + CONCURRENT_DELETES)
-            .map(({ key, versionId }) => store.delete(bucket, key, { versionId, precondition: check })),
-        );
-    await store.deleteBucket(bucket, { force: false });
-  });
+  for await (const page of keyPages(store, bucket, { signal }))
+    for (let at = 0; at < page.length; at += CONCURRENT_DELETES)
+      await Promise.all(
+        page.slice(at, at + CONCURRENT_DELETES).map(({ key, versions }) =>
+          deleteKey(
+            key,
+            versions
+              .filter((entry) => !entry.header.isFreeVersion && !isHidden(entry))
+              .map((entry) => decodeVersion(entry)),
+          ),
+        ),
+      );
 }
 
-async function* pages(store: ObjectStore, bucket: string, signal: AbortSignal): AsyncGenerator<readonly VersionInfo[]> {
-  const options = { prefix: '', delimiter: '', limit: LIST_KEYS_MAX };
-  let page = await store.listVersions(bucket, { ...options, after: '' });
-  while (page.isTruncated) {
-    signal.throwIfAborted();
-    // The next page is read first, because its marker is a version of this one.
-    const { nextKey: after = '', nextVersionId: afterVersionId = '' } = page;
-    const next = await store.listVersions(bucket, { ...options, after, afterVersionId });
-    yield page.versions;
-    page = next;
+/** False while one of the two sites has a bucket that the other has deleted and created again. */
+export async function reconcileIdentity(
+  context: SiteContext,
+  { site }: Peer,
+  name: string,
+  remote: BucketInfo,
+): Promise<boolean> {
+  const { store, outbox, deploymentId, log } = context;
+  const [own, theirs] = [bucketSiteState(name, await store.bucketSettings(name)), remoteIdentity(remote)];
+  if (replaces(own, theirs)) {
+    const subject = { kind: 'bucket-removal', name, atMs: own.replacedMs } as const;
+    const hasSurvived = timeMs(remote.bucketTimestamp) > own.replacedMs;
+    if (!hasSurvived && (await outbox.pending(site, subject)) === undefined)
+      await outbox.queue([site], {
+        ...subject,
+        removals: [{ atMs: own.replacedMs, isForced: false, by: deploymentId }],
+      });
+    return false;
   }
-  yield page.versions;
-}
-
-/** Creates the bucket again on the sites that deleted it; they receive all its versions after that. */
-async function restoreOnPeers(context: SiteContext, { peers }: SiteState, name: string, reason: string): Promise<void> {
-  const { outbox, clock, log } = context;
-  log.warn(`another site deleted the bucket ${name}; it is kept and restored on all sites`, { bucket: name, reason });
-  await outbox.queue(peers, { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
+  if (!replaces(theirs, own)) return true;
+  // The deletion has yet to arrive.
+  if (own.liveMs <= theirs.replacedMs) return false;
+  log.warn(
+    `the bucket ${name} was created again on site ${site.name}; the versions that were kept here are now part of it`,
+  );
+  await outbox.exclusively(`state/${name}`, async () => {
+    const current = bucketSiteState(name, await store.bucketSettings(name));
+    const { originMs, replacedMs } = theirs;
+    const state = siteStateDocuments({ ...current, originMs, replacedMs, liveMs: Math.max(current.liveMs, originMs) });
+    const cleared = NOT_INHERITED.map(({ document }) => [document, new Uint8Array()] as const);
+    await store.updateBucket(name, new Map([...cleared, ...state]), originMs);
+  });
+  return true;
 }
 
 /** Sends all versions of a bucket to a site that has lost them. */

@@ -1,5 +1,7 @@
 /** The replication rule and remote target that every bucket has for each peer, with MinIO's names. */
 import {
+  isSiteRule,
+  siteRuleId,
   replicationRules,
   NEW_VERSIONING_DOCUMENTS,
   type BucketSettings,
@@ -9,29 +11,48 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { BucketReplication, RemoteTarget } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
 import type { Site } from '../state.js';
+import { changeSiteState } from './identity.js';
 
-const RULE_PREFIX = 'site-repl-';
 const PRIORITY_STEP = 10;
-
-export const siteRuleId = (deploymentId: string): string => RULE_PREFIX + deploymentId;
-
-export const isSiteRule = (id: string): boolean => id.startsWith(RULE_PREFIX);
 
 export const siteArn = (settings: BucketSettings, peer: Site): string | undefined =>
   replicationRules(settings).find(({ id }) => id === siteRuleId(peer.deploymentID))?.arn;
 
-/** Enables versioning and gives the bucket exactly the site rules of the current peers. Other rules stay. */
-export async function linkBucket(context: SiteContext, bucket: string): Promise<void> {
-  const { store, recorder, replication } = context;
+/**
+ * Enables versioning and gives the bucket exactly the site rules of the current peers. Other rules stay.
+ * @param empty the peers that are known to hold no versions that this site lacks
+ */
+export async function linkBucket(context: SiteContext, bucket: string, empty: readonly Site[] = []): Promise<void> {
+  const { store, recorder, replication, outbox } = context;
   // Under this lock, a bucket that is being deleted gets no rules back, and a removed site none at all.
-  await context.outbox.exclusively(`rules/${bucket}`, async () => {
-    const peers = (await recorder.state())?.peers ?? [];
+  await outbox.exclusively(`rules/${bucket}`, async () => {
+    const all = (await recorder.state())?.peers ?? [];
+    const settings = await store.bucketSettings(bucket);
+    const peers: Site[] = [];
+    // A site that still has the previous bucket with this name would serve the new objects under the old policy.
+    for (const peer of all)
+      if (
+        siteArn(settings, peer) !== undefined ||
+        (await outbox.pending(peer, { kind: 'bucket-removal', name: bucket })) === undefined
+      )
+        peers.push(peer);
     const secretKey = peers.length === 0 ? '' : await recorder.secretKey();
-    if (peers.length > 0 && (await store.bucketSettings(bucket)).versioning !== 'enabled')
+    // Dated like the bucket, so that it does not override the exceptions of a peer's bucket.
+    if (all.length > 0 && settings.versioning !== 'enabled')
       await store.updateBucket(
         bucket,
         new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]),
+        Math.max(settings.createdMs, 1),
       );
+    const isEmpty = ({ deploymentID }: Site): boolean => empty.some((one) => one.deploymentID === deploymentID);
+    await changeSiteState(context, bucket, ({ awaited }) => ({
+      awaited: peers
+        .filter(
+          (peer) => !isEmpty(peer) && (siteArn(settings, peer) === undefined || awaited.includes(peer.deploymentID)),
+        )
+        .map(({ deploymentID }) => deploymentID),
+      isPartlyLinked: peers.length < all.length,
+    }));
     const wanted = (current: BucketReplication): BucketReplication => linked(bucket, current, peers, secretKey);
     const current = await replication.configuration.read(bucket);
     if (JSON.stringify(wanted(current)) !== JSON.stringify(current))

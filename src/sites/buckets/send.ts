@@ -1,21 +1,16 @@
-/** Sends the current state of a bucket, of one of its settings, or its deletion, to one peer. */
-import type { BucketSettings } from '../../bucket/index.js';
-import { isS3Error, type Marker, type VersionEntry } from '../../client/index.js';
+/** Sends the current state of a bucket, or of one of its settings, to one peer. */
+import { bucketSiteState } from '../../bucket/index.js';
+import { isS3Error } from '../../client/index.js';
 import type { SiteContext } from '../context.js';
-import type { BucketInfo } from '../messages.js';
 import type { Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
-import { findBucket, receiveBucket } from './receive.js';
-import { resyncBucket } from './removal.js';
+import { compareSetting, differs, remoteDocument, type ComparedBucket } from './compare.js';
+import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
+import { settingDigest, weakens } from './precedence.js';
+import { reconcileIdentity, resyncBucket } from './removal.js';
 import { linkBucket } from './rules.js';
-import { canonicalSetting, decodeMember, encodeMember, sharedDocument, sharedSettings, wireType } from './settings.js';
-import type { Setting } from './settings.js';
-
-const CONCURRENT_HEADS = 16;
-
-export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
-  info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
+import { canonicalSetting, encodeMember, sharedDocument, sharedSettings, wireType, type Setting } from './settings.js';
 
 export async function sendBucketChange(
   context: SiteContext,
@@ -24,96 +19,110 @@ export async function sendBucketChange(
   entry: Entry,
 ): Promise<void> {
   const { kind, name } = entry;
-  if (kind === 'bucket-removal') return sendRemoval(context, state, peer, entry);
-  const settings = await findBucket(context.store, name);
-  if (settings === undefined) return;
-  if (kind === 'bucket') return sendBucket(context, state, peer, entry, settings);
+  if ((await findBucket(context.store, name)) === undefined) return;
+  if ((await context.outbox.pending(peer.site, { kind: 'bucket-removal', name })) !== undefined)
+    throw new Error('the deletion of an earlier bucket with this name is still pending');
+  const remote = await bucketOn(peer, name);
+  if (isLive(remote) && !(await reconcileIdentity(context, peer, name, remote)))
+    throw new Error('it was deleted and created again, and one of the two sites still has the old bucket');
+  const settings = await context.store.bucketSettings(name);
+  if (kind === 'bucket') return sendBucket(context, state, { peer, name, settings, remote }, entry);
   const setting = sharedSettings(state, peer.isMts).find(({ type }) => type === kind);
-  if (setting !== undefined) await sendSetting(peer, name, settings, setting, entry.atMs);
-}
-
-async function bucketOn({ client, site }: Peer, name: string): Promise<BucketInfo | undefined> {
-  return (await client.info(site, { entity: 'bucket', entityvalue: name, showDeleted: 'true' })).Buckets.get(name);
+  // A peer that lacks the bucket gets the setting with it.
+  if (setting === undefined || !isLive(remote)) return;
+  const compared = { peer, name, settings, remote };
+  const comparison = compareSetting(setting, compared);
+  // MinIO dates a setting by its arrival, so a value that this change replaced can look later than the change.
+  const isReplaced = !peer.isMts && entry.replaced?.includes(settingDigest(setting, remoteDocument(setting, remote)));
+  if (comparison === 'newer' || (comparison === 'same' ? peer.isMts || differsInBytes(setting, compared) : isReplaced))
+    await sendSetting(context, setting, compared);
 }
 
 async function sendBucket(
   context: SiteContext,
   state: SiteState,
-  peer: Peer,
-  { name, atMs, detail }: Entry,
-  settings: BucketSettings,
+  found: Omit<ComparedBucket, 'remote'> & { readonly remote: ComparedBucket['remote'] | undefined },
+  { detail }: Entry,
 ): Promise<void> {
+  const { peer, name } = found;
   const { client, site } = peer;
-  if ((await context.outbox.pending(site, { kind: 'bucket-removal', name })) !== undefined)
-    throw new Error('the deletion of an earlier bucket with this name is still pending');
-  let remote = await bucketOn(peer, name);
+  let { remote } = found;
   const isNew = !isLive(remote);
   // On MinIO, this operation also resets the versioning and object lock settings of an existing bucket.
   if (isNew) {
-    const createdMs = Math.max(settings.createdMs, atMs);
-    // The peer deleted it later; healing applies that deletion here.
-    if (timeMs(remote?.bucketDeletedTimestamp) > createdMs) return;
-    await client.bucketOperation(name, 'make-with-versioning', {
-      createdAt: wireTime(createdMs),
-      versioningEnabled: 'true',
-      ...(settings.objectLockEnabled && { lockEnabled: 'true' }),
-    });
+    // MinIO's record of the previous bucket's deletion can be later by its clock, and would delete this one too.
+    const deletedMs = timeMs(remote?.bucketDeletedTimestamp);
+    await changeSiteState(context, name, ({ liveMs }) => ({ liveMs: Math.max(liveMs, deletedMs + 1) }));
+    await makeOnPeer(context, peer, name, found.settings.objectLockEnabled);
     remote = await bucketOn(peer, name);
   }
   // An mts peer has deleted it later, and sends that deletion.
   if (!isLive(remote)) return;
-  await linkBucket(context, name);
+  await linkBucket(context, name, isNew ? [site] : []);
+  const compared = { peer, name, settings: await context.store.bucketSettings(name), remote };
   const failures: unknown[] = [];
   const fail = (error: unknown): void => void failures.push(error);
   for (const setting of sharedSettings(state, peer.isMts))
-    if (compareSetting(setting, settings, remote) === 'newer' || (isNew && differsInBytes(setting, settings, remote)))
-      await sendSetting(peer, name, settings, setting, 0).catch(fail);
+    if (compareSetting(setting, compared) === 'newer' || (isNew && differsInBytes(setting, compared)))
+      await sendSetting(context, setting, compared).catch(fail);
   await client.bucketOperation(name, 'configure-replication').catch(fail);
   if (detail === 'resync' && (isNew || failures.length === 0)) await resyncBucket(context, name, site);
   if (failures.length > 0) throw failures[0];
 }
 
-export const remoteDocument = ({ listed }: Setting, { members }: BucketInfo): Uint8Array | undefined =>
-  decodeMember(listed, members[listed]);
-
-export const remoteTimeMs = ({ time }: Setting, { members }: BucketInfo): number => timeMs(String(members[time]));
-
-const differs = (setting: Setting, settings: BucketSettings, remote: BucketInfo): boolean =>
-  canonicalSetting(setting, sharedDocument(setting, settings)) !==
-  canonicalSetting(setting, remoteDocument(setting, remote));
+export async function makeOnPeer(
+  { store, deploymentId }: SiteContext,
+  { client }: Peer,
+  name: string,
+  isLocked: boolean,
+): Promise<void> {
+  const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(name, await store.bucketSettings(name));
+  await client.bucketOperation(name, 'make-with-versioning', {
+    createdAt: wireTime(liveMs),
+    versioningEnabled: 'true',
+    ...(isLocked && { lockEnabled: 'true' }),
+    mts: JSON.stringify({ originMs, replacedMs, awaited: [...awaited, deploymentId] }),
+  });
+}
 
 /** MinIO compares XML documents byte by byte, and reports a bucket as out of sync where they differ. */
-function differsInBytes(setting: Setting, settings: BucketSettings, remote: BucketInfo): boolean {
+function differsInBytes(setting: Setting, { settings, remote }: ComparedBucket): boolean {
   const own = sharedDocument(setting, settings);
   if (own === undefined || !setting.document.endsWith('XML') || setting.type === 'lc-config')
     return differs(setting, settings, remote);
   return !Buffer.from(own).equals(remoteDocument(setting, remote) ?? Buffer.alloc(0));
 }
 
-/** This site's setting against the peer's. A setting as old as its bucket is a default, which any change overrides. */
-export function compareSetting(
-  setting: Setting,
-  settings: BucketSettings,
-  remote: BucketInfo,
-): 'same' | 'newer' | 'older' {
-  if (!differs(setting, settings, remote)) return 'same';
-  const ownMs = settings.updatedMs.get(setting.document) ?? 0;
-  const peerMs = remoteTimeMs(setting, remote);
-  if (peerMs > timeMs(remote.bucketTimestamp)) return ownMs > Math.max(peerMs, settings.createdMs) ? 'newer' : 'older';
-  if (sharedDocument(setting, settings) !== undefined) return 'newer';
-  return ownMs > settings.createdMs ? 'newer' : 'older';
-}
-
-/** @param atMs 0 overrides whatever the peer has */
+/** Throws if the peer still has a value that protects less. */
 async function sendSetting(
-  { client }: Peer,
-  bucket: string,
-  settings: BucketSettings,
+  context: SiteContext,
   setting: Setting,
-  atMs: number,
+  { peer, name, settings, remote }: ComparedBucket,
 ): Promise<void> {
   const bytes = sharedDocument(setting, settings);
-  const change = { type: wireType(setting), bucket, updatedAt: wireTime(atMs) };
+  const { originMs, replacedMs } = bucketSiteState(name, settings);
+  // MinIO gets no time, because the comparison is made. So does an earlier release of mts for a setting without one.
+  const ownMs = settings.updatedMs.get(setting.document) ?? 0;
+  const isDated = peer.isMts && (remote.mts !== undefined || ownMs > originMs);
+  const mts = { from: context.deploymentId, originMs, replacedMs };
+  await putSetting(peer, name, setting, bytes, isDated ? { updatedAt: wireTime(Math.max(ownMs, originMs)), mts } : {});
+  const before = remoteDocument(setting, remote);
+  if (!differs(setting, settings, remote) || !weakens(setting, bytes, before)) return;
+  const after = await bucketOn(peer, name);
+  const isKept = isLive(after) && remoteIdentity(after).originMs === remoteIdentity(remote).originMs;
+  if (isKept && settingDigest(setting, remoteDocument(setting, after)) === settingDigest(setting, before))
+    throw new Error('the site accepted the change, but did not apply it');
+}
+
+/** Without a time in `more`, it overrides whatever MinIO has. */
+export async function putSetting(
+  { client }: Peer,
+  bucket: string,
+  setting: Setting,
+  bytes: Uint8Array | undefined,
+  more: object = {},
+): Promise<void> {
+  const change = { type: wireType(setting), bucket, updatedAt: wireTime(0), ...more };
   try {
     await client.put('peer/bucket-meta', { ...change, [setting.member]: encodeMember(setting.member, bytes) });
   } catch (error) {
@@ -122,64 +131,4 @@ async function sendSetting(
     if (!isEmpty || !isS3Error(error) || !/at least one rule/i.test(error.message)) throw error;
     await client.put('peer/bucket-meta', change);
   }
-}
-
-async function sendRemoval(context: SiteContext, state: SiteState, peer: Peer, { name, atMs }: Entry): Promise<void> {
-  const remote = await bucketOn(peer, name);
-  if (!isLive(remote) || timeMs(remote.bucketTimestamp) > atMs) return;
-  const isDeleted = await deleteOnPeer(peer, name);
-  const { outbox, store, clock, log } = context;
-  if ((await findBucket(store, name)) !== undefined) {
-    // Versions of the new bucket may have reached the peer's old one.
-    await outbox.queue([peer.site], { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
-  } else if (!isDeleted && !peer.isMts) {
-    log.warn(
-      `site ${peer.site.name} holds unreplicated versions in the deleted bucket ${name}; the bucket is restored`,
-    );
-    const objectLock = remote.members['objectLockConfig'] !== undefined;
-    await receiveBucket(context, state, name, { createdMs: clock.now(), objectLock });
-    await outbox.queue(state.peers, { kind: 'bucket', name, atMs: clock.now() });
-    const query = { 'replication-reset': '', arn: `arn:minio:replication::${context.deploymentId}:${name}` };
-    const { body } = await peer.client.s3.request({ method: 'PUT', bucket: name, query, signal: context.signal });
-    body.resume();
-  }
-}
-
-/** False if the peer keeps the bucket. mts checks for unreplicated versions itself; MinIO does not. */
-async function deleteOnPeer(peer: Peer, bucket: string): Promise<boolean> {
-  const attempt = async (operation: string): Promise<boolean> => {
-    try {
-      await peer.client.bucketOperation(bucket, operation);
-      return true;
-    } catch (error) {
-      if (isS3Error(error, 'BucketNotEmpty')) return false;
-      if (isS3Error(error, 'NoSuchBucket')) return true;
-      throw error;
-    }
-  };
-  if (await attempt('delete-bucket')) return true;
-  return (peer.isMts || !(await holdsUnreplicated(peer, bucket))) && attempt('force-delete-bucket');
-}
-
-async function holdsUnreplicated({ client: { s3, signal } }: Peer, bucket: string): Promise<boolean> {
-  const isReplicated = async ({ key, versionId }: VersionEntry): Promise<boolean> => {
-    const headers = { 'x-minio-source-proxy-request': 'false' };
-    try {
-      const status = (await s3.head(bucket, key, { versionId, headers, signal })).headers['x-amz-replication-status'];
-      return status === 'REPLICA' || status === 'COMPLETED';
-    } catch (error) {
-      // 404 and 405: deleted meanwhile. 400: SSE-C, whose status cannot be read without its key.
-      if (isS3Error(error) && [400, 404, 405].includes(error.status)) return error.status !== 400;
-      throw error;
-    }
-  };
-  let marker: Marker | undefined;
-  do {
-    const page = await s3.listVersions(bucket, { marker, signal });
-    const versions = page.entries.filter(({ isDeleteMarker }) => !isDeleteMarker);
-    for (let at = 0; at < versions.length; at += CONCURRENT_HEADS)
-      if ((await Promise.all(versions.slice(at, at + CONCURRENT_HEADS).map(isReplicated))).includes(false)) return true;
-    marker = page.next;
-  } while (marker !== undefined);
-  return false;
 }

@@ -2,7 +2,6 @@
  * Compares the identities of this site with those of a peer, and repairs what no outbox entry covers: changes that a MinIO
  * peer could not deliver, and differences that MinIO left on these drives.
  */
-import { isS3Error } from '../../client/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
 import { namesIn, tokenClaims } from '../../iam/index.js';
 import { canonicalJson } from '../canonical.js';
@@ -11,6 +10,7 @@ import { reasonOf } from '../errors.js';
 import type { SiteInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
+import { hasAccessKey } from './confirm.js';
 import { keyOf } from './known.js';
 import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
 import type { IdentityChange, IdentitySubject } from './receive.js';
@@ -111,15 +111,19 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
     if (!isMts && remote !== undefined && !wasKnown) known.note(site, identity, true);
     if (remote?.content === content || pending(identity)) continue;
     try {
+      // A change on a clock that was behind is dated by its tombstone.
+      const ownMs = Math.max(atMs, (await outbox.tombstone(identity))?.atMs ?? 0);
+      const peerMs = remote?.atMs === undefined ? undefined : peer.clock.earliest(remote.atMs);
       if (remote === undefined && wasKnown && !isMts) {
         if (kind === 'accessKey' && (await hasAccessKey(peer, name))) continue;
         log.info(`${name} was removed on site ${site.name}; it is removed here too`, { kind });
-        await applyIdentity(context, state, removal(identity), Math.max(atMs, 1));
-      } else if (remote === undefined || (remote.atMs ?? Infinity) < atMs) {
-        await outbox.queue([site], { kind, name, atMs });
+        await applyIdentity(context, state, removal(identity), ownMs + 1);
+      } else if (remote === undefined || (peerMs ?? Infinity) < ownMs) {
+        await outbox.queue([site], { kind, name, atMs: ownMs });
       } else if (!isMts) {
         const adoption = remote.adoption();
-        if (adoption !== undefined) await applyIdentity(context, state, adoption, remote.atMs ?? startedMs);
+        if (adoption !== undefined)
+          await applyIdentity(context, state, adoption, peerMs ?? Math.max(startedMs, ownMs + 1));
       }
     } catch (error) {
       if (signal.aborted) throw error;
@@ -137,14 +141,3 @@ const hasLoadedIdentities = ({ Policies }: SiteInfo): boolean =>
 
 /** Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds. */
 const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true' };
-
-/** MinIO does not list the keys of a user who has the name of its root user. */
-async function hasAccessKey({ client }: Peer, accessKey: string): Promise<boolean> {
-  try {
-    await client.call('GET', 'info-service-account', { query: { accessKey } });
-    return true;
-  } catch (error) {
-    if (isS3Error(error) && error.status === 404) return false;
-    throw error;
-  }
-}

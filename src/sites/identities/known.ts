@@ -3,6 +3,7 @@
  * so an identity that is on this list and missing on the peer was removed there.
  */
 import { pause, type Log } from '../../base/index.js';
+import { storedDocument } from '../../schema/index.js';
 import { reasonOf } from '../errors.js';
 import type { Outbox, Subject } from '../outbox.js';
 import { OWN_PREFIX, type Site, type SiteDocuments } from '../state.js';
@@ -12,6 +13,12 @@ const WRITE_GAP_MS = 200;
 
 export const keyOf = ({ kind, name }: Subject): string => `${kind}/${name}`;
 const pathOf = (id: string): string => `${OWN_PREFIX}known/${id}.json`;
+
+const stored = storedDocument<string[]>({
+  name: "list of a site's identities",
+  version: 1,
+  schema: (v) => v.array(v.string()),
+});
 
 export class KnownIdentities {
   /** By deployment ID: whether the peer has each identity. */
@@ -49,7 +56,7 @@ export class KnownIdentities {
 
   async #read(id: string): Promise<Set<string>> {
     const bytes = await this.documents.read(pathOf(id));
-    return new Set(bytes && (JSON.parse(Buffer.from(bytes).toString()) as string[]));
+    return new Set(bytes && stored.decode(bytes, pathOf(id)));
   }
 
   async #save(): Promise<void> {
@@ -61,7 +68,7 @@ export class KnownIdentities {
           .exclusively(`known/${id}`, async () => {
             const keys = await this.#read(id);
             for (const [key, isPresent] of changes) keys[isPresent ? 'add' : 'delete'](key);
-            await this.documents.writePlain(pathOf(id), Buffer.from(JSON.stringify([...keys])));
+            await this.documents.writePlain(pathOf(id), stored.encode([...keys]));
           })
           .catch((error: unknown) =>
             this.log.warn("saving a peer site's identities failed", { reason: reasonOf(error) }),

@@ -16,7 +16,6 @@ import {
   SITE_ACCESS_KEY,
   temporaryDocument,
   tokenClaims,
-  userOf,
   validatePolicy,
   type Claims,
   type Directory,
@@ -26,8 +25,9 @@ import {
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
+import { FORWARDED } from '../outbox.js';
 import { documentTimeMs } from '../recorder.js';
-import { timeMs, type SiteState } from '../state.js';
+import { SKEW_MS, timeMs, type SiteState } from '../state.js';
 import { REVOKED_CLAIM } from './send.js';
 
 export interface IdentitySubject {
@@ -37,46 +37,91 @@ export interface IdentitySubject {
 
 export interface IdentityChange extends IdentitySubject {
   readonly apply: (draft: Draft) => Promise<unknown>;
+  readonly isRemoval?: boolean;
 }
 
-/** The clock skew that request signatures allow. A later time would override every change until then. */
-const SKEW_MS = 15 * 60_000;
+/** A change that cannot apply here, because its user or group is missing or is this site's root user. */
+class ForeignIdentity extends SiteError {}
 
-export async function receiveIdentity(context: SiteContext, state: SiteState, item: IdentityItem): Promise<void> {
-  const sentMs = timeMs(item.updatedAt);
-  if (sentMs > context.clock.now() + SKEW_MS)
+/** @param isSiteKey the request is signed with the shared service account */
+export async function receiveIdentity(
+  context: SiteContext,
+  state: SiteState,
+  item: IdentityItem,
+  isSiteKey: boolean,
+): Promise<void> {
+  const { from, removedMs } = item.mts;
+  const shownMs = timeMs(item.updatedAt);
+  // A later time would override every change until then.
+  if (shownMs > context.clock.now() + SKEW_MS)
     throw new SiteError(`The change is dated ${item.updatedAt}, which is in the future; check the clocks of the sites`);
+  const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.latest();
-  await applyIdentity(context, state, await changeIn(context, item), sentMs);
+  try {
+    await applyIdentity(
+      context,
+      state,
+      await changeIn(context, item),
+      sentMs,
+      from === '' ? undefined : { from, removedMs },
+    );
+  } catch (error) {
+    // MinIO never repeats a change, and ends its first synchronization at the first refusal.
+    if (!(error instanceof ForeignIdentity) || from !== '' || !isSiteKey) throw error;
+    context.log.warn('an identity from another site is not replicated', { reason: error.message });
+  }
+}
+
+interface Sender {
+  readonly from: string;
+  /** The last removal of the identity that the sender knows. */
+  readonly removedMs: number;
 }
 
 /**
  * The later change wins. `sentMs` is 0 for a change without a time, which applies unless this site has an undelivered
- * change or a recent removal of the identity.
+ * change or a recent removal of the identity. Between mts sites, the removal of a user or access key also wins against
+ * every change that was made without knowing of it.
  */
 export async function applyIdentity(
   { changes, outbox, known }: SiteContext,
   { peers }: SiteState,
-  { kind, name, apply }: IdentityChange,
+  { kind, name, apply, isRemoval = false }: IdentityChange,
   sentMs: number,
+  sender?: Sender,
 ): Promise<void> {
   checkName('identity', name);
   const subject = { kind, name };
   const path = pathOf[kind](name);
+  const source = peers.find(({ deploymentID }) => deploymentID === sender?.from);
   await changes.make(async (draft) => {
     const before = await draft.read(path);
-    if (sentMs > 0 && documentTimeMs(before) > sentMs) return;
-    if (await outbox.overrides(peers, subject, sentMs)) return;
+    const isTracked = sender !== undefined && source !== undefined && (kind === 'user' || kind === 'accessKey');
+    const removedMs = isTracked ? ((await outbox.tombstone(subject))?.removedMs ?? 0) : 0;
+    const isUnseenRemoval = isTracked && isRemoval && sender.removedMs > removedMs && sender.removedMs >= sentMs;
+    if (isTracked && !isRemoval && sender.removedMs < removedMs && (await outbox.pending(source, subject))?.removedMs)
+      throw new SiteError(`${JSON.stringify(name)} was removed on this site, and that removal is still on its way`);
+    if (!isUnseenRemoval && sentMs > 0 && documentTimeMs(before) > sentMs) return;
+    if (!isUnseenRemoval && (await outbox.overrides(peers, subject, sentMs))) return;
     const atMs = sentMs || draft.nowMs;
     await apply({ ...draft, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
-    // A message does not name its sender. With one peer there is no doubt.
+    // MinIO does not name itself in a message. With one peer there is no doubt.
     if (peers.length === 1 || !isPresent) for (const peer of peers) known.note(peer, subject, isPresent);
-    if (isPresent || before === undefined) return;
-    await outbox.noteRemoval({ ...subject, atMs });
-    // A MinIO sender forgets the removal if a third site is offline now.
-    if (peers.length > 1 && kind !== 'temporary') await outbox.queue(peers, { ...subject, atMs });
+    if (isPresent || (before === undefined && !isUnseenRemoval)) return;
+    const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
+    await outbox.locked(subject, async () => {
+      await outbox.noteTombstone(removed, { replaces: isUnseenRemoval });
+      if (kind === 'temporary') return;
+      if (isUnseenRemoval) await outbox.discard(peers, subject);
+      // The sender may be offline, or as MinIO forget the removal, before a third site has it.
+      if (peers.length > 1)
+        await outbox.add(
+          peers.filter((peer) => peer !== source),
+          removed,
+        );
+    });
   });
 }
 
@@ -118,13 +163,13 @@ export function removal({ kind, name }: IdentitySubject): IdentityChange {
     if (kind === 'group') await draft.remove(pathOf.attachedToGroup(name));
     await draft.remove(pathOf[kind](name));
   };
-  return { kind, name, apply };
+  return { kind, name, apply, isRemoval: true };
 }
 
 /** Sites can have different root users, so a peer's ordinary user may have the name of this site's root user. */
 function refuseLocalKey({ root }: Draft, accessKey: string, parent: string | undefined): void {
   if (accessKey === SITE_ACCESS_KEY || accessKey === root || parent === root)
-    throw new SiteError(`The access key ${accessKey} belongs to this site's root user or to site replication`);
+    throw new ForeignIdentity(`The access key ${accessKey} belongs to this site's root user or to site replication`);
 }
 
 /** True for credentials of a built-in user who does not exist. Users of identity providers have no documents. */
@@ -136,7 +181,11 @@ export function isOrphan(directory: Directory, user: string, claims: Claims): bo
 /** Credentials that a peer issued before it learned of the user's removal would serve the next user of that name. */
 function refuseOrphan({ directory }: Draft, accessKey: string, user: string, claims: Claims): void {
   if (directory.account(accessKey) === undefined && isOrphan(directory, user, claims))
-    throw new SiteError(`The user ${JSON.stringify(user)} of ${JSON.stringify(accessKey)} does not exist`);
+    throw new ForeignIdentity(`The user ${JSON.stringify(user)} of ${JSON.stringify(accessKey)} does not exist`);
+}
+
+function requireUser({ directory }: Draft, name: string): void {
+  if (!directory.users.has(name)) throw new ForeignIdentity(`The user ${JSON.stringify(name)} does not exist`);
 }
 
 export function policyChange(name: string, policy: unknown): IdentityChange {
@@ -167,7 +216,7 @@ export function groupChange(
     const users = members.filter((member) => draft.directory.users.has(member));
     const all = isComplete ? users : [...new Set([...before.members, ...users])];
     await replaceGroup(draft, name, { isEnabled: groupStatus ?? before.isEnabled, members: all });
-    for (const member of members) userOf(draft, member);
+    for (const member of members) requireUser(draft, member);
   };
   return { kind: 'group', name, apply };
 }
@@ -179,9 +228,9 @@ export function mappingChange(mapping: NonNullable<IdentityItem['policyMapping']
   if (policies.length === 0) return removal({ kind, name });
   const apply = (draft: Draft): Promise<void> => {
     // A mapping without its user or group would give its policies to the next one with that name.
-    if (kind === 'attachedToUser') userOf(draft, name);
+    if (kind === 'attachedToUser') requireUser(draft, name);
     if (isGroup && !isExternalGroup(name) && !draft.directory.groups.has(name))
-      throw new SiteError(`The group ${JSON.stringify(name)} does not exist`);
+      throw new ForeignIdentity(`The group ${JSON.stringify(name)} does not exist`);
     // A policy that has not arrived yet grants nothing until it does.
     return draft.write(pathOf[kind](name), { version: 1, policy: policies.join(','), updatedAt: draft.updatedAt });
   };

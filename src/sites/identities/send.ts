@@ -17,7 +17,7 @@ import {
 } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { readMessage, userInfoSchema } from '../messages.js';
-import type { Entry } from '../outbox.js';
+import { FORWARDED, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
 
@@ -35,19 +35,41 @@ interface Sending {
   /** Undefined if the identity was removed. */
   readonly document: Document | undefined;
   /** `isFollowUp` omits the time, which MinIO would compare with that of the item before. */
-  readonly send: (item: object, isFollowUp?: boolean) => Promise<void>;
+  readonly send: (
+    item: { readonly mts?: object; readonly [member: string]: unknown },
+    isFollowUp?: boolean,
+  ) => Promise<void>;
 }
 
-export function sendIdentity(
+export async function sendIdentity(
   context: SiteContext,
   peer: Peer,
   entry: Entry,
   document: Document | undefined,
 ): Promise<void> {
-  const send: Sending['send'] = (item, isFollowUp = false) =>
-    peer.client.put('peer/iam-item', { ...item, updatedAt: wireTime(isFollowUp ? 0 : entry.atMs) });
-  const sent = SENDERS[entry.kind as IdentityKind]({ context, peer, entry, document, send });
-  return document === undefined ? sent.catch(ignoreMissing) : sent;
+  const { kind, name, detail } = entry;
+  const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
+  const deliver = (state: Document | undefined, atMs: number): Promise<void> => {
+    const send: Sending['send'] = (item, isFollowUp = false) =>
+      peer.client.put('peer/iam-item', {
+        ...item,
+        updatedAt: wireTime(isFollowUp ? 0 : peer.clock.toPeer(atMs)),
+        mts: { ...item.mts, from: context.deploymentId, removedMs },
+      });
+    const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
+    return state === undefined ? sent.catch(ignoreMissing) : sent;
+  };
+  // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
+  const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
+  if (kind === 'user' && document !== undefined && wasRemoved) await deliver(undefined, removedMs);
+  const isCredential = kind === 'user' || kind === 'accessKey';
+  const isRevocation = isCredential && (document === undefined || accountOf(document, name)?.isEnabled === false);
+  // Without a time, MinIO applies it whatever it has.
+  const isUndated = !peer.isMts && isRevocation && detail !== FORWARDED;
+  await deliver(
+    document,
+    isUndated ? 0 : isCredential && document === undefined && wasRemoved ? removedMs : entry.atMs,
+  );
 }
 
 function ignoreMissing(error: unknown): void {
@@ -80,7 +102,7 @@ async function sendUser(sending: Sending): Promise<void> {
 }
 
 /** The groups of a user on a MinIO peer for which a later change is pending here. */
-async function outdatedGroups({ context, peer: { client, site }, entry }: Sending): Promise<string[]> {
+async function outdatedGroups({ context, peer: { client, site, clock }, entry }: Sending): Promise<string[]> {
   const user = await client.call('GET', 'user-info', { query: { accessKey: entry.name } }).catch((error: unknown) => {
     if (!isS3Error(error) || error.status >= 500) throw error;
     return '{}';
@@ -90,7 +112,7 @@ async function outdatedGroups({ context, peer: { client, site }, entry }: Sendin
     const pending = await context.outbox.pending(site, { kind: 'group', name });
     if (pending === undefined) continue;
     const { GroupDescMap: groups } = await client.info(site, { entity: 'group', entityvalue: name });
-    if (timeMs(groups.get(name)?.updatedAt) <= pending.atMs) names.push(name);
+    if (timeMs(groups.get(name)?.updatedAt) <= clock.toPeer(pending.atMs)) names.push(name);
   }
   return names;
 }
@@ -111,7 +133,7 @@ async function sendGroup(sending: Sending): Promise<void> {
   const group = document && groupOf(document);
   const members = group?.members ?? [];
   const groupStatus = group?.isEnabled === false ? 'disabled' : 'enabled';
-  const item = (update: object): object => ({
+  const item = (update: object): Record<string, unknown> => ({
     type: 'group-info',
     groupInfo: { updateReq: { group: name, ...update } },
   });
@@ -121,7 +143,9 @@ async function sendGroup(sending: Sending): Promise<void> {
   const remote = (await peer.client.info(peer.site, { entity: 'group', entityvalue: name })).GroupDescMap.get(name);
   const kept = new Set(members);
   const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
-  if (timeMs(remote?.updatedAt) > atMs) return;
+  const revokes =
+    group === undefined ? remote !== undefined : extra.length > 0 || (!group.isEnabled && remote?.status === true);
+  if (timeMs(remote?.updatedAt) > peer.clock.toPeer(atMs) && (!revokes || entry.detail === FORWARDED)) return;
   const updates = [
     ...(extra.length > 0 ? [{ members: extra, isRemove: true }] : []),
     // With a status and no members, MinIO would not create the group.

@@ -3,7 +3,7 @@
  * xl.meta is the future object (without parts) and whose data dir holds the parts. MinIO uses the same layout.
  */
 import { StorageError } from '../../base/index.js';
-import type { Versioning } from '../../bucket/index.js';
+import { isReplica, type Versioning } from '../../bucket/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -56,6 +56,7 @@ export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersi
     key,
     uploadId,
     initiatedMs: Number(version.modTimeNs / 1_000_000n),
+    ...(version.versionId === NULL_VERSION_ID && isReplica(version) && { versionId: NULL_VERSION_ID }),
     metaUser,
     metaSys,
     ...(isOld && { isOld }),

@@ -4,6 +4,7 @@ import {
   afterCreation,
   afterDeletion,
   afterMarking,
+  afterSiteDeletion,
   afterUpdate,
   awaitsDeletion,
   isPendingFor,
@@ -14,6 +15,7 @@ import {
   type BucketSettings,
 } from '../../bucket/index.js';
 import { isPurged, msToNs, type DeleteMarker, type ObjectVersion, type Version } from '../../format/index.js';
+import type { DeleteOptions } from '../types.js';
 
 /** A committed change that concerns replication. */
 export interface RecordedChange {
@@ -88,14 +90,28 @@ export class ChangeRecorder {
 
   /**
    * What becomes of a version that is deleted: a tombstone takes its place, it is removed, or it is a tombstone already
-   * and is kept. @param isLocal the deletion is not replicated
+   * and is kept.
    */
-  async deleted(version: Version, isLocal: boolean): Promise<DeleteMarker | 'remove' | 'keep'> {
+  async deleted(
+    version: Version,
+    { isLocal, isReplicated }: Pick<DeleteOptions, 'isLocal' | 'isReplicated'>,
+  ): Promise<DeleteMarker | 'remove' | 'keep'> {
     const settings = await this.#settings();
     if (settings === undefined) return 'remove';
     if (isPurged(version.metaSys)) return awaitsDeletion(settings, version) ? 'keep' : 'remove';
-    const tombstone = isLocal ? undefined : afterDeletion(settings, this.key, version, this.#nowNs);
+    if (isLocal === true && isReplicated !== true) return 'remove';
+    const tombstone =
+      isLocal === true
+        ? afterSiteDeletion(settings, version, this.#nowNs)
+        : afterDeletion(settings, this.key, version, this.#nowNs);
     return tombstone === undefined ? 'remove' : this.#noted(settings, version, tombstone);
+  }
+
+  /** The tombstone of a version that only the targets may have; undefined if no rule replicates its deletion. */
+  async deletedUnarrived(versionId: string): Promise<DeleteMarker | undefined> {
+    const unknown = { kind: 'delete-marker', versionId, modTimeNs: 0n, metaSys: new Map(), isFree: false } as const;
+    const outcome = await this.deleted(unknown, {});
+    return typeof outcome === 'object' ? outcome : undefined;
   }
 
   /** The operation turned out to change nothing. */

@@ -8,6 +8,7 @@ import {
   datedVersion,
   dueNow,
   expiryRules,
+  keptUntilMs,
   type BucketSettings,
   type DatedVersion,
   type Expiry,
@@ -204,6 +205,10 @@ class ListedVersion implements DatedVersion {
 
   get tags(): ReadonlyMap<string, string> {
     return (this.#dated ??= datedVersion(this.#version)).tags;
+  }
+
+  get keptUntilMs(): number {
+    return keptUntilMs(this.#version);
   }
 
   get awaitsReplication(): boolean {

@@ -93,14 +93,15 @@ async function removeVersion(
   ref: ObjectRef,
   versionId: string,
   lock: LockHandle,
-  { mayBypass, recorder, isLocal = false }: VersionedDelete,
+  options: VersionedDelete,
 ): Promise<DeleteResult> {
+  const { mayBypass, recorder } = options;
   let found: FoundVersion | undefined;
   const cleared = new Set<number>();
   for (;;) {
     const next = await locate(context, ref, { inline: false });
     refuseLocked(context, ref, next, mayBypass);
-    const outcome = next && found === undefined ? await recorder?.deleted(next.version, isLocal) : undefined;
+    const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
@@ -114,6 +115,12 @@ async function removeVersion(
     for (const { poolIndex } of sets) cleared.add(poolIndex);
     for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
     if (next === undefined || context.deployment.pools.length === 1) break;
+  }
+  if (found === undefined) {
+    options.onAbsent?.();
+    const tombstone = options.isUnarrived === true ? await recorder?.deletedUnarrived(versionId) : undefined;
+    if (tombstone !== undefined)
+      await replaceWithMarker(context, ref, await setForMarker(context, ref), tombstone, lock);
   }
   if (found === undefined || isPurged(found.version.metaSys))
     return { isDeleteMarker: false, versionId, ...WAS_MISSING };
@@ -131,7 +138,7 @@ async function putMarker(
   ref: ObjectRef,
   versionId: string,
   lock: LockHandle,
-  { marker: source, recorder, isLocal }: VersionedDelete,
+  { marker: source, recorder, isLocal, onAbsent }: VersionedDelete,
 ): Promise<DeleteResult> {
   const sourceNs = source?.modTimeNs;
   const set = await setForMarker(context, ref);
@@ -164,5 +171,6 @@ async function putMarker(
   );
   if (changed) return { isDeleteMarker: true, versionId };
   recorder?.discard();
+  onAbsent?.();
   return hiding === undefined ? { isDeleteMarker: false, ...WAS_MISSING } : { isDeleteMarker: true, versionId: hiding };
 }

@@ -65,6 +65,17 @@ function differences(stats: SiteDifferences | undefined, has: string, sites: Sit
   });
 }
 
+/** The names of the sites that did not respond. */
+export function uncomparedSites({ mts, Sites, StatsSummary, Metrics }: SitesStatus): string[] {
+  if (mts !== undefined) return mts.peers.flatMap(({ name, online }) => (online ? [] : [name]));
+  // MinIO counts such a site under an empty deployment ID.
+  const isMissing = (id: string): boolean =>
+    StatsSummary?.[''] === undefined
+      ? Metrics?.replMetrics?.[id]?.isOnline === false && StatsSummary?.[id] === undefined
+      : StatsSummary[id] === undefined;
+  return Object.entries(Sites ?? {}).flatMap(([id, { name }]) => (isMissing(id) ? [name] : []));
+}
+
 export function sitesStatusText(status: SitesStatus, query: Readonly<Record<string, string>>): string {
   if (!status.Enabled) return NOT_ENABLED;
   const peers = (status.mts?.peers ?? []).flatMap(({ name, online, pendingChanges, oldestAgeSeconds, errors }) => [
@@ -72,11 +83,17 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
       (pendingChanges === 0 ? '' : `, oldest ${formatRoughDuration(oldestAgeSeconds * 1000)}`),
     ...errors.map((error) => `  ${error}`),
   ]);
+  const uncompared = uncomparedSites(status);
+  if (status.mts === undefined) peers.push(...uncompared.map((name) => `Site ${name}: offline, not compared`));
+  const incomplete = (status.mts?.incomplete ?? []).map(
+    ({ bucket, site, awaited }) => `Bucket ${bucket} on ${site}: catching up with ${awaited.join(', ')}`,
+  );
   const sections = SITE_SECTIONS.filter(
     ({ flag, entity }) => query[flag] === 'true' || query['entity'] === entity,
   ).flatMap(({ title, max, stats, has }) => {
     const lines = differences(status[stats], has, status.Sites);
     const total = status[max] ?? 0;
+    if (uncompared.length > 0) return [`${title}: ${total}, not compared with ${uncompared.join(', ')}`, ...lines];
     return [`${title}: ${total === 0 ? 'none' : `${total - lines.length}/${total} in sync`}`, ...lines];
   });
   const { queued, replMetrics } = status.Metrics ?? {};
@@ -85,7 +102,7 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
       `  Replicated to ${status.Sites?.[id]?.name ?? id}: ${amountText(replicatedCount, replicatedSize)}`,
   );
   const backlog = `Objects: ${amountText(queued?.curr?.count, queued?.curr?.bytes, 'change')} queued`;
-  return [...peers, ...sections, ...(query['metrics'] === 'true' ? [backlog, ...objects] : [])]
+  return [...peers, ...sections, ...incomplete, ...(query['metrics'] === 'true' ? [backlog, ...objects] : [])]
     .map((line) => sanitize(line))
     .join('\n');
 }

@@ -1,0 +1,41 @@
+/** Which of the buckets that have had a name a site holds, and whether its copy is complete. */
+import { isStorageError } from '../../base/index.js';
+import { bucketSiteState, siteStateDocuments } from '../../bucket/index.js';
+import type { BucketIdentity, BucketSettings, BucketSiteState } from '../../bucket/index.js';
+import type { ObjectStore } from '../../store/index.js';
+import type { SiteContext } from '../context.js';
+import type { BucketInfo } from '../messages.js';
+import type { Peer } from '../peer.js';
+import { timeMs } from '../state.js';
+
+export async function findBucket(store: ObjectStore, bucket: string): Promise<BucketSettings | undefined> {
+  try {
+    return await store.bucketSettings(bucket);
+  } catch (error) {
+    if (isStorageError(error, 'bucket-not-found')) return undefined;
+    throw error;
+  }
+}
+
+export async function bucketOn({ client, site }: Peer, name: string): Promise<BucketInfo | undefined> {
+  return (await client.info(site, { entity: 'bucket', entityvalue: name, showDeleted: 'true' })).Buckets.get(name);
+}
+
+export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
+  info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
+
+/** MinIO and earlier releases of mts show only a creation time. */
+export const remoteIdentity = ({ mts, bucketTimestamp }: BucketInfo): BucketIdentity =>
+  mts ?? { originMs: timeMs(bucketTimestamp), replacedMs: 0 };
+
+export function changeSiteState(
+  { store, outbox }: Pick<SiteContext, 'store' | 'outbox'>,
+  bucket: string,
+  change: (state: BucketSiteState) => Partial<BucketSiteState>,
+): Promise<void> {
+  return outbox.exclusively(`state/${bucket}`, async () => {
+    const before = bucketSiteState(bucket, await store.bucketSettings(bucket));
+    const after = { ...before, ...change(before) };
+    if (JSON.stringify(after) !== JSON.stringify(before)) await store.updateBucket(bucket, siteStateDocuments(after));
+  });
+}

@@ -1,0 +1,15 @@
+/** The seeded histories of test/sites/model.test.ts, with a real MinIO as the first of the three sites. */
+import { it } from 'vitest';
+
+import { runHistory } from '../sites/model/run.js';
+import { scaled } from '../soak.js';
+import { MINIO } from './servers.js';
+
+const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
+const SEEDS = Array.from({ length: scaled(1, 10) }, (_, index) => FIRST_SEED + index);
+
+it.each(SEEDS)(
+  'two mts sites and MinIO lose nothing, restore nothing deleted and weaken no protection (seed %i)',
+  { timeout: 600_000 },
+  (seed) => runHistory({ seed, rounds: 2, minio: MINIO }),
+);

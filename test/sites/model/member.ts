@@ -1,0 +1,154 @@
+/** A site that a test can stop and start: mts in this process with a clock of its own, or a MinIO process. */
+import { join } from 'node:path';
+import { onTestFinished, vi } from 'vitest';
+
+import { silentLog, SystemClock } from '../../../src/base/index.js';
+import { Identities } from '../../../src/client/identities/index.js';
+import { isS3Error, type VersionEntry } from '../../../src/client/index.js';
+import { ReplicationAdmin } from '../../../src/client/replication/index.js';
+import { openServer } from '../../../src/server/server.js';
+import { ServerProcess, temporaryFolder } from '../../e2e/server-process.js';
+import { reservePort } from '../../ports.js';
+import { Site } from '../../replication/site.js';
+import type { Key } from '../site.js';
+
+export const ROOT: Key = { accessKey: 'operator', secretKey: 'operator-secret' };
+export const UNPROXIED = { 'x-minio-source-proxy-request': 'false' };
+
+const owners = new WeakMap<SystemClock, Member>();
+let starting: Member | undefined;
+let starts: Promise<unknown> = Promise.resolve();
+
+/** A clock belongs to the server that was starting when it was first read. */
+function skewOf(clock: SystemClock): number {
+  if (starting !== undefined && !owners.has(clock)) owners.set(clock, starting);
+  return owners.get(clock)?.skewMs ?? 0;
+}
+
+/** Makes the clocks of servers follow `skewMs` until the test ends. */
+export function skewClocks(): void {
+  const nextModTimeNs = Object.getOwnPropertyDescriptor(SystemClock.prototype, 'nextModTimeNs')!.value as () => bigint;
+  const spies = [
+    vi.spyOn(SystemClock.prototype, 'now').mockImplementation(function (this: SystemClock) {
+      return Date.now() + skewOf(this);
+    }),
+    vi.spyOn(SystemClock.prototype, 'nextModTimeNs').mockImplementation(function (this: SystemClock) {
+      return nextModTimeNs.call(this) + BigInt(skewOf(this)) * 1_000_000n;
+    }),
+  ];
+  // The spies would keep every call.
+  const clearing = setInterval(() => spies.forEach((spy) => spy.mockClear()), 1000);
+  onTestFinished(() => {
+    clearInterval(clearing);
+    for (const spy of spies) spy.mockRestore();
+  });
+}
+
+interface MemberOptions {
+  /** The path of MinIO; mts where it is left out. */
+  readonly program?: string | undefined;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+export class Member extends Site implements AsyncDisposable {
+  skewMs = 0;
+  readonly iam = new Identities(this.s3);
+  readonly sites = new ReplicationAdmin(this.s3);
+  readonly #folder = temporaryFolder('member');
+  #stop: (() => Promise<unknown>) | undefined;
+
+  private constructor(
+    readonly name: string,
+    private readonly port: number,
+    private readonly options: MemberOptions,
+  ) {
+    super({ url: `http://127.0.0.1:${port}`, ...ROOT });
+  }
+
+  static async start(name: string, options: MemberOptions = {}): Promise<Member> {
+    const member = new Member(name, await reservePort(), options);
+    await member.start();
+    return member;
+  }
+
+  get isMts(): boolean {
+    return this.options.program === undefined;
+  }
+
+  get isOnline(): boolean {
+    return this.#stop !== undefined;
+  }
+
+  async start(): Promise<void> {
+    if (this.isOnline) return;
+    const { program, env } = this.options;
+    const drives = [join(this.#folder.toString(), 'drive')];
+    if (program !== undefined) {
+      const root = { MINIO_ROOT_USER: ROOT.accessKey, MINIO_ROOT_PASSWORD: ROOT.secretKey };
+      const all = { ...root, MINIO_CI_CD: '1', MINIO_BROWSER: 'off', MINIO_SCANNER_SPEED: 'fastest', ...env };
+      const server = await ServerProcess.start(drives, all, { program, port: this.port });
+      this.#stop = () => server.end();
+      return;
+    }
+    const config = { ...ROOT, drives, address: `127.0.0.1:${this.port}`, allowRootDrive: true, log: silentLog };
+    const opening = starts.then(() => {
+      // eslint-disable-next-line @typescript-eslint/no-this-alias
+      starting = this;
+      return openServer({ ...config, environment: { MINIO_BROWSER: 'off', ...env } });
+    });
+    starts = opening.catch(() => undefined).then(() => (starting = undefined));
+    const server = await opening;
+    this.#stop = () => server.close(100);
+  }
+
+  async stop(): Promise<void> {
+    const stop = this.#stop;
+    this.#stop = undefined;
+    await stop?.();
+  }
+
+  /** Gives the failures of the first synchronization. */
+  async join(others: readonly Member[], force = false): Promise<string | undefined> {
+    const sites = [this, ...others].map(({ name, address }) => ({ name, endpoints: address.url, ...ROOT }));
+    return (
+      (await this.sites.addSites(sites, { replicateILMExpiry: false, force })).initialSyncErrorMessage || undefined
+    );
+  }
+
+  /** Empty for a bucket that is missing. */
+  async versions(bucket: string): Promise<readonly VersionEntry[]> {
+    try {
+      return (await this.s3.listVersions(bucket)).entries;
+    } catch (error) {
+      if (isS3Error(error, 'NoSuchBucket')) return [];
+      throw error;
+    }
+  }
+
+  /** Empty where the bucket or its setting is missing. */
+  setting(bucket: string, name: string): Promise<string> {
+    return this.call({ method: 'GET', bucket, query: { [name]: '' } }).catch((error: unknown) => {
+      if (isS3Error(error) && error.status === 404) return '';
+      throw error;
+    });
+  }
+
+  async accepts(key: Key): Promise<boolean> {
+    const client = new Site({ url: this.address.url, ...key });
+    try {
+      await client.s3.listBuckets();
+      return true;
+    } catch (error) {
+      if (isS3Error(error) && error.status === 403) return false;
+      throw error;
+    } finally {
+      client.close();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    await this.stop();
+    this.#folder[Symbol.dispose]();
+  }
+}
