@@ -11,7 +11,7 @@ export { driveReport, localReport, type LocalNodeInfo } from './local-report.js'
 export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
 export { ResourceMeter } from './resource-meter.js';
-export { processReport } from './process-report.js';
+export { endedProcess, processReport, sumProcesses } from './process-report.js';
 export {
   offlineNode,
   soleNode,

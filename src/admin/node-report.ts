@@ -86,8 +86,7 @@ export interface ProcessReport extends MachineInfo {
 /** What a request worker adds to its node's report. */
 export interface WorkerReport {
   readonly traffic: TrafficReport;
-  /** undefined if the worker has exited. */
-  readonly process: ProcessReport | undefined;
+  readonly process: ProcessReport;
   readonly kms: KmsCounts;
   readonly tierReads: readonly TierReadCounts[];
 }

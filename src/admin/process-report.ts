@@ -57,6 +57,11 @@ export function sumProcesses([first, ...others]: readonly [ProcessReport, ...Pro
   return { ...sum, internode };
 }
 
+/** What still counts of a process that has exited. */
+export function endedProcess(last: ProcessReport): ProcessReport {
+  return { ...last, residentBytes: 0, virtualBytes: 0, heapUsedBytes: 0, heapTotalBytes: 0, openFiles: 0, threads: 0 };
+}
+
 const OF_PROCESS = [
   'cpuSeconds',
   'residentBytes',

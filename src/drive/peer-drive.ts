@@ -7,7 +7,7 @@ import type { CommitOptions, DataReader, ShardWriter, StageResult, WalkEntry, Wa
 import { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
 
 interface PeerDriveOptions extends RemoteDriveOptions {
-  /** The worker's own connection to the drive's node, and the drive's path there. */
+  /** The worker's own connection to the drive's node, and the drive's path there. `peer` can change. */
   readonly direct: Pick<RemoteDriveOptions, 'peer' | 'path'>;
 }
 
@@ -15,13 +15,17 @@ interface PeerDriveOptions extends RemoteDriveOptions {
 const ATTACH_AGAIN_MS = 1000;
 
 export class PeerDrive extends RemoteDrive {
-  readonly #direct: RemoteDrive;
+  readonly #options: PeerDriveOptions;
+  #direct: RemoteDrive;
+  #directPeer: RemoteDriveOptions['peer'];
   /** The route of each transaction that has part files, until it is settled. Undefined: through the main process. */
   readonly #routes = new Map<string, RemoteDrive | undefined>();
   #attachedMs = 0;
 
   constructor(options: PeerDriveOptions) {
     super(options);
+    this.#options = options;
+    this.#directPeer = options.direct.peer;
     this.#direct = new RemoteDrive({ ...options, ...options.direct });
   }
 
@@ -79,9 +83,20 @@ export class PeerDrive extends RemoteDrive {
   #route(): RemoteDrive | undefined {
     const { id } = this;
     if (id === undefined) return undefined;
+    if (this.#options.direct.peer !== this.#directPeer) this.#replaceDirect(id);
     if (this.#direct.state === 'online') return this.#direct;
     if (performance.now() - this.#attachedMs >= ATTACH_AGAIN_MS) this.#attachDirect(id);
     return undefined;
+  }
+
+  /** Transactions and readers keep the previous connection until they end. */
+  #replaceDirect(id: string): void {
+    const previous = this.#direct;
+    if (this.#directPeer.state.kind === 'closed') void previous.close();
+    else this.#directPeer.onChange(({ kind }) => kind === 'closed' && void previous.close());
+    this.#directPeer = this.#options.direct.peer;
+    this.#direct = new RemoteDrive({ ...this.#options, ...this.#options.direct });
+    this.#attachDirect(id);
   }
 
   #attachDirect(id: string): void {

@@ -2,6 +2,7 @@
  * net: addresses, TLS, an HTTP listener that withstands slow, dead and malformed clients, and outgoing connections.
  * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
  */
+export { acceptConnections, handleOf, socketOf, type Acceptor } from './acceptor.js';
 export { hostPort, parseListenAddress, reachableHosts, systemHosts, urlOf, type ListenAddress } from './address.js';
 export { certificatesAt, loadCaCertificates } from './authorities.js';
 export {
@@ -14,7 +15,14 @@ export {
 export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
 export { connectInMemory } from './in-memory.js';
 export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
-export { listen, type Listener, type RequestHandler, type UpgradeHandler } from './listener.js';
+export {
+  listen,
+  serveConnections,
+  type ConnectionServer,
+  type Listener,
+  type RequestHandler,
+  type UpgradeHandler,
+} from './listener.js';
 export { openAgent } from './outgoing.js';
 export { trusted } from './trusted.js';
 export * from './peer/index.js';

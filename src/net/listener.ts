@@ -4,7 +4,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import type { Socket } from 'node:net';
+import type { Server as NetServer, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 
@@ -24,7 +24,6 @@ export interface UpgradeHandler {
 }
 
 interface ListenerOptions {
-  readonly address: ListenAddress;
   readonly certificate?: Certificate | undefined;
   /**
    * CA certificates (PEM) for client certificates, which are requested if this is set. A client with a missing or
@@ -52,11 +51,43 @@ export interface Listener {
   close(limitMs: number): Promise<void>;
 }
 
+/** Serves connections that were accepted elsewhere. */
+export interface ConnectionServer extends Omit<Listener, 'port'> {
+  readonly connectionCount: number;
+  readonly requestCount: number;
+  /** Takes a paused socket of which nothing has been read. */
+  adopt(socket: Socket): void;
+  /** While it is draining, each response ends its connection, so that clients leave without a failed request. */
+  setDraining(isDraining: boolean): void;
+  /** Resolves when the requests that are now in flight and match have ended. */
+  requestsEnded(matches: (request: IncomingMessage) => boolean): Promise<void>;
+}
+
+export const SOCKET_OPTIONS = { noDelay: true, highWaterMark: 256 * 1024 } as const;
+
 /** Listens. Throws a UsageError if the address cannot be bound. */
-export async function listen(options: ListenerOptions): Promise<Listener> {
+export async function listen(options: ListenerOptions & { readonly address: ListenAddress }): Promise<Listener> {
   const listener = new HttpListener(options);
-  await listener.open();
+  await listener.open(options.address);
   return listener;
+}
+
+export function serveConnections(options: ListenerOptions): ConnectionServer {
+  const listener = new HttpListener(options);
+  listener.openWithoutPort();
+  return listener;
+}
+
+/** Throws a UsageError if the address cannot be bound. */
+export function bind(server: NetServer, { host, port }: ListenAddress): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port));
+    server.once('error', onError);
+    server.listen({ port, ...(host !== undefined && { host }), backlog: 1024 }, () => {
+      server.off('error', onError);
+      resolve();
+    });
+  });
 }
 
 /** A request in progress, and how long its connection has been idle. */
@@ -67,7 +98,7 @@ interface Exchange {
   bytes: number;
 }
 
-class HttpListener implements Listener {
+class HttpListener implements Listener, ConnectionServer {
   readonly scheme: 'http' | 'https';
   readonly #options: ListenerOptions;
   readonly #limits: ListenerLimits;
@@ -78,7 +109,10 @@ class HttpListener implements Listener {
   readonly #exchanges = new InFlightMap<Socket, Exchange>();
   /** Connections that are no longer HTTP. */
   readonly #upgraded = new Set<Duplex>();
-  #closing: Promise<void> | undefined;
+  /** Node's server does not wait for these when it closes. */
+  readonly #adopted = new Set<Socket>();
+  #isDraining = false;
+  #closing: Promise<unknown> | undefined;
   #contextFor: ReturnType<typeof contextsByHost> | undefined;
 
   constructor(options: ListenerOptions) {
@@ -93,8 +127,7 @@ class HttpListener implements Listener {
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(5000, Math.ceil(limits.headersTimeoutMs / 4)),
       keepAliveTimeout: limits.keepAliveMs,
-      noDelay: true,
-      highWaterMark: 256 * 1024,
+      ...SOCKET_OPTIONS,
     };
     const { certificate, clientAuthorities } = options;
     this.#tls = { minVersion: 'TLSv1.2', ...(clientAuthorities && { ca: [...clientAuthorities] }) };
@@ -137,16 +170,39 @@ class HttpListener implements Listener {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  async open(): Promise<void> {
-    const { host, port } = this.#options.address;
-    await new Promise<void>((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port));
-      this.#server.once('error', onError);
-      this.#server.listen({ port, ...(host !== undefined && { host }), backlog: 1024 }, () => {
-        this.#server.off('error', onError);
-        resolve();
-      });
-    });
+  get connectionCount(): number {
+    return this.#adopted.size;
+  }
+
+  get requestCount(): number {
+    return this.#exchanges.size;
+  }
+
+  open(address: ListenAddress): Promise<void> {
+    return bind(this.#server, address);
+  }
+
+  openWithoutPort(): void {
+    // Node starts tracking idle connections and header timeouts on this event.
+    this.#server.emit('listening');
+  }
+
+  adopt(socket: Socket): void {
+    this.#adopted.add(socket);
+    socket.once('close', () => this.#adopted.delete(socket));
+    // As in the sockets that Node's servers accept themselves.
+    socket.allowHalfOpen = this.scheme === 'http';
+    this.#server.emit('connection', socket);
+    if (this.scheme === 'http') socket.resume();
+  }
+
+  setDraining(isDraining: boolean): void {
+    this.#isDraining = isDraining;
+  }
+
+  async requestsEnded(matches: (request: IncomingMessage) => boolean): Promise<void> {
+    const exchanges = [...this.#exchanges.values()].filter(({ request }) => matches(request));
+    await Promise.all(exchanges.map(({ response }) => new Promise((resolve) => response.once('close', resolve))));
   }
 
   setCertificate(certificate: Certificate): void {
@@ -156,12 +212,15 @@ class HttpListener implements Listener {
   }
 
   async close(limitMs: number): Promise<void> {
-    this.#closing ??= new Promise((resolve) => this.#server.close(() => resolve()));
+    this.#closing ??= Promise.all([
+      new Promise((resolve) => this.#server.close(resolve)),
+      ...[...this.#adopted].map((socket) => new Promise((resolve) => socket.once('close', resolve))),
+    ]);
     this.#server.closeIdleConnections();
     this.#hangUpIfDone();
     const timer = setTimeout(() => {
       this.#server.closeAllConnections();
-      for (const socket of this.#upgraded) socket.destroy();
+      for (const socket of [...this.#upgraded, ...this.#adopted]) socket.destroy();
     }, limitMs);
     try {
       await this.#closing;
@@ -192,7 +251,7 @@ class HttpListener implements Listener {
       if (this.#closing !== undefined) setImmediate(() => this.#server.closeIdleConnections());
       this.#hangUpIfDone();
     });
-    if (this.#closing !== undefined) response.shouldKeepAlive = false;
+    if (this.#isDraining || this.#closing !== undefined) response.shouldKeepAlive = false;
     if (headersSizeOf(request) > this.#limits.headersSize) {
       request.resume();
       response.shouldKeepAlive = false;

@@ -189,14 +189,14 @@ describe(`${WORKERS} request workers`, () => {
     expect(Buffer.from(await contentOf(s3, 'cut')).toString()).toBe('old');
   });
 
-  it('close a connection that was on its way to one that died', async () => {
+  it('serve a connection that was on its way to one that died', async () => {
     const victim = workersOf(server)[0]!;
     process.kill(victim, 'SIGSTOP');
     let answered = 0;
     const requests = Array.from({ length: 4 * WORKERS }, () => contentOf(s3, 'cut').then(() => answered++));
     const failures = failuresOf(requests);
     await vi.waitUntil(() => answered >= requests.length - 1, WAIT).finally(() => process.kill(victim, 'SIGKILL'));
-    expect(await failures).toHaveLength(1);
+    expect(await failures).toEqual([]);
   });
 });
 

@@ -1,35 +1,55 @@
-import { createServer } from 'node:http';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { randomBytes } from 'node:crypto';
+import { request, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { clientOf, listen, parseListenAddress } from '../../src/net/index.js';
-import { acceptRelayed, relayRequest } from '../../src/server/workers/relay.js';
+import { silentLog, SystemClock } from '../../src/base/index.js';
+import { clientOf, listen, parseListenAddress, type RequestHandler } from '../../src/net/index.js';
+import { NodeEndpoint } from '../../src/server/workers/node-endpoint.js';
+import { relayRequest } from '../../src/server/workers/relay.js';
 
-it('passes the client of a request worker on to its node, whatever the client claims', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'mts-relay-'));
-  const socketPath = join(folder, 'socket');
-  const node = createServer((request, response) => {
-    acceptRelayed(request);
-    response.end(JSON.stringify(clientOf(request)));
-  });
-  await new Promise<void>((resolve) => node.listen(socketPath, resolve));
+async function open(handler: RequestHandler, key?: Uint8Array): Promise<string> {
+  const node = await NodeEndpoint.open({ handler, clock: new SystemClock(), log: silentLog });
   const worker = await listen({
     address: parseListenAddress('127.0.0.1:0'),
     trustedProxies: ['127.0.0.1'],
-    handler: (request, response) => relayRequest(socketPath, request, response),
+    handler: (message, response) => relayRequest({ ...node.address, ...(key && { key }) }, message, response),
   });
   onTestFinished(async () => {
     await worker.close(0);
-    node.close();
-    await rm(folder, { recursive: true, force: true });
+    await node.close();
   });
+  return `http://127.0.0.1:${worker.port}/`;
+}
+
+it('passes the client of a request worker on to its node, whatever the client claims', async () => {
+  const url = await open((message, response) => response.end(JSON.stringify(clientOf(message))));
   const headers = {
     'x-forwarded-for': '203.0.113.9',
     'x-forwarded-proto': 'https',
     'x-mts-client': JSON.stringify({ address: '192.0.2.1' }),
   };
-  const answer = await fetch(`http://127.0.0.1:${worker.port}/`, { headers });
+  const answer = await fetch(url, { headers });
   expect(await answer.json()).toMatchObject({ address: '203.0.113.9', isSecure: true });
+});
+
+it('refuses a request without the key of the workers, and the worker responds with an S3 error', async () => {
+  const handler = vi.fn();
+  const answer = await fetch(await open(handler, randomBytes(32)));
+  expect([answer.status, await answer.text()]).toEqual([503, expect.stringContaining('<Code>ServiceUnavailable')]);
+  expect(handler).not.toHaveBeenCalled();
+});
+
+it.each([true, false])('delivers a response that precedes the end of the body (keep-alive: %s)', async (keepAlive) => {
+  const url = await open((_, response) => {
+    response.shouldKeepAlive = keepAlive;
+    response.end('early');
+  });
+  for (let round = 0; round < 20; round++) {
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      const put = request(url, { method: 'PUT', agent: false, headers: { 'Content-Length': 1_000_000 } }, resolve);
+      put.on('error', reject).write(Buffer.alloc(20_000));
+    });
+    expect([answer.statusCode, await text(answer)]).toEqual([200, 'early']);
+  }
 });

@@ -38,6 +38,9 @@ export interface PeerAddress {
   readonly isWorker?: boolean;
 }
 
+/** A request worker redirects a connection that is for the main process; see `redirectPeer`. */
+const REDIRECTS_MAX = 3;
+
 /** One side rejected the connection: not a network failure. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
@@ -105,6 +108,7 @@ function upgrade(
   address: PeerAddress,
   hello: string,
   signal: AbortSignal,
+  redirectsLeft = REDIRECTS_MAX,
 ): Promise<{ readonly response: IncomingMessage; readonly socket: Socket }> {
   return new Promise((resolve, reject) => {
     const options = {
@@ -135,7 +139,8 @@ function upgrade(
     request.on('response', (response) => {
       response.resume();
       request.destroy();
-      reject(refusalOf(response));
+      if (response.statusCode === 307 && redirectsLeft > 0) resolve(upgrade(address, hello, signal, redirectsLeft - 1));
+      else reject(refusalOf(response));
     });
     request.on('error', (error) => reject(signal.aborted ? new Error('the peer did not respond in time') : error));
     request.end();

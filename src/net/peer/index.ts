@@ -17,7 +17,7 @@ export { internodeTraffic, NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '.
 export { PeerError, type PeerFault } from './errors.js';
 export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export { connectPeer, type PeerOptions } from './remote-peer.js';
-export { channelOf, internodeKey, LOCAL_CHANNEL } from './handshake.js';
-export { isPeerUpgrade, isWorkerUpgrade, PeerServer, type NodeOptions } from './server.js';
+export { internodeKey, LOCAL_CHANNEL } from './handshake.js';
+export { isPeerUpgrade, isWorkerUpgrade, PeerServer, redirectPeer, type NodeOptions } from './server.js';
 export type { PeerAddress } from './dial.js';
 export { sharedMemory } from './wire/shared-memory.js';

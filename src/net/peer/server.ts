@@ -91,7 +91,7 @@ export class PeerServer implements PeerService {
 
   /**
    * Takes over the socket of an upgrade request from a node HTTP server. `channel` is the channel binding of the
-   * caller's connection, if another process accepted the request and relays the bytes.
+   * caller's connection, if it is not that of the socket.
    */
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer, channel?: string): void {
     // A client that disconnects during the handshake is not a server error.
@@ -263,13 +263,18 @@ export function isWorkerUpgrade({ headers }: IncomingMessage): boolean {
   return headers[WORKER_HEADER] !== undefined;
 }
 
+/** Asks the caller to connect again at once, because another process of this node has to accept its connection. */
+export function redirectPeer(socket: Duplex): void {
+  refuse(socket, '307 Temporary Redirect');
+}
+
 /** `7.5 s ahead of` or `7.5 s behind`. */
 export function describeSkew(aheadMs: number): string {
   const seconds = (Math.abs(aheadMs) / 1000).toFixed(1);
   return aheadMs > 0 ? `${seconds} s ahead of` : `${seconds} s behind`;
 }
 
-function refuse(socket: Socket, status: string): void {
+function refuse(socket: Duplex, status: string): void {
   sendOff(
     socket,
     `HTTP/1.1 ${status}\r\nConnection: close\r\n${HELLO_HEADER}: ${PEER_VERSION}\r\nContent-Length: 0\r\n\r\n`,
@@ -277,7 +282,7 @@ function refuse(socket: Socket, status: string): void {
 }
 
 /** Sends a last message, then briefly discards further input, which if unread would keep the socket open forever. */
-function sendOff(socket: Socket, word: string | Uint8Array): void {
+function sendOff(socket: Duplex, word: string | Uint8Array): void {
   const timer = setTimeout(() => socket.destroy(), SEND_OFF_MS);
   timer.unref();
   socket.once('close', () => clearTimeout(timer));

@@ -1,5 +1,5 @@
 /**
- * Calls from the node's main process to its request workers, and their messages to it, over the node:cluster IPC
+ * Calls from the node's main process to its request workers, and their messages to it, over the IPC
  * channel. Drive and lock calls use the internode protocol instead (node-endpoint.ts).
  */
 import type { Log, TraceEvent, TraceKind } from '../../base/index.js';
@@ -21,7 +21,7 @@ export interface WorkerSettings extends S3Settings {
   /** Workers of this node. */
   readonly count: number;
   readonly node: NodeAddress;
-  /** The node's address, on which all its workers listen. */
+  /** The node's address, on which its main process listens. */
   readonly address: ListenAddress;
   readonly certificate: Certificate | undefined;
   readonly clientAuthorities: readonly string[] | undefined;
@@ -29,7 +29,6 @@ export interface WorkerSettings extends S3Settings {
   readonly isClustered: boolean;
 }
 
-/** Sent to a worker once the node has opened its drives. */
 export interface ServedDeployment {
   readonly layout: ClusterLayout;
   readonly standardClass: string | undefined;
@@ -41,12 +40,25 @@ export interface ServedDeployment {
   readonly storedSettings: StoredSettings;
 }
 
-/** Each may be repeated; all but `listen` and `serve` come in any order. */
+export interface WorkerStatus {
+  /** To the socket of the main process, without which it cannot lock or commit. */
+  readonly isConnected: boolean;
+  /** Of clients and of other nodes' workers. */
+  readonly connections: number;
+  /** The share of the time since the last status that its event loop was busy. */
+  readonly utilization: number;
+}
+
+/** `configure` precedes `serve`, which precedes `accept`. The others come at any time. */
 export interface WorkerCalls {
-  /** Listens and holds requests. Returns the port. Throws a UsageError if it cannot listen on the address. */
-  listen(settings: WorkerSettings): Promise<number>;
-  /** Opens the deployment and serves. */
+  configure(settings: WorkerSettings): void;
+  /** Opens the deployment. Resolves when the worker is ready for connections. */
   serve(deployment: ServedDeployment): Promise<void>;
+  /** Serves the connection whose handle came with the message. False if the handle did not arrive. */
+  accept(handle: unknown): boolean;
+  status(): WorkerStatus;
+  /** While it is true, the worker asks its clients to leave. */
+  setDraining(isDraining: boolean): void;
   setCertificate(certificate: Certificate): void;
   forgetBucket(bucket: string): void;
   /** Reloads changed IAM documents. */

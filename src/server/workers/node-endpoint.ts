@@ -1,18 +1,18 @@
 /**
- * The main process's socket for its request workers, in a directory that only this user can access. It accepts a
- * worker's own connection, which carries internode calls; requests relayed to the main process; and relayed connections
- * of other nodes.
+ * The main process's socket for its request workers. It accepts a worker's own connection, which carries internode
+ * calls, and requests relayed to the main process. Both need a key that only the workers know.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { UsageError, type Clock, type Log } from '../../base/index.js';
 import { LOCAL_CHANNEL, PeerServer, type RequestHandler } from '../../net/index.js';
 import type { NodeAddress } from './messages.js';
-import { acceptRelayed, CHANNEL_HEADER } from './relay.js';
+import { acceptRelayed } from './relay.js';
 
 /** The workers' name for the main process. */
 export const NODE_NAME = 'node';
@@ -20,30 +20,33 @@ export const NODE_NAME = 'node';
 interface NodeEndpointOptions {
   /** Handles the requests that workers relay. */
   readonly handler: RequestHandler;
-  /** For other nodes; undefined for a single-node server. */
-  readonly peers: PeerServer | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** Longer socket paths are truncated on macOS, and on Linux soon after. */
+/** Longer socket paths are truncated on macOS. */
 const SOCKET_PATH_BYTES_MAX = 100;
 
 /** Thrown if there is no directory for the socket. */
 export class NoSocketError extends UsageError {}
 
-/** A container with a read-only root file system often has only `/dev/shm`. */
-async function createSocketFolder(): Promise<string> {
-  const parents = [...new Set([tmpdir(), '/tmp', '/dev/shm'])];
+async function createSocketPath(): Promise<string> {
+  // A name in Linux's abstract namespace needs no writable directory, and no cleaner of temporary files can remove it.
+  if (process.platform === 'linux') return `\0mts-node-${randomUUID()}`;
+  const parents = [...new Set([tmpdir(), '/tmp'])];
   for (const parent of parents) {
     if (Buffer.byteLength(join(parent, 'mts-node-XXXXXX/socket')) > SOCKET_PATH_BYTES_MAX) continue;
     const folder = await mkdtemp(join(parent, 'mts-node-')).catch(() => undefined);
-    if (folder !== undefined) return folder;
+    if (folder !== undefined) return join(folder, 'socket');
   }
   throw new NoSocketError(
     `request workers need a socket, which cannot be created in any of ${parents.join(', ')}`,
     'set TMPDIR to a writable directory with a short path, or set MTS_REQUEST_WORKERS=1',
   );
+}
+
+export function removeSocket({ socketPath }: NodeAddress): void {
+  if (!socketPath.startsWith('\0')) rmSync(dirname(socketPath), { recursive: true, force: true });
 }
 
 export class NodeEndpoint {
@@ -53,30 +56,22 @@ export class NodeEndpoint {
 
   private constructor(
     readonly address: NodeAddress,
-    { handler, peers, clock, log }: NodeEndpointOptions,
+    { handler, clock, log }: NodeEndpointOptions,
   ) {
     this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
     // Workers have already enforced the client limits.
     this.#server = createServer(
-      { requestTimeout: 0, headersTimeout: 0, maxHeaderSize: 64 * 1024 },
-      (request, response) => {
-        acceptRelayed(request);
-        handler(request, response);
-      },
+      { requestTimeout: 0, headersTimeout: 60_000, maxHeaderSize: 64 * 1024 },
+      acceptRelayed(address.key, handler),
     );
-    this.#server.on('upgrade', (request, socket, early) => {
-      const channel = request.headers[CHANNEL_HEADER];
-      if (channel === undefined) this.service.upgrade(request, socket, early, LOCAL_CHANNEL);
-      else if (peers === undefined) socket.destroy();
-      else peers.upgrade(request, socket, early, String(channel));
-    });
+    this.#server.on('upgrade', (request, socket, early) => this.service.upgrade(request, socket, early, LOCAL_CHANNEL));
   }
 
   static async open(options: NodeEndpointOptions): Promise<NodeEndpoint> {
-    const folder = await createSocketFolder();
-    const endpoint = new NodeEndpoint({ socketPath: join(folder, 'socket'), key: randomBytes(32) }, options);
+    const endpoint = new NodeEndpoint({ socketPath: await createSocketPath(), key: randomBytes(32) }, options);
     await new Promise<void>((resolve, reject) => {
-      endpoint.#server.once('error', reject).listen(endpoint.address.socketPath, resolve);
+      // Later errors are failed accepts, which concern one connection.
+      endpoint.#server.on('error', reject).listen(endpoint.address.socketPath, resolve);
     });
     return endpoint;
   }
@@ -86,6 +81,6 @@ export class NodeEndpoint {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#server.closeAllConnections();
     await closed;
-    await rm(dirname(this.address.socketPath), { recursive: true, force: true });
+    removeSocket(this.address);
   }
 }

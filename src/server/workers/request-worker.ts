@@ -3,16 +3,37 @@
  * connections to other nodes, and asks the node's main process for locks and commits.
  */
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { dirname } from 'node:path';
+import type { Duplex } from 'node:stream';
 
 import { isAdminPath, loadCpuProfile, processReport, type WorkerReport } from '../../admin/index.js';
-import { assert, silentLog, SystemClock, systemRandom, Tracer, type Log, type TraceKind } from '../../base/index.js';
+import {
+  assert,
+  pause,
+  silentLog,
+  withLimit,
+  SystemClock,
+  systemRandom,
+  Tracer,
+  type Log,
+  type TraceKind,
+} from '../../base/index.js';
 import { NodeLocker, type OpenedDeployment } from '../../cluster/index.js';
 import { NO_COUNTS, openKms, type Kms } from '../../content/index.js';
 import { targetNames } from '../../events/index.js';
-import { connectPeer, listen, type Certificate, type Listener, type Peer } from '../../net/index.js';
+import {
+  connectPeer,
+  isPeerUpgrade,
+  isWorkerUpgrade,
+  PEER_TIMEOUTS,
+  redirectPeer,
+  serveConnections,
+  socketOf,
+  type Certificate,
+  type ConnectionServer,
+  type Peer,
+  type RequestHandler,
+} from '../../net/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
@@ -22,7 +43,6 @@ import { FreezeGate } from '../endpoints/gate.js';
 import { isHealthPath } from '../endpoints/health.js';
 import { openEventDispatcher } from '../endpoints/events.js';
 import { openS3 } from '../endpoints/s3.js';
-import { StartupHandler } from '../endpoints/starting.js';
 import { regionIn } from '../settings/index.js';
 import { CacheSync } from '../node/cache-sync.js';
 import { IDENTITIES, keysOf, openIdentities, type OpenIdentities } from '../node/identities.js';
@@ -31,15 +51,26 @@ import { SETTINGS_PATH } from '../node/settings-document.js';
 import { followClasses } from '../node/storage-classes.js';
 import { SystemDocuments } from '../node/system-documents.js';
 import { openTiers } from '../node/tiers.js';
-import type { ServedDeployment, WorkerCalls, WorkerMessage, WorkerSettings } from './messages.js';
-import { NODE_NAME } from './node-endpoint.js';
+import type {
+  NodeAddress,
+  ServedDeployment,
+  WorkerCalls,
+  WorkerMessage,
+  WorkerSettings,
+  WorkerStatus,
+} from './messages.js';
+import { NODE_NAME, removeSocket } from './node-endpoint.js';
 import { nodeQuotas } from './node-quotas.js';
-import { relayRequest, relayUpgrades } from './relay.js';
+import { relayRequest } from './relay.js';
 import { reportingTo, workerProxy } from './worker-replication.js';
 import { WorkerDrives } from './worker-drives.js';
 
 /** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
 const ANNOUNCE_MS = 1000;
+/** How long a new worker waits for the identities before it takes connections. */
+const IDENTITIES_WAIT_MS = 5000;
+/** The time for work that no request waits for, such as the cleanup after a commit. */
+const BACKGROUND_MS = 2000;
 
 export class RequestWorker implements WorkerCalls {
   readonly #clock = new SystemClock();
@@ -47,10 +78,10 @@ export class RequestWorker implements WorkerCalls {
   readonly #traffic = new Traffic();
   readonly #gate = new FreezeGate();
   readonly #log: Log;
-  readonly #starting = new StartupHandler();
   readonly #drives = new WorkerDrives();
   #settings: WorkerSettings | undefined;
-  #listener: Listener | undefined;
+  #listener: ConnectionServer | undefined;
+  #s3: RequestHandler | undefined;
   #node: Peer | undefined;
   #opened: OpenedDeployment | undefined;
   #store: Store | undefined;
@@ -62,6 +93,8 @@ export class RequestWorker implements WorkerCalls {
   #stopTracing: (() => void) | undefined;
   /** Closed when requests have ended. */
   readonly #services = new Closing();
+  #loopTimes = performance.eventLoopUtilization();
+  #isDraining = false;
   #isClosing = false;
 
   /** @param tell returns false to signal backpressure */
@@ -71,11 +104,11 @@ export class RequestWorker implements WorkerCalls {
     this.#log = { info: line('info'), warn: line('warn'), error: line('error') };
   }
 
-  async listen(settings: WorkerSettings): Promise<number> {
-    const { node, address, certificate, clientAuthorities, isClustered, number } = settings;
+  configure(settings: WorkerSettings): void {
+    const { node, certificate, clientAuthorities, isClustered, number } = settings;
     this.#settings = settings;
     // A killed main process cannot clean up. This listener runs first, because another one exits the process.
-    process.prependListener('disconnect', () => rmSync(dirname(node.socketPath), { recursive: true, force: true }));
+    process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({
       address: { node: NODE_NAME, host: '', port: 0, scheme: 'http', socketPath: node.socketPath },
       node: `worker-${number}`,
@@ -87,28 +120,29 @@ export class RequestWorker implements WorkerCalls {
       // Locks and commits share a connection, so that no commit arrives after its lock was lost with the connection.
       hasOneConnection: true,
     });
-    const upgrades = isClustered ? relayUpgrades(node.socketPath, this.#drives) : undefined;
-    this.#listener = await listen({
-      address,
+    this.#listener = serveConnections({
       certificate,
       clientAuthorities,
       trustedProxies: settings.trustedProxies,
-      upgrades,
-      handler: (request, response) => this.#answer(node.socketPath, request, response),
+      upgrades: isClustered
+        ? { isForPeers: isPeerUpgrade, upgrade: (...upgrade) => void this.#upgrade(...upgrade) }
+        : undefined,
+      handler: (request, response) => this.#answer(node, request, response),
     });
-    return this.#listener.port;
   }
 
   async serve(deployment: ServedDeployment): Promise<void> {
     const node = this.#node;
     const settings = this.#settings;
-    assert(node !== undefined && settings !== undefined, 'a worker listens before it serves');
+    assert(node !== undefined && settings !== undefined, 'a worker is configured before it serves');
     const common = { clock: this.#clock, random: systemRandom };
     this.#opened = await this.#drives.open(settings, deployment, {
       ...common,
       node,
       log: this.#log,
       tracer: this.#tracer,
+      isDraining: () => this.#isDraining,
+      workEnded: () => this.#workEnded(),
     });
     const kms = await openKms(settings.kms);
     this.#kms = kms;
@@ -176,7 +210,7 @@ export class RequestWorker implements WorkerCalls {
       admin: undefined,
       tracer: this.#tracer,
     });
-    const answer = openS3(settings, {
+    this.#s3 = openS3(settings, {
       ...common,
       served,
       caches,
@@ -191,7 +225,28 @@ export class RequestWorker implements WorkerCalls {
       tracer: this.#tracer,
       defer: (close) => this.#services.defer(close),
     });
-    this.#starting.open((request, response) => this.#gate.pass(() => answer(request, response)));
+    await Promise.all([withLimit(identities.load(), IDENTITIES_WAIT_MS), this.#opened.checkDrives()]);
+  }
+
+  accept(handle: unknown): boolean {
+    if (handle === undefined || this.#listener === undefined || this.#isClosing) return false;
+    this.#listener.adopt(socketOf(handle));
+    return true;
+  }
+
+  status(): WorkerStatus {
+    const before = this.#loopTimes;
+    this.#loopTimes = performance.eventLoopUtilization();
+    return {
+      isConnected: this.#node?.state.kind === 'connected',
+      connections: this.#listener?.connectionCount ?? 0,
+      utilization: performance.eventLoopUtilization(this.#loopTimes, before).utilization || 0,
+    };
+  }
+
+  setDraining(isDraining: boolean): void {
+    this.#isDraining = isDraining;
+    this.#listener?.setDraining(isDraining);
   }
 
   setCertificate(certificate: Certificate): void {
@@ -244,7 +299,6 @@ export class RequestWorker implements WorkerCalls {
   }
 
   async close(limitMs: number): Promise<void> {
-    this.#starting.giveUp();
     this.#gate.open();
     const closed = this.#listener?.close(limitMs);
     if (this.#isClosing) return;
@@ -261,15 +315,37 @@ export class RequestWorker implements WorkerCalls {
     process.exit(0);
   }
 
-  #answer(nodePath: string, request: IncomingMessage, response: ServerResponse): void {
+  #answer(node: NodeAddress, request: IncomingMessage, response: ServerResponse): void {
+    const s3 = this.#s3;
+    assert(s3 !== undefined, 'a worker gets connections once it serves');
+    if (this.#isForNode(request)) relayRequest(node, request, response);
+    else this.#gate.pass(() => s3(request, response));
+  }
+
+  #isForNode(request: IncomingMessage): boolean {
     const url = request.url ?? '';
-    const isForNode =
+    return (
       isHealthPath(url) ||
       isAdminPath(url) ||
       listensForEvents(url) ||
       isReplicationCall(url) ||
-      (this.#settings?.hasConsole === true && isForConsole(request));
-    if (isForNode) relayRequest(nodePath, request, response);
-    else this.#starting.answer(request, response);
+      (this.#settings?.hasConsole === true && isForConsole(request))
+    );
+  }
+
+  /** The main process serves the main processes of other nodes itself, so that their locks outlast any worker. */
+  async #upgrade(request: IncomingMessage, socket: Duplex, early: Buffer): Promise<void> {
+    if (isWorkerUpgrade(request)) return this.#drives.upgrade(request, socket, early);
+    socket.on('error', () => socket.destroy());
+    const address = request.socket.remoteAddress;
+    await this.#node?.call('node.expected', address, { deadlineMs: ANNOUNCE_MS }).catch(() => undefined);
+    redirectPeer(socket);
+  }
+
+  async #workEnded(): Promise<void> {
+    await this.#listener?.requestsEnded((request) => !this.#isForNode(request));
+    await pause(BACKGROUND_MS, undefined);
+    // Under load, the store is never idle.
+    await withLimit(this.#store?.idle() ?? Promise.resolve(), PEER_TIMEOUTS.callMs);
   }
 }

@@ -1,30 +1,27 @@
-/**
- * Manages a node's request workers from its main process. They share the node's port and act as the server's listener.
- * A worker that dies is restarted.
- */
-import cluster from 'node:cluster';
-import { fileURLToPath } from 'node:url';
-
+/** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
 import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
-import { pause, type Clock, type Log, type Tracer } from '../../base/index.js';
-import type { Certificate, Listener, PeerServer, RequestHandler } from '../../net/index.js';
-import { endedTraffic } from '../../s3/index.js';
+import { assert, pause, type Log, type Tracer } from '../../base/index.js';
+import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import type { Certificate, Listener } from '../../net/index.js';
 import type { FreezeGate } from '../endpoints/gate.js';
+import { Demand } from './demand.js';
+import { Dispatcher, type DispatcherOptions } from './dispatcher.js';
+import { isSameInstallation } from './installation.js';
 import type { ServedDeployment, WorkerCalls, WorkerSettings } from './messages.js';
 import { NodeEndpoint } from './node-endpoint.js';
 import { serveWorkers, type NodeContext } from './node-services.js';
+import { HEARTBEAT_MS, Supervisor } from './supervisor.js';
+import { RECONNECT_CALL } from './worker-drives.js';
 import { WorkerLink } from './worker-link.js';
+import { WorkerReports } from './worker-reports.js';
 
-export interface RequestWorkersOptions {
+export interface RequestWorkersOptions extends DispatcherOptions {
   readonly count: number;
+  /** Runs the workers only under load. */
+  readonly isOnDemand: boolean;
   readonly settings: CommonSettings;
   /** Holds S3 requests in all workers. */
   readonly gate: FreezeGate;
-  /** Handles the requests that workers relay to the main process. */
-  readonly handler: RequestHandler;
-  /** For other nodes; undefined for a single-node server. */
-  readonly peers: PeerServer | undefined;
-  readonly clock: Clock;
   readonly log: Log;
   /** Receives the workers' trace events. */
   readonly tracer: Tracer;
@@ -34,44 +31,61 @@ type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClus
 
 /** The timeout for quick calls, so that a slow worker does not hold up the others. */
 const RESPONSE_TIMEOUT_MS = 1000;
-/** The restart delay: a worker in a crash loop must not monopolize the CPU. */
-const RESTART_PAUSE_MS = 200;
-/** The time that a worker has to exit after its last request. */
-const END_MS = 15_000;
 
 export class RequestWorkers implements Listener {
   readonly scheme: 'http' | 'https';
   port = 0;
-  readonly #links = new Map<number, WorkerLink>();
-  /** Each worker's last report, kept after the worker dies. */
-  readonly #reports = new Map<WorkerLink, WorkerReport>();
-  readonly #closing = new AbortController();
+  readonly #dispatcher: Dispatcher;
+  readonly #supervisor: Supervisor<WorkerLink>;
+  readonly #reports = new WorkerReports();
+  readonly #demand = new Demand();
+  readonly #heartbeat: PeriodicTask;
   readonly #stopTracing: () => void;
   #settings: CommonSettings;
   #deployment: ServedDeployment | undefined;
+  #loopTimes = performance.eventLoopUtilization();
 
   private constructor(
     private readonly endpoint: NodeEndpoint,
     private readonly options: RequestWorkersOptions,
   ) {
-    this.#settings = options.settings;
-    this.scheme = options.settings.certificate === undefined ? 'http' : 'https';
-    options.gate.onChange((isShut) => void this.#tellAll('freeze', isShut));
-    this.#stopTracing = options.tracer.onWanted((kinds) => void this.#tellAll('trace', kinds));
+    const { count, settings, gate, tracer, peers, log } = options;
+    this.#settings = settings;
+    this.scheme = settings.certificate === undefined ? 'http' : 'https';
+    const dispatcher = new Dispatcher(options);
+    this.#dispatcher = dispatcher;
+    this.#supervisor = new Supervisor({
+      count,
+      log,
+      isSameRelease: isSameInstallation,
+      fork: () => {
+        const link = new WorkerLink({ log, tracer });
+        void link.ended.then(() => this.#reports.ended(link));
+        return link;
+      },
+      prepare: (link, number) => this.#prepare(link, number),
+      onAvailable: (links) => dispatcher.use(links),
+      onRetiring: (link) => this.#reports.update(link, RESPONSE_TIMEOUT_MS),
+    });
+    this.#heartbeat = new PeriodicTask(
+      scheduleByTimers,
+      HEARTBEAT_MS,
+      () => Promise.resolve(this.#supervise()),
+      (error) => log.error('supervising the request workers failed', { reason: reasonOf(error) }),
+    );
+    endpoint.service.handle('node.expected', ({ payload }) => dispatcher.expectNode(String(payload)));
+    peers?.handle(RECONNECT_CALL, () => dispatcher.hasWorkers);
+    gate.onChange((isShut) => void this.#tellAll('freeze', isShut));
+    this.#stopTracing = tracer.onWanted((kinds) => void this.#tellAll('trace', kinds));
   }
 
-  /** Resolves when all workers listen. Throws a UsageError if they cannot listen on the address. */
+  /** Listens. The main process serves until there are workers. Throws a UsageError if it cannot listen. */
   static async start(options: RequestWorkersOptions): Promise<RequestWorkers> {
-    // If workers accepted connections themselves, the kernel would give most of them to the same one.
-    cluster.schedulingPolicy = cluster.SCHED_RR;
-    cluster.setupPrimary({
-      exec: fileURLToPath(new URL('./worker-process.js', import.meta.url)),
-      args: [],
-      serialization: 'advanced',
-    });
     const workers = new RequestWorkers(await NodeEndpoint.open(options), options);
     try {
-      await Promise.all(Array.from({ length: options.count }, (_, index) => workers.#launch(index + 1)));
+      workers.port = await workers.#dispatcher.listen();
+      // The first call records the release that is running.
+      await isSameInstallation();
     } catch (error) {
       await workers.close(0);
       throw error;
@@ -79,15 +93,18 @@ export class RequestWorkers implements Listener {
     return workers;
   }
 
-  /** Makes the workers open the deployment; resolves when all are serving. */
+  /** Lets workers open the deployment. Unless they start on demand, resolves when they are serving. */
   async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
     serveWorkers(this.endpoint.service, node);
     this.#deployment = deployment;
-    await Promise.all([...this.#links.values()].map((link) => link.ask('serve', deployment)));
+    this.#loopTimes = performance.eventLoopUtilization();
+    this.#heartbeat.start({ isDelayed: true });
+    if (!this.options.isOnDemand) await this.#supervisor.start();
   }
 
   setCertificate(certificate: Certificate): void {
     this.#settings = { ...this.#settings, certificate };
+    this.#dispatcher.setCertificate(certificate);
     void this.#tellAll('setCertificate', certificate);
   }
 
@@ -103,7 +120,7 @@ export class RequestWorkers implements Listener {
 
   /** True if every worker has reloaded the state of the pools. */
   async refreshPools(): Promise<boolean> {
-    const confirmations = [...this.#links.values()].map((link) =>
+    const confirmations = [...this.#supervisor.links.values()].map((link) =>
       Promise.race([
         link.ask('refreshPools').then(
           () => true,
@@ -120,82 +137,63 @@ export class RequestWorkers implements Listener {
     return this.#tellAll('refreshSettings');
   }
 
-  /** Omits workers that exit during profiling. */
+  /** Omits workers that start or exit during profiling. */
   async cpuProfiles(durationMs: number): Promise<ProcessProfile[]> {
-    const profiles = [...this.#links.values()].map(async (link, index) => {
+    const profiles = [...this.#supervisor.links].map(async ([number, link]) => {
       const profile = await link.ask('cpuProfile', durationMs).catch(() => undefined);
-      return profile === undefined ? [] : [{ process: `worker-${index + 1}`, profile }];
+      return profile === undefined ? [] : [{ process: `worker-${number}`, profile }];
     });
     return (await Promise.all(profiles)).flat();
   }
 
-  /** The traffic and resource usage of each worker, including dead ones. */
+  /** The traffic and resource usage of the workers, including ended ones. */
   async reports(): Promise<WorkerReport[]> {
     await Promise.all(
-      [...this.#links.values()].map(async (link) => {
-        const report = await Promise.race([
-          link.ask('report').catch(() => undefined),
-          pause(RESPONSE_TIMEOUT_MS, undefined),
-        ]);
-        if (report !== undefined) this.#reports.set(link, report);
-      }),
+      [...this.#supervisor.links.values()].map((link) => this.#reports.update(link, RESPONSE_TIMEOUT_MS)),
     );
-    return [...this.#reports.values()];
+    return this.#reports.all;
   }
 
   async close(limitMs: number): Promise<void> {
-    this.#closing.abort();
     this.#stopTracing();
-    const links = [...this.#links.values()];
-    for (const link of links) link.ask('close', limitMs).catch(() => undefined);
-    const timer = setTimeout(() => links.forEach((link) => link.kill()), limitMs + END_MS);
-    await Promise.all(links.map(({ ended }) => ended));
-    clearTimeout(timer);
+    await Promise.all([this.#heartbeat.close(), this.#supervisor.close(limitMs), this.#dispatcher.close(limitMs)]);
     await this.endpoint.close();
   }
 
-  async #launch(number: number): Promise<void> {
-    const { log, tracer, gate, peers, count } = this.options;
-    const link = new WorkerLink(cluster.fork(), { log, tracer });
-    this.#links.set(number, link);
-    void link.ended.then((how) => this.#replace(number, link, how));
-    this.port = await link.ask('listen', {
-      ...this.#settings,
-      number,
-      count,
-      node: this.endpoint.address,
-      isClustered: peers !== undefined,
+  #supervise(): void {
+    const { isOnDemand, count, log } = this.options;
+    const supervisor = this.#supervisor;
+    supervisor.heartbeat();
+    if (!isOnDemand) return;
+    const before = this.#loopTimes;
+    this.#loopTimes = performance.eventLoopUtilization();
+    const isWanted = this.#demand.sample({
+      utilization: performance.eventLoopUtilization(this.#loopTimes, before).utilization,
+      isDivisible: this.#dispatcher.sampleIsDivisible(),
+      workers: supervisor.utilizations,
     });
-    await Promise.all([link.ask('freeze', !gate.isOpen), link.ask('trace', tracer.wanted)]);
-    if (this.#deployment !== undefined) await link.ask('serve', this.#deployment);
+    if (isWanted === supervisor.isWanted) return;
+    log.info(isWanted ? `starting ${count} request workers under load` : 'retiring the idle request workers');
+    if (isWanted) void supervisor.start();
+    else supervisor.retire();
   }
 
-  async #replace(number: number, link: WorkerLink, how: string): Promise<void> {
-    this.#links.delete(number);
-    const last = this.#reports.get(link);
-    if (last !== undefined)
-      this.#reports.set(link, { ...last, traffic: endedTraffic(last.traffic), process: undefined });
-    if (this.#closing.signal.aborted) return;
-    this.options.log.error(
-      `request worker ${number} exited (${how}) and is being restarted; the other workers continue`,
-      {
-        worker: number,
-      },
-    );
-    await pause(RESTART_PAUSE_MS, this.#closing.signal);
-    if (this.#closing.signal.aborted) return;
-    try {
-      await this.#launch(number);
-      this.options.log.info(`request worker ${number} is serving again`, { worker: number });
-    } catch {
-      // Its exit triggers another restart.
-      this.#links.get(number)?.kill();
-    }
+  async #prepare(link: WorkerLink, number: number): Promise<void> {
+    const { count, gate, tracer, peers } = this.options;
+    const deployment = this.#deployment;
+    assert(deployment !== undefined, 'workers start when the drives are open');
+    const node = this.endpoint.address;
+    await Promise.all([
+      link.ask('configure', { ...this.#settings, number, count, node, isClustered: peers !== undefined }),
+      link.ask('freeze', !gate.isOpen),
+      link.ask('trace', tracer.wanted),
+      link.ask('serve', deployment),
+    ]);
   }
 
   async #tellAll<Name extends keyof WorkerCalls>(name: Name, ...args: Parameters<WorkerCalls[Name]>): Promise<void> {
     await Promise.allSettled(
-      [...this.#links.values()].map((link) =>
+      [...this.#supervisor.links.values()].map((link) =>
         Promise.race([link.ask(name, ...args), pause(RESPONSE_TIMEOUT_MS, undefined)]),
       ),
     );

@@ -1,4 +1,4 @@
-/** Opens the node's port, in this process or in request workers. */
+/** Opens the node's port, with or without request workers. */
 import type { ClusterLayout } from '../../cluster/index.js';
 import { listen, type Listener } from '../../net/index.js';
 import type { RequestRouter } from '../endpoints/request-router.js';
@@ -28,13 +28,14 @@ export async function startListening(
       const workers = await RequestWorkers.start({
         ...tools,
         count,
+        isOnDemand: wanted === 'auto',
         settings,
         handler,
         gate: front.gate,
         peers: peers?.server,
       });
       if (wanted === 'auto')
-        tools.log.info(`serving requests with ${count} workers; MTS_REQUEST_WORKERS overrides the number`);
+        tools.log.info(`${count} request workers start under load; MTS_REQUEST_WORKERS sets a fixed number`);
       front.follow(workers);
       return { workers, listener: workers };
     } catch (error) {

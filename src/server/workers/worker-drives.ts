@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import { pause, silentLog, type Clock, type Log, type Random, type Tracer } from '../../base/index.js';
 import { openDeployment, type ClusterLayout, type DriveEndpoint, type OpenedDeployment } from '../../cluster/index.js';
 import { DiskThreads, PeerDrive, RemoteDrive, serveDrives, SharedDrive, type Drive } from '../../drive/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { connectPeer, PeerServer, type Peer } from '../../net/index.js';
 import { DRIVE_MONITOR } from '../node/deployment.js';
 import { ownFolders } from '../node/layout.js';
@@ -14,6 +15,12 @@ import type { ServedDeployment, WorkerSettings } from './messages.js';
 import { NODE_NAME } from './node-endpoint.js';
 
 const START_PAUSE_MS = 50;
+/**
+ * A worker asks the other end of each of its connections whether to connect again. That is true for a retiring worker,
+ * and for a main process whose workers have started.
+ */
+export const RECONNECT_CALL = 'worker.reconnect';
+const RECONNECT_CHECK_MS = 2000;
 
 interface WorkerTools {
   /** The connection to the node's main process. */
@@ -22,11 +29,17 @@ interface WorkerTools {
   readonly random: Random;
   readonly log: Log;
   readonly tracer: Tracer;
+  readonly isDraining: () => boolean;
+  /** Resolves when the requests and changes that are now in progress have ended. */
+  readonly workEnded: () => Promise<void>;
 }
 
 export class WorkerDrives {
   /** By node name. */
   readonly #peers = new Map<string, Peer>();
+  /** Replaced connections that requests still use. */
+  readonly #replaced = new Set<Peer>();
+  readonly #checks: PeriodicTask[] = [];
   #server: PeerServer | undefined;
   #opened: OpenedDeployment | undefined;
 
@@ -48,7 +61,7 @@ export class WorkerDrives {
     for (const { name, host, port, isThisNode } of layout.nodes) {
       if (internode === undefined || isThisNode) continue;
       const address = { node: name, host, port, scheme: layout.scheme ?? 'http', isWorker: true };
-      this.#peers.set(name, connectPeer({ ...internode, address, random, hasOneConnection: true }));
+      this.#connect(name, () => connectPeer({ ...internode, address, random, hasOneConnection: true }), tools);
     }
     const endpoints = new Map(endpointsOf(layout).map((endpoint) => [endpoint.name, endpoint]));
     const viaNode = (name: string) => ({ peer: node, endpoint: name, path: name });
@@ -60,10 +73,19 @@ export class WorkerDrives {
         drives: pool.drives.map((drive) => ({ ...drive, node: elsewhere })),
       })),
       openDrive: ({ name, path }): Drive => {
-        const peer = this.#peers.get(endpoints.get(name)?.node?.name ?? '');
+        const current = (): Peer | undefined => this.#peers.get(endpoints.get(name)?.node?.name ?? '');
+        const peer = current();
         return peer === undefined
           ? new SharedDrive({ ...viaNode(name), folder: path, tracer, startThread: (data) => threads.start(data) })
-          : new PeerDrive({ ...viaNode(name), direct: { peer, path } });
+          : new PeerDrive({
+              ...viaNode(name),
+              direct: {
+                path,
+                get peer() {
+                  return current() ?? peer;
+                },
+              },
+            });
       },
       makeFolder: refuse,
       removeFolder: refuse,
@@ -78,6 +100,7 @@ export class WorkerDrives {
     const own = endpointsOf(layout).filter((endpoint) => endpoint.node?.isThisNode === true);
     const names = new Map(own.map(({ path, name }) => [path, name]));
     this.#server = new PeerServer(internode);
+    this.#server.handle(RECONNECT_CALL, tools.isDraining);
     serveDrives(this.#server, {
       find: (path) => opened.findDrive(names.get(path) ?? ''),
       openGuest: (path) => new RemoteDrive(viaNode(names.get(path) ?? '')),
@@ -93,8 +116,28 @@ export class WorkerDrives {
 
   async close(): Promise<void> {
     this.#server?.close();
+    await Promise.all(this.#checks.map((check) => check.close()));
     await this.#opened?.close();
-    await Promise.all([...this.#peers.values()].map((peer) => peer.close()));
+    await Promise.all([...this.#peers.values(), ...this.#replaced].map((peer) => peer.close()));
+  }
+
+  #connect(name: string, connect: () => Peer, { workEnded }: WorkerTools): void {
+    let peer = connect();
+    this.#peers.set(name, peer);
+    const replaceIfAsked = async (): Promise<void> => {
+      if ((await peer.call(RECONNECT_CALL, undefined, { deadlineMs: RECONNECT_CHECK_MS })) !== true) return;
+      const previous = peer;
+      peer = connect();
+      this.#peers.set(name, peer);
+      this.#replaced.add(previous);
+      void workEnded()
+        .then(() => previous.close())
+        .then(() => this.#replaced.delete(previous));
+    };
+    // The call fails while the node is unreachable, and if it is a single process or an older release.
+    const check = new PeriodicTask(scheduleByTimers, RECONNECT_CHECK_MS, replaceIfAsked, () => undefined);
+    this.#checks.push(check);
+    check.start({ isDelayed: true });
   }
 }
 

@@ -1,7 +1,10 @@
-/** The IPC channel to one request worker: calls, their responses, and unsolicited messages. */
-import type { Worker } from 'node:cluster';
+/** One request worker's process and the IPC channel to it: calls, their responses, connections, unsolicited messages. */
+import { fork, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
 
 import { UsageError, type Log, type Tracer } from '../../base/index.js';
+import { handleOf } from '../../net/index.js';
+import { WORKER_SCRIPT } from './installation.js';
 import type { WorkerCall, WorkerCalls, WorkerMessage } from './messages.js';
 
 interface Pending {
@@ -10,65 +13,90 @@ interface Pending {
 }
 
 export class WorkerLink {
-  /** Resolves when the process is gone, with the reason: `SIGKILL`, `exit code 1`. */
+  /** Resolves when the process is gone or has been killed, with the reason: `SIGKILL`, `exit code 1`. */
   readonly ended: Promise<string>;
+  /** Resolves when the worker has loaded its modules, or has ended. */
+  readonly loaded: Promise<unknown>;
+  readonly #child: ChildProcess;
   readonly #pending = new Map<number, Pending>();
-  /** Calls queued until the worker listens on the channel: earlier messages would be lost. */
+  /** Calls queued until the worker listens on the channel. */
   #waiting: WorkerCall[] | undefined = [];
   #lastId = 0;
+  /** The ID of the last call that carried a connection. */
+  #offerId = 0;
   #hasEnded = false;
+  #onEnded: (how: string) => void = () => undefined;
+  #onLoaded: () => void = () => undefined;
 
-  constructor(
-    private readonly worker: Worker,
-    private readonly options: { readonly log: Log; readonly tracer: Tracer },
-  ) {
-    worker.on('message', (message: WorkerMessage) => this.#receive(message));
-    // A broken channel means that the process is exiting.
-    worker.on('error', () => worker.process.kill('SIGKILL'));
-    closeUndelivered(worker);
-    this.ended = new Promise((resolve) => {
-      worker.once('exit', (code: number | null, signal: string | null) => {
-        this.#hasEnded = true;
-        for (const { reject } of this.#pending.values()) reject(new Error('the request worker has exited'));
-        this.#pending.clear();
-        resolve(signal ?? `exit code ${code ?? 0}`);
-      });
-    });
+  constructor(private readonly options: { readonly log: Log; readonly tracer: Tracer }) {
+    this.ended = new Promise((resolve) => (this.#onEnded = resolve));
+    this.loaded = Promise.race([this.ended, new Promise<void>((resolve) => (this.#onLoaded = resolve))]);
+    const child = fork(WORKER_SCRIPT, [], { serialization: 'advanced' });
+    this.#child = child;
+    child.on('message', (message: WorkerMessage) => this.#receive(message));
+    // It could not be started, or its channel is broken because it is exiting.
+    child.on('error', (error) => (child.pid === undefined ? this.#end(error.message) : child.kill('SIGKILL')));
+    // Unlike `exit`, this follows the last message, so a connection that the worker accepted is not offered again.
+    child.once('close', (code, signal) => this.#end(signal ?? `exit code ${code ?? 0}`));
+  }
+
+  /** Changes with every connection that the worker is offered. */
+  get lastOffer(): number {
+    return this.#offerId;
   }
 
   ask<Name extends keyof WorkerCalls>(
     name: Name,
     ...args: Parameters<WorkerCalls[Name]>
   ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
+    return this.#call(name, args);
+  }
+
+  /** True if the worker has taken over the connection. Otherwise it has read none of it. */
+  offer(socket: Socket): Promise<boolean> {
+    const accepted = this.#call<boolean>('accept', [], handleOf(socket));
+    this.#offerId = this.#lastId;
+    return accepted.catch(() => false);
+  }
+
+  /** Does not wait for the exit, which a thread on a hung drive can delay forever. */
+  kill(why: string): void {
+    if (this.#child.pid !== undefined) this.#child.kill('SIGKILL');
+    this.#end(why);
+  }
+
+  #call<Result>(name: keyof WorkerCalls, args: readonly unknown[], handle?: Socket): Promise<Result> {
     return new Promise((resolve, reject) => {
-      if (this.#hasEnded || !this.worker.isConnected()) {
-        reject(new Error('the request worker has exited'));
-        return;
-      }
+      if (this.#hasEnded || !this.#child.connected) throw exited();
       const id = ++this.#lastId;
       this.#pending.set(id, { resolve, reject });
-      const call = { id, name, args } as unknown as WorkerCall;
-      if (this.#waiting === undefined) this.worker.send(call);
+      const call = { id, name, args } as WorkerCall;
+      if (this.#waiting === undefined) this.#child.send(call, handle);
       else this.#waiting.push(call);
     });
   }
 
-  kill(): void {
-    this.worker.process.kill('SIGKILL');
+  #end(how: string): void {
+    this.#hasEnded = true;
+    for (const { reject } of this.#pending.values()) reject(exited());
+    this.#pending.clear();
+    this.#onEnded(how);
   }
 
   #receive(message: WorkerMessage): void {
     const { log, tracer } = this.options;
     switch (message.kind) {
       case 'ready':
-        for (const call of this.#waiting ?? []) this.worker.send(call);
+        for (const call of this.#waiting ?? []) this.#child.send(call);
         this.#waiting = undefined;
-        return;
+        return this.#onLoaded();
       case 'log':
         return log[message.level](message.message, message.fields);
       case 'trace':
         return tracer.publish(message.event);
       case 'answer':
+        // Node.js silently drops a message whose socket the worker cannot receive for lack of a file descriptor.
+        if (message.id > this.#offerId) this.#settle(this.#offerId, ({ resolve }) => resolve(false as never));
         return this.#settle(message.id, ({ resolve }) => resolve(message.value as never));
       case 'failure': {
         const { message: text, hint } = message;
@@ -86,16 +114,4 @@ export class WorkerLink {
   }
 }
 
-/**
- * node:cluster keeps a client connection open until the worker acknowledges it. If the worker dies first, the client
- * would wait forever. A worker is offered one connection at a time, and closing an acknowledged one again does nothing.
- */
-function closeUndelivered({ process: child }: Worker): void {
-  const send = child.send.bind(child) as (...args: unknown[]) => boolean;
-  let offered: { close?: () => void } | undefined;
-  child.send = (...args: unknown[]): boolean => {
-    if ((args[0] as { readonly act?: unknown }).act === 'newconn') offered = args[1] as typeof offered;
-    return send(...args);
-  };
-  child.once('exit', () => offered?.close?.());
-}
+const exited = (): Error => new Error('the request worker has exited');

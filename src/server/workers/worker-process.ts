@@ -15,9 +15,12 @@ const tell = (message: WorkerMessage): boolean =>
 const calls = new RequestWorker(tell) as unknown as Record<keyof WorkerCalls, (...args: readonly unknown[]) => unknown>;
 limitHeaps();
 
-process.on('message', ({ id, name, args }: WorkerCall) => {
+// A worker cannot lock or commit without its main process.
+process.on('disconnect', () => process.exit(0));
+
+process.on('message', ({ id, name, args }: WorkerCall, handle: unknown) => {
   Promise.resolve()
-    .then(() => calls[name](...args))
+    .then(() => calls[name](...args, handle))
     .then(
       (value) => tell({ kind: 'answer', id, value }),
       (error: unknown) => {
@@ -26,4 +29,5 @@ process.on('message', ({ id, name, args }: WorkerCall) => {
       },
     );
 });
+if (!process.connected) process.exit(0);
 tell({ kind: 'ready' });

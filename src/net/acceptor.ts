@@ -1,0 +1,36 @@
+/** A listening socket whose connections are served elsewhere: by a ConnectionServer of this or another process. */
+import { createServer, Socket, type AddressInfo } from 'node:net';
+
+import type { ListenAddress } from './address.js';
+import { bind, SOCKET_OPTIONS } from './listener.js';
+
+export interface Acceptor {
+  readonly port: number;
+  /** Accepted connections stay open. */
+  close(): void;
+}
+
+/** Passes on each connection before any of it is read. Throws a UsageError if the address cannot be bound. */
+export async function acceptConnections(address: ListenAddress, take: (socket: Socket) => void): Promise<Acceptor> {
+  const server = createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, (socket) => {
+    socket.on('error', () => socket.destroy());
+    take(socket);
+  });
+  await bind(server, address);
+  // A failed accept, as without a free file descriptor, concerns one connection.
+  server.on('error', () => undefined);
+  return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
+}
+
+/**
+ * What to send over IPC, so that another process can serve the connection. As in node:cluster, it is the native handle:
+ * a Socket would arrive with small buffers, and its server would keep track of it in the other process.
+ */
+export const handleOf = (socket: Socket): Socket => (socket as unknown as { readonly _handle: Socket })._handle;
+
+/** The connection of a handle that was received over IPC. */
+export function socketOf(handle: unknown): Socket {
+  const { highWaterMark } = SOCKET_OPTIONS;
+  const options = { handle, highWaterMark, readable: true, writable: true, pauseOnCreate: true };
+  return new Socket(options);
+}

@@ -1,0 +1,38 @@
+/** Decides from the load when a node starts and retires its request workers. It takes one sample a second. */
+
+/** The share of its time that the main process's event loop must be busy. Bursts queue well before it is saturated. */
+const START_UTILIZATION = 0.3;
+const START_SAMPLES = 2;
+/** Of all workers' event loops together. It is well below the former, so that a steady load keeps its workers. */
+const RETIRE_UTILIZATION = 0.15;
+const RETIRE_SAMPLES = 20;
+/** The heartbeats and drive checks of a worker without requests. */
+const IDLE_UTILIZATION = 0.02;
+
+export interface LoadSample {
+  /** Of the main process's event loop, from 0 to 1. */
+  readonly utilization: number;
+  /** The main process had several requests at once, or received shards from the workers of other nodes. */
+  readonly isDivisible: boolean;
+  /** The utilization of each worker. */
+  readonly workers: readonly number[];
+}
+
+export class Demand {
+  #wantsWorkers = false;
+  /** Consecutive samples that call for the other state. */
+  #streak = 0;
+
+  /** Returns whether the node should run its workers. */
+  sample({ utilization, isDivisible, workers }: LoadSample): boolean {
+    const own = isDivisible ? utilization : 0;
+    const total = workers.reduce((sum, one) => sum + Math.max(0, one - IDLE_UTILIZATION), own);
+    const disagrees = this.#wantsWorkers ? total < RETIRE_UTILIZATION : own >= START_UTILIZATION;
+    this.#streak = disagrees ? this.#streak + 1 : 0;
+    if (this.#streak >= (this.#wantsWorkers ? RETIRE_SAMPLES : START_SAMPLES)) {
+      this.#wantsWorkers = !this.#wantsWorkers;
+      this.#streak = 0;
+    }
+    return this.#wantsWorkers;
+  }
+}
