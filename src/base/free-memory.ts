@@ -14,3 +14,29 @@ export function freeMemory(bytes: Uint8Array): void {
   // A buffer transferred to a closed port is dropped.
   closedPort.postMessage(undefined, [buffer]);
 }
+
+const IDLE_MS = 10_000;
+
+/** Releases a resource that a burst of work left behind, once it has been unused for 10 to 20 s. */
+export class IdleRelease {
+  #isWatching = false;
+  #wasUsed = false;
+
+  constructor(
+    private readonly isInUse: () => boolean,
+    private readonly release: () => void,
+  ) {}
+
+  /** Call it at every use. */
+  touch(): void {
+    this.#wasUsed = true;
+    if (!this.#isWatching) this.#check();
+  }
+
+  #check(): void {
+    this.#isWatching = this.#wasUsed || this.isInUse();
+    this.#wasUsed = false;
+    if (this.#isWatching) setTimeout(() => this.#check(), IDLE_MS).unref();
+    else this.release();
+  }
+}

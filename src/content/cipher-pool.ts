@@ -4,7 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { PlaceSender, startThread, StorageError, type RetainedMemory, type SharedPlace } from '../base/index.js';
+import { IdleRelease, PlaceSender, startThread, StorageError, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Opened, PackagePlace } from './dare.js';
 
 /** A message to a cipher thread. The thread responds in order to all but memory messages. */
@@ -74,6 +74,13 @@ class CipherThread {
   readonly places: PlaceSender;
   /** Requests are answered in their order. */
   readonly #waiters: Waiter[] = [];
+  readonly #idle = new IdleRelease(
+    () => this.#waiters.length > 0,
+    () => {
+      threads.delete(this);
+      void this.#worker.terminate();
+    },
+  );
 
   constructor() {
     this.#worker = startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' });
@@ -92,6 +99,7 @@ class CipherThread {
   }
 
   ask(request: CipherRequest): Promise<CipherResponse> {
+    this.#idle.touch();
     return new Promise((resolve, reject) => {
       if (this.#waiters.push({ resolve, reject }) === 1) this.#worker.ref();
       this.#worker.postMessage(request);

@@ -1,9 +1,9 @@
 /**
- * The digest threads: started when first needed, shared by all bodies, never keeping the process alive by themselves.
+ * The digest threads: started when needed and ended when idle, shared by all bodies, never keeping the process alive by themselves.
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { assert, PlaceSender, startThread, type RetainedMemory, type SharedPlace } from '../base/index.js';
+import { assert, IdleRelease, PlaceSender, startThread, type RetainedMemory, type SharedPlace } from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
@@ -69,6 +69,10 @@ class DigestThread {
   readonly #places = new PlaceSender({ postMessage: (memory) => this.#post(memory) });
   #requests: DigestRequest[] = [];
   #transfers: ArrayBuffer[] = [];
+  readonly #idle = new IdleRelease(
+    () => this.#streams.size > 0,
+    () => void this.terminate(),
+  );
 
   constructor() {
     this.#worker = startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' });
@@ -83,10 +87,12 @@ class DigestThread {
   }
 
   async terminate(): Promise<void> {
+    threads.delete(this);
     await this.#worker.terminate();
   }
 
   open(names: readonly DigestName[]): number {
+    this.#idle.touch();
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false });
     this.#post({ kind: 'open', stream, names });

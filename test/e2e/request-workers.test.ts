@@ -1,8 +1,9 @@
 // @module-tag long
 /** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
 import { createHash, randomBytes } from 'node:crypto';
+import { appendFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Agent, createServer, request, type IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -176,6 +177,19 @@ describe(`${WORKERS} request workers`, () => {
     }
   });
 
+  it('share one quota ledger', async () => {
+    const Bucket = 'limited';
+    await s3.send(new CreateBucketCommand({ Bucket }));
+    await server.mts('quota', 'set', `srv/${Bucket}`, '--size', '5KiB');
+    const keys = Array.from({ length: 4 * WORKERS }, (_, index) => `key-${index}`);
+    const fill = (): Promise<string[]> =>
+      failuresOf(keys.map((Key) => s3.send(new PutObjectCommand({ Bucket, Key, Body: Buffer.alloc(1000) }))));
+    // A write that is in progress can count twice for a moment, so that fewer than five may be admitted at once.
+    expect(keys.length - (await fill()).length).toBeLessThanOrEqual(5);
+    for (const Key of keys) await s3.send(new DeleteObjectCommand({ Bucket, Key }));
+    for (const Key of keys.slice(0, 4)) await s3.send(new PutObjectCommand({ Bucket, Key, Body: Buffer.alloc(1000) }));
+  });
+
   const restarts = (): number => server.output.match(/request worker \d is serving again/g)?.length ?? 0;
 
   it('write shards themselves, and one that is killed mid-upload leaves the old object and no staged data', async () => {
@@ -239,6 +253,38 @@ it('audits the requests that workers hold during startup', async () => {
       ).toEqual([]),
     { timeout: 30_000 },
   );
+});
+
+it('recovers from a shortage of file descriptors, and starts no worker from the files of another release', async () => {
+  using folder = temporaryFolder('upgraded');
+  const at = (path: string): string => join(folder.toString(), path);
+  const root = join(import.meta.dirname, '../..');
+  for (const path of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
+    cpSync(join(root, path), at(path), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), at('node_modules'));
+  writeFileSync(at('mts'), `#!/bin/sh\nulimit -n 256\nexec '${process.execPath}' '${at('bin/run.js')}' "$@"\n`, { mode: 0o755 });
+  await using server = await ServerProcess.start([at('d1')], { MTS_REQUEST_WORKERS: '2' }, { program: at('mts') });
+  const s3 = clientOf(server);
+  await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
+  await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'a', Body: 'content' }));
+  const isServing = async (): Promise<void> => {
+    for (let request = 0; request < 4; request++) expect(await contentOf(s3, 'a')).toHaveLength(7);
+  };
+
+  const held: Socket[] = [];
+  const isExhausted = (pid: number): boolean => readdirSync(`/proc/${pid}/fd`).length >= 256;
+  while (!workersOf(server).every(isExhausted)) {
+    for (let count = 0; count < 10; count++) held.push(connect(server.port, '127.0.0.1').on('error', () => undefined));
+    await sleep(20);
+  }
+  for (const socket of held) socket.destroy();
+  await vi.waitFor(isServing, WAIT);
+
+  appendFileSync(at('dist/src/server/workers/worker-process.js'), '// Another release.\n');
+  for (const pid of workersOf(server)) process.kill(pid, 'SIGKILL');
+  await vi.waitFor(() => expect(server.output).toContain('the installed files of mts have changed'), WAIT);
+  await vi.waitFor(() => expect(workersOf(server)).toEqual([]), WAIT);
+  await isServing();
 });
 
 describe('a request worker that is killed', { tags: ['long'] }, () => {

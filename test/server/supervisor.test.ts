@@ -32,7 +32,7 @@ async function supervise() {
     count: 2,
     fork: () => node.forked[node.forked.push(new FakeLink()) - 1]!,
     prepare: () => Promise.resolve(),
-    isSameRelease: () => Promise.resolve(node.isSame),
+    isSameRelease: () => node.isSame,
     onAvailable: (links) => (node.available = links),
     onRetiring: () => Promise.resolve(),
     log: { info: line, warn: line, error: line },

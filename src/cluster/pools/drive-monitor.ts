@@ -65,7 +65,9 @@ export class DriveMonitor {
       } catch (error) {
         this.log.error('drive health check failed', { pool: pool.index + 1, error: String(error) });
       }
-      await Promise.all(pool.drives.map((drive) => withLimit(this.#look(drive), LOOK_MS_MAX)));
+      // Only these can have been replaced or come back just now.
+      const doubtful = pool.drives.filter((drive) => !isUp(drive) || this.#down.has(drive.endpoint));
+      await Promise.all(doubtful.map((drive) => withLimit(this.#look(drive), LOOK_MS_MAX)));
     }
   }
 

@@ -15,7 +15,10 @@ import type { DriveThread } from './thread-link.js';
 /** A drive whose disk is not identified within this time gets its own thread. */
 const LOOK_MS = 1000;
 /** A single thread would stall on every blocking file call; one per core would take CPU from request handling. */
-const threadsPerDisk = (processes: number): number => Math.max(2, Math.floor(availableParallelism() / 2 / processes));
+const threadsPerDisk = (processes: number): number =>
+  Math.min(Math.max(2, Math.floor(availableParallelism() / 2 / processes)), THREADS_PER_DISK_MAX);
+/** More would mostly add to the memory and the wakeups of an idle server. */
+const THREADS_PER_DISK_MAX = 4;
 
 export class DiskThreads {
   readonly #threads = new Map<number, DriveThreads>();

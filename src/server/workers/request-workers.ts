@@ -85,7 +85,7 @@ export class RequestWorkers implements Listener {
     try {
       workers.port = await workers.#dispatcher.listen();
       // The first call records the release that is running.
-      await isSameInstallation();
+      isSameInstallation();
     } catch (error) {
       await workers.close(0);
       throw error;

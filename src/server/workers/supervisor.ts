@@ -31,7 +31,7 @@ export interface SupervisorOptions<Link extends SupervisedLink> {
   /** Makes a new worker ready for connections. */
   readonly prepare: (link: Link, number: number) => Promise<void>;
   /** False if the installed files are no longer those of the running release. */
-  readonly isSameRelease: () => Promise<boolean>;
+  readonly isSameRelease: () => boolean;
   /** Receives the workers that take new connections, whenever they may have changed. */
   readonly onAvailable: (links: readonly Link[]) => void;
   /** Runs before a retired worker is closed. */
@@ -179,13 +179,13 @@ export class Supervisor<Link extends SupervisedLink> {
     const { fork, prepare, log } = this.options;
     let worker: Worker<Link> | undefined;
     try {
-      if (!(await this.#isSameRelease()) || !this.#isWanted) return undefined;
+      if (!this.#isSameRelease()) return undefined;
       const link = fork();
       worker = { link, state: 'starting', missed: 0, utilization: 0 };
       this.#workers.set(number, worker);
       await link.loaded;
       // The files may have been replaced while it loaded them.
-      if (!(await this.#isSameRelease())) throw new Error('mts is being upgraded');
+      if (!this.#isSameRelease()) throw new Error('mts is being upgraded');
       await prepare(link, number);
       worker.state = 'ready';
       worker.missed = 0;
@@ -197,8 +197,8 @@ export class Supervisor<Link extends SupervisedLink> {
     return worker;
   }
 
-  async #isSameRelease(): Promise<boolean> {
-    const isSame = await this.options.isSameRelease();
+  #isSameRelease(): boolean {
+    const isSame = this.options.isSameRelease();
     if (!isSame && !this.#hasWarned)
       this.options.log.warn(
         'the installed files of mts have changed since this server started, so it starts no more request workers; ' +

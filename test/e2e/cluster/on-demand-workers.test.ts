@@ -42,7 +42,7 @@ it('starts workers under load and retires them afterwards without failing a requ
     env: { MTS_REQUEST_WORKERS: 'auto', NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(FOUR_CORES)}` },
   });
   const { nodes } = cluster;
-  await Promise.all(nodes.map((node) => node.seesOthers()));
+  for (const node of nodes) await until('both nodes can write', async () => (await node.health('cluster')) === 200);
   await makeBucket(nodes[0]!, 'test1');
   expect(nodes.flatMap(workersOf)).toEqual([]);
   const clues = (): string => cluster.output;

@@ -1,5 +1,5 @@
 /**
- * Nodes whose requests are served by several processes each; what nodes say to each other comes in through those too.
+ * Nodes whose requests are served by several processes each.
  * @module-tag long
  */
 import { randomBytes } from 'node:crypto';
@@ -62,7 +62,13 @@ for (const isTls of [false, true]) {
       clients[index % 2]!.send(new PutObjectCommand({ Bucket: 'photos', Key: 'once', Body: 'x', IfNoneMatch: '*' })),
     );
     expect((await Promise.allSettled(creations)).filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
-    if (!isTls) await killWorkerMidUpload(cluster);
+    if (!isTls) return killWorkerMidUpload(cluster);
+    // The connections of a node that returns reach a worker first, which redirects them to its main process.
+    await cluster.node(2).stop();
+    await cluster.node(2).start();
+    for (const node of cluster.nodes)
+      await until('both nodes can write again', async () => (await node.health('cluster')) === 200);
+    expect(cluster.output).not.toContain('HTTP 307');
   });
 }
 

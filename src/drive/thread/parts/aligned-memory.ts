@@ -1,25 +1,36 @@
-/** Page-aligned memory for direct I/O, in chunks that are used again. */
-const WASM_PAGE_SIZE = 65536;
+/** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
+import { IdleRelease } from '../../../base/index.js';
+
 /** Memory of one drive for part files being written: as much as clients send at once to a busy drive. */
 const CHUNKS_MAX = 64;
 
+/** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */
+type ResizableBuffer = ArrayBuffer & { resize(byteLength: number): void };
+const ResizableBuffer = ArrayBuffer as unknown as new (size: 0, options: { maxByteLength: number }) => ResizableBuffer;
+
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];
-  #memory: WebAssembly.Memory | undefined;
+  #memory: ResizableBuffer | undefined;
   #count = 0;
+  readonly #idle = new IdleRelease(
+    () => this.#free.length < this.#count,
+    () => {
+      this.#free.length = this.#count = 0;
+      this.#memory?.resize(0);
+    },
+  );
 
   /** @param chunkSize a multiple of 64 KiB */
   constructor(private readonly chunkSize: number) {}
 
   /** A chunk with arbitrary contents; undefined if too many are in use. */
   take(): Uint8Array | undefined {
+    this.#idle.touch();
     const free = this.#free.pop();
     if (free !== undefined || this.#count === CHUNKS_MAX) return free;
-    const pages = this.chunkSize / WASM_PAGE_SIZE;
-    // Shared, so that growing it leaves the chunks handed out where they are.
-    this.#memory ??= new WebAssembly.Memory({ initial: 0, maximum: pages * CHUNKS_MAX, shared: true });
-    this.#memory.grow(pages);
-    return new Uint8Array(this.#memory.buffer, this.chunkSize * this.#count++, this.chunkSize);
+    this.#memory ??= new ResizableBuffer(0, { maxByteLength: this.chunkSize * CHUNKS_MAX });
+    this.#memory.resize(this.chunkSize * (this.#count + 1));
+    return new Uint8Array(this.#memory, this.chunkSize * this.#count++, this.chunkSize);
   }
 
   give(chunk: Uint8Array): void {
