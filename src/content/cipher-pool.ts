@@ -4,7 +4,14 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { IdleRelease, PlaceSender, startThread, StorageError, type RetainedMemory, type SharedPlace } from '../base/index.js';
+import {
+  IdleRelease,
+  PlaceSender,
+  startThread,
+  StorageError,
+  type RetainedMemory,
+  type SharedPlace,
+} from '../base/index.js';
 import type { Opened, PackagePlace } from './dare.js';
 
 /** A message to a cipher thread. The thread responds in order to all but memory messages. */

@@ -262,7 +262,9 @@ it('recovers from a shortage of file descriptors, and starts no worker from the 
   for (const path of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
     cpSync(join(root, path), at(path), { recursive: true });
   symlinkSync(join(root, 'node_modules'), at('node_modules'));
-  writeFileSync(at('mts'), `#!/bin/sh\nulimit -n 256\nexec '${process.execPath}' '${at('bin/run.js')}' "$@"\n`, { mode: 0o755 });
+  writeFileSync(at('mts'), `#!/bin/sh\nulimit -n 256\nexec '${process.execPath}' '${at('bin/run.js')}' "$@"\n`, {
+    mode: 0o755,
+  });
   await using server = await ServerProcess.start([at('d1')], { MTS_REQUEST_WORKERS: '2' }, { program: at('mts') });
   const s3 = clientOf(server);
   await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));

@@ -82,7 +82,9 @@ it('starts no worker from the files of another release', async () => {
 it('wants workers for a lasting load that they can share, until it has been low for a while', () => {
   const demand = new Demand();
   const after = (seconds: number, sample: Partial<LoadSample>): boolean | undefined =>
-    Array.from({ length: seconds }, () => demand.sample({ utilization: 0, isDivisible: true, workers: [], ...sample })).at(-1);
+    Array.from({ length: seconds }, () =>
+      demand.sample({ utilization: 0, isDivisible: true, workers: [], ...sample }),
+    ).at(-1);
   expect(after(60, { utilization: 1, isDivisible: false })).toBe(false);
   expect(after(1, { utilization: 1 })).toBe(false);
   expect(after(1, { utilization: 1 })).toBe(true);

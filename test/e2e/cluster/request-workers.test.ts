@@ -62,7 +62,7 @@ for (const isTls of [false, true]) {
       clients[index % 2]!.send(new PutObjectCommand({ Bucket: 'photos', Key: 'once', Body: 'x', IfNoneMatch: '*' })),
     );
     expect((await Promise.allSettled(creations)).filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
-    if (!isTls) return killWorkerMidUpload(cluster);
+    if (!isTls) return await killWorkerMidUpload(cluster);
     // The connections of a node that returns reach a worker first, which redirects them to its main process.
     await cluster.node(2).stop();
     await cluster.node(2).start();
