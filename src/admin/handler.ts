@@ -147,7 +147,7 @@ class AdminApi {
     const version = VERSIONS.find(({ start }) => path.startsWith(start));
     const route = version && routeCall(version.rows, method, path.slice(version.start.length));
     if (version === undefined || route === undefined) throw unknownCall(path.replace(/^\/minio\/(?:admin|kms)\//, ''));
-    const { name, needs, isAboutKey, call } = route.row;
+    const { name, needs, isAboutKey, isAboutBucket, call } = route.row;
     return {
       name,
       run: async () => {
@@ -155,7 +155,11 @@ class AdminApi {
         const { context } = this.#options;
         // KMS policies name keys where other policies name buckets.
         const key = isAboutKey === true ? target.query.get('key-id') || context.kms?.defaultKey : undefined;
-        const authorization = new CallAuthorization(signed, version.family, key);
+        const authorization = new CallAuthorization(
+          signed,
+          version.family,
+          isAboutBucket ? target.query.get('bucket') : key,
+        );
         const confirm = (): void => authorization.confirm();
         exchange.requester = signed.who;
         exchange.authorization = authorization;

@@ -195,7 +195,9 @@ function shownValue(name: string, value: string): string {
 function shownEnvironment(environment: LocalNodeInfo['environment']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
-      value === undefined || !name.startsWith('MINIO_') ? [] : [[name, shownValue(name, value)] as const],
+      value === undefined || !(name.startsWith('MINIO_') || name === 'MTS_POLICY_EVALUATION')
+        ? []
+        : [[name, shownValue(name, value)] as const],
     ),
   );
 }

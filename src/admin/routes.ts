@@ -53,6 +53,7 @@ import {
   listKeysOfExternalUser,
   externalEntities,
 } from './calls/ldap.js';
+import { listNarrowedPolicies } from './calls/narrowed-policies.js';
 import { listProvidersKeys } from './calls/openid.js';
 import {
   batchJobStatus,
@@ -63,8 +64,7 @@ import {
   startBatchJob,
 } from './calls/batch.js';
 import { POOL_CALLS } from './calls/pools.js';
-import { getBucketQuota, setBucketQuota } from './calls/quota.js';
-import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './calls/remote-targets.js';
+import { BUCKET_CALLS } from './calls/bucket-calls.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
 import { service } from './calls/service.js';
 import { SITE_CALLS, withSiteResync } from './calls/sites.js';
@@ -93,6 +93,8 @@ interface Row {
   readonly call: AdminCall;
   /** The actions must be allowed on the KMS key that the request names. */
   readonly isAboutKey?: true;
+  /** It suffices that the actions are allowed on the bucket that the request names. */
+  readonly isAboutBucket?: true;
 }
 
 const ATTACHING = ['UpdatePolicyAssociation', 'AttachUserOrGroupPolicy'];
@@ -150,7 +152,13 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'list-users', name: 'ListUsers', needs: ['ListUsers'], call: listUsers },
   { method: 'GET', path: 'user-info', name: 'GetUserInfo', needs: [], call: userInfo },
   { method: 'PUT', path: 'add-user', name: 'AddUser', needs: [], call: addUser },
-  { method: 'PUT', path: 'set-user-status', name: 'SetUserStatus', needs: ['EnableUser'], call: setStatusOfUser },
+  {
+    method: 'PUT',
+    path: 'set-user-status',
+    name: 'SetUserStatus',
+    needs: ['EnableUser', 'DisableUser'],
+    call: setStatusOfUser,
+  },
   { method: 'DELETE', path: 'remove-user', name: 'RemoveUser', needs: ['DeleteUser'], call: deleteUser },
   { method: 'GET', path: 'groups', name: 'ListGroups', needs: ['ListGroups'], call: listGroups },
   { method: 'GET', path: 'group', name: 'GetGroup', needs: ['GetGroup'], call: groupInfo },
@@ -158,10 +166,16 @@ export const ADMIN_CALLS: readonly Row[] = [
     method: 'PUT',
     path: 'update-group-members',
     name: 'UpdateGroupMembers',
-    needs: ['AddUserToGroup'],
+    needs: ['AddUserToGroup', 'RemoveUserFromGroup'],
     call: updateMembers,
   },
-  { method: 'PUT', path: 'set-group-status', name: 'SetGroupStatus', needs: ['EnableGroup'], call: setStatusOfGroup },
+  {
+    method: 'PUT',
+    path: 'set-group-status',
+    name: 'SetGroupStatus',
+    needs: ['EnableGroup', 'DisableGroup'],
+    call: setStatusOfGroup,
+  },
   {
     method: 'GET',
     path: 'list-canned-policies',
@@ -314,29 +328,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'tier/', name: 'VerifyTier', needs: ['ListTier'], call: verifyTier },
   { method: 'DELETE', path: 'tier/', name: 'RemoveTier', needs: ['SetTier'], call: removeTier },
   { method: 'GET', path: 'tier-stats', name: 'TierStats', needs: ['ListTier'], call: tierStats },
-  { method: 'GET', path: 'get-bucket-quota', name: 'GetBucketQuota', needs: ['GetBucketQuota'], call: getBucketQuota },
-  { method: 'PUT', path: 'set-bucket-quota', name: 'SetBucketQuota', needs: ['SetBucketQuota'], call: setBucketQuota },
-  {
-    method: 'PUT',
-    path: 'set-remote-target',
-    name: 'SetRemoteTarget',
-    needs: ['SetBucketTarget'],
-    call: setRemoteTarget,
-  },
-  {
-    method: 'GET',
-    path: 'list-remote-targets',
-    name: 'ListRemoteTargets',
-    needs: ['GetBucketTarget'],
-    call: listRemoteTargets,
-  },
-  {
-    method: 'DELETE',
-    path: 'remove-remote-target',
-    name: 'RemoveRemoteTarget',
-    needs: ['SetBucketTarget'],
-    call: removeRemoteTarget,
-  },
+  ...BUCKET_CALLS,
   {
     method: 'POST',
     path: 'replication/diff',
@@ -371,6 +363,13 @@ export const ADMIN_CALLS: readonly Row[] = [
     call: verifyReplication,
   },
   ...POOL_CALLS,
+  {
+    method: 'GET',
+    path: 'mts/narrowed-policies',
+    name: 'ListNarrowedPolicies',
+    needs: ['ServerInfo'],
+    call: listNarrowedPolicies,
+  },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },

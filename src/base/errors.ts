@@ -105,6 +105,8 @@ const IDENTITY_ERROR_CODES = [
   'outsider-refused',
   'outsider-denied',
   'certificate-refused',
+  'escalation-refused',
+  'login-throttled',
 ] as const;
 type IdentityErrorCode = (typeof IDENTITY_ERROR_CODES)[number];
 

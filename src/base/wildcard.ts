@@ -1,26 +1,48 @@
-/**
- * Patterns of `find` and of MinIO's versioning exclusions: `*` matches any text, including slashes; `?` one character.
- */
+/** Patterns of policies, `find` and versioning exclusions: `*` matches any text, including slashes; `?` one character. */
 
-/** True when the whole text fits the pattern. Time grows with the product of both lengths at most. */
-export function matchesWildcard(pattern: string, text: string): boolean {
-  let [p, t, starAt, resumeAt] = [0, 0, -1, 0];
-  while (t < text.length) {
-    if (p < pattern.length && pattern[p] === '*') {
-      starAt = p;
+const STAR = 42;
+const QUESTION_MARK = 63;
+
+const isPairAt = (text: string, at: number): boolean =>
+  (text.charCodeAt(at) & 0xfc00) === 0xd800 && at + 1 < text.length;
+
+/** The work that a caller still permits. */
+export interface StepBudget {
+  steps: number;
+}
+
+/**
+ * True when the whole text fits the pattern. Time is linear if the pattern has one `*` and no `?`, and grows with the
+ * product of both lengths at most. For untrusted patterns, pass a budget: once it is negative, the result is void.
+ */
+export function matchesWildcard(pattern: string, text: string, budget?: StepBudget): boolean {
+  let steps = (budget?.steps ?? Infinity) - 1;
+  let p = 0;
+  let t = 0;
+  let starAt = -1;
+  let resumeAt = 0;
+  let lastStarAt: number | undefined;
+  for (; t < text.length && steps >= 0; steps--) {
+    const wanted = p < pattern.length ? pattern.charCodeAt(p) : -1;
+    if (wanted === STAR) {
+      starAt = p++;
+      if (lastStarAt === undefined) {
+        lastStarAt = pattern.lastIndexOf('*');
+        steps -= pattern.length - lastStarAt;
+      }
+      // What follows the last star can only match at the end.
+      if (starAt === lastStarAt && !pattern.includes('?', p)) t = Math.max(t, text.length - (pattern.length - p));
       resumeAt = t;
+    } else if (wanted === QUESTION_MARK || wanted === text.charCodeAt(t)) {
+      t += wanted === QUESTION_MARK && isPairAt(text, t) ? 2 : 1;
       p += 1;
-    } else if (p < pattern.length && (pattern[p] === '?' || pattern[p] === text[t])) {
-      p += 1;
-      t += 1;
     } else if (starAt >= 0) {
       p = starAt + 1;
-      resumeAt += 1;
+      resumeAt += isPairAt(text, resumeAt) ? 2 : 1;
       t = resumeAt;
-    } else {
-      return false;
-    }
+    } else break;
   }
-  while (pattern[p] === '*') p += 1;
-  return p === pattern.length;
+  for (; t === text.length && p < pattern.length && pattern.charCodeAt(p) === STAR; p++) steps--;
+  if (budget !== undefined) budget.steps = steps;
+  return t === text.length && p === pattern.length;
 }

@@ -6,6 +6,7 @@ import { checkDrives } from './checks/drives.js';
 import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
+import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
 import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
 import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
 import { IncompleteCheck, probe } from './requests.js';
@@ -64,6 +65,7 @@ class Examination {
       this.#attempt('tiers', () => this.#tiers()),
       this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
       this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
+      this.#attempt('policies', () => checkPolicies(s3, this.#signal)),
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
     return [...connection.findings, ...rest.flat()];
@@ -122,6 +124,7 @@ class Examination {
       ...checkNodes(state.nodes, alias),
       ...checkVersions(state.nodes, alias),
       ...checkClocks(measured.length > 0 ? fromMedian(measured, 0) : clocks),
+      ...checkPolicyEvaluation(info),
       ...checkQuorum(state, alias),
       ...checkDrives(state, drives, alias),
       ...checkSharedDisks(state, drives),

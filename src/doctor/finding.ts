@@ -8,6 +8,8 @@ export const CHECKS = [
   'certificate',
   'credentials',
   'public-buckets',
+  'policies',
+  'policy-evaluation',
   'quorum',
   'drives',
   'space',

@@ -12,7 +12,10 @@ import {
 import { openToken, type Claims } from './accounts/session-token.js';
 import type { Identities } from './identities.js';
 import type { ConditionValues } from './policy/condition-values.js';
-import { decide, isNoPolicy, parsePolicy, type Decision, type Policy, type AccessRequest } from './policy/policy.js';
+import type { AccessRequest, Decision } from './policy/access-request.js';
+import { decide } from './policy/decide.js';
+import { isNoPolicy, parsePolicy, type Policy } from './policy/policy.js';
+import type { Rules } from './policy/variables.js';
 import { refuseExternalUser, type ExternalIdentity } from './sources/source.js';
 import type { Sources } from './sources/sources.js';
 
@@ -28,6 +31,8 @@ export interface RootSettings extends RootUser {
   readonly isDisabled?: (() => boolean) | undefined;
   /** Throws while no credentials other than the root user's may be used. */
   readonly checkNonRoot?: (() => void) | undefined;
+  /** `minio` evaluates policies by MinIO's rules alone. */
+  readonly policyRules?: Rules | undefined;
 }
 
 /** A client whose signature was verified. */
@@ -175,6 +180,15 @@ export class Authority {
     return this.#decide(requester, options, 'denied');
   }
 
+  get policyRules(): Rules {
+    return this.root.policyRules ?? 'aws';
+  }
+
+  /** The policies of a user who is not suspended, without a session policy. */
+  policiesOf({ user, groups, claims }: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
+    return this.#policiesOf(user, groups, claims);
+  }
+
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
   mayManageOwnKeys(requester: Requester, options: AccessRequest): boolean {
     return this.#decide(requester, options, 'open') !== 'denied';
@@ -184,11 +198,11 @@ export class Authority {
     const { isOwner, isRoot, user, session, groups, claims } = requester;
     if (isOwner) return 'allowed';
     // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
-    if (session !== undefined && decide([session], options) !== 'allowed') return 'denied';
+    if (session !== undefined && decide([session], options, this.policyRules) !== 'allowed') return 'denied';
     if (isRoot) return 'allowed';
     if (this.identities.directory().isSuspended(user)) return 'denied';
     const own = this.#policiesOf(user, groups, claims);
-    return own.length === 0 ? withoutPolicy : decide(own, options);
+    return own.length === 0 ? withoutPolicy : decide(own, options, this.policyRules);
   }
 
   /** Resolves when users other than root can authenticate. Throws not-initialized. */
@@ -238,7 +252,7 @@ export class Authority {
       );
     const facts: ConditionValues = (name) =>
       name === 'DurationSeconds' && options.seconds !== '' ? [options.seconds] : undefined;
-    if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }) === 'denied')
+    if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }, this.policyRules) === 'denied')
       throw new StorageError('outsider-denied', 'A policy denies this identity temporary credentials');
     if (names === undefined) return this.#issue(who, options);
     const policy = names.join(',');

@@ -6,7 +6,7 @@ import { isStorageError, pause, StorageError, withLimit, type Log } from '../bas
 import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
-import type { PolicyListener } from './policy/source-ip-warning.js';
+import type { PolicyListener } from './policy/warnings.js';
 
 /** Documents below `.minio.sys/config/iam/`. */
 export interface IamDocuments {
@@ -253,6 +253,7 @@ export class Identities {
       this.onPolicy(
         `the policy of access key ${JSON.stringify(name)}`,
         sessionPolicyOf(this.#directory.account(name)?.sessionToken ?? ''),
+        path === pathOf.temporary(name) ? 'session' : undefined,
       );
   }
 }

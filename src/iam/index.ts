@@ -1,6 +1,6 @@
 /**
- * iam: authentication and authorization. Users, groups and policies are loaded into memory and evaluated by MinIO's
- * rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision. Only
+ * iam: authentication and authorization. Users, groups and policies are loaded into memory and evaluated by AWS's
+ * and MinIO's rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision. Only
  * `sources/` does I/O, to OpenID providers and LDAP servers.
  */
 export { Authority, type Requester, type RootSettings, type RootUser } from './authority.js';
@@ -29,6 +29,7 @@ export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';
 export { ARCHIVE_KINDS, readArchiveFile, type ArchiveKind, type IdentityArchive } from './changes/archive-schema.js';
+export { CONSOLE_SESSION, Grantor } from './changes/grantor.js';
 export * from './changes/groups.js';
 export { syncLdapUsers } from './changes/external-users.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';
@@ -36,26 +37,30 @@ export * from './changes/policies.js';
 export { adoptRoot } from './changes/root.js';
 export * from './changes/users.js';
 export {
-  decide,
-  decideForBucket,
-  decideForService,
+  isNoPolicy,
   isPublic,
   isAboutBucket,
+  parseBucketDenials,
   parseBucketPolicy,
   parsePolicy,
   parseServicePolicy,
-  type Decision,
   type Policy,
-  type AccessRequest,
 } from './policy/policy.js';
+export type { AccessRequest, Decision } from './policy/access-request.js';
+export { AWS_ACTION_OF_OPERATION } from './policy/aws-actions.js';
+export { EvaluationBudget } from './policy/budget.js';
+export { decide, decideForBucket, decideForService, isDeniedByBucket } from './policy/decide.js';
+export type { Rules } from './policy/variables.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';
 export type { Values, ExternalIdentity } from './sources/source.js';
 export { normalName, readableName } from './sources/distinguished-name.js';
+export { LoginAttempts } from './sources/login-attempts.js';
 export type { LdapSource } from './sources/ldap.js';
 export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
 export { originOfKey, type KeyName } from './policy/condition-keys.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
-export { sourceIpWarning, type PolicyListener } from './policy/source-ip-warning.js';
+export { narrowingsOf, type NarrowedPolicy } from './policy/narrowings.js';
+export { policyWarnings, type PolicyListener } from './policy/warnings.js';
 export { requireVersion, validatePolicy } from './policy/schema.js';
 export type { ConditionValues } from './policy/condition-values.js';

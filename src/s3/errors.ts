@@ -91,6 +91,8 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'duration-invalid': 'InvalidArgument',
   'outsider-refused': 'InvalidParameterValue',
   'outsider-denied': 'AccessDenied',
+  'escalation-refused': 'AccessDenied',
+  'login-throttled': 'SlowDown',
   'certificate-refused': 'InvalidClientCertificate',
   'state-unreadable': 'InternalError',
   'not-initialized': 'XMinioServerNotInitialized',

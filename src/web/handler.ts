@@ -271,6 +271,7 @@ export class ConsoleHandler {
 
 function toKnown(error: unknown): ConsoleError | S3Error {
   if (error instanceof ConsoleError) return error;
+  if (isStorageError(error, 'login-throttled')) return new ConsoleError('LoginSlowed', error.message);
   return isStorageError(error, ...PROVIDER_ERRORS) ? new ConsoleError('LoginRefused') : toS3Error(error);
 }
 

@@ -11,6 +11,7 @@ import {
   detachPolicies,
   exportIdentities,
   Identities,
+  Grantor,
   importIdentities,
   joinGroup,
   leaveGroup,
@@ -85,6 +86,12 @@ function openServers(count: number): { readonly drives: Map<string, Uint8Array>;
   });
   return { drives, servers };
 }
+
+const importAs = ({ authority, change }: Server, archive: Parameters<typeof validated>[0]) =>
+  change(async (draft) => {
+    const root = new Grantor(authority, draft, authority.requester(ROOT.accessKey, ''), () => true);
+    return importIdentities(draft, await validated(archive), root);
+  });
 
 const mayRead = ({ authority }: Server, accessKey: string): boolean => {
   const who = authority.requester(accessKey, '');
@@ -268,7 +275,7 @@ describe('a change of identities', () => {
     const archive = exportIdentities(there.identities.directory());
 
     for (const time of ['first', 'again']) {
-      const imported = await here.change(async (draft) => importIdentities(draft, await validated(archive)));
+      const imported = await importAs(here, archive);
       expect(
         imported.filter(({ outcome }) => outcome !== 'added'),
         time,
@@ -278,7 +285,7 @@ describe('a change of identities', () => {
     expect(() => here.authority.secretOf('bob')).toThrow('disabled');
 
     const faulty = { users: { root: { secretKey: 'long-enough' } }, groups: { staff: { members: ['nobody'] } } };
-    const refused = await here.change(async (draft) => importIdentities(draft, await validated(faulty)));
+    const refused = await importAs(here, faulty);
     expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
       ['root', expect.stringContaining('root user')],
       ['staff', expect.stringContaining('user does not exist: "nobody"')],
@@ -294,7 +301,7 @@ describe('a change of identities', () => {
     await there.change((draft) => attachPolicies(draft, { outsideGroup: ofLdap }, ['readonly']));
     const archive = exportIdentities(there.identities.directory());
     for (const time of ['first', 'again']) {
-      const imported = await here.change(async (draft) => importIdentities(draft, await validated(archive)));
+      const imported = await importAs(here, archive);
       expect(
         imported.filter(({ kind, outcome }) => kind === 'group_mappings' && outcome !== 'added'),
         time,
@@ -304,7 +311,7 @@ describe('a change of identities', () => {
     expect([groups.get('away')?.isEnabled, groupAttachments.get('away')?.policies]).toEqual([false, ['readonly']]);
     expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
     const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
-    expect(await here.change(async (draft) => importIdentities(draft, await validated(unknown)))).toMatchObject([
+    expect(await importAs(here, unknown)).toMatchObject([
       { outcome: { failure: expect.stringContaining('group does not exist: "nobody"') as string } },
     ]);
   });

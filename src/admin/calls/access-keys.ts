@@ -29,6 +29,7 @@ import {
   type Members,
 } from '../sealed.js';
 import { wireTime } from '../wire.js';
+import { grantorOf } from './grantor.js';
 
 /** Means "never expires" in fields where clients expect a time. */
 const NEVER = '1970-01-01T00:00:00Z';
@@ -59,7 +60,7 @@ export const createAccessKey = (context: AdminContext, request: AdminRequest): P
 
 /** @param find looks up a user other than the requester; returns undefined if there is none */
 export async function issueAccessKey(
-  { changes, clock }: AdminContext,
+  { changes, clock, authority }: AdminContext,
   request: AdminRequest,
   find: (name: string) => Promise<Pick<NewAccessKey, 'user' | 'groups' | 'claims'> | undefined>,
 ): Promise<AdminResponse> {
@@ -79,21 +80,26 @@ export async function issueAccessKey(
   const owner = isOwn ? { user: who.user, groups: who.groups, claims } : await find(target);
   if (owner === undefined)
     throw new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(target)}`);
-  const made = await changes.make((draft) =>
-    addAccessKey(draft, {
-      ...facts,
-      ...(expires?.ms !== undefined && { expires }),
-      description: facts.description ?? textIn(options, 'comment'),
-      accessKey: textIn(options, 'accessKey'),
-      isEnabled: isEnabledBy(textIn(options, 'status') ?? 'on'),
-      ...owner,
-    }),
-  );
+  const key: NewAccessKey = {
+    ...facts,
+    ...(expires?.ms !== undefined && { expires }),
+    description: facts.description ?? textIn(options, 'comment'),
+    accessKey: textIn(options, 'accessKey'),
+    isEnabled: isEnabledBy(textIn(options, 'status') ?? 'on'),
+    ...owner,
+  };
+  const made = await changes.make((draft) => {
+    grantorOf(authority, request, draft).checkNewKey(key);
+    return addAccessKey(draft, key);
+  });
   const { accessKey, secretKey } = made;
   return sealedJson(request, { credentials: { accessKey, secretKey, expiration: expirationOf(made) ?? NEVER } });
 }
 
-export async function editAccessKey({ changes, clock }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function editAccessKey(
+  { changes, clock, authority }: AdminContext,
+  request: AdminRequest,
+): Promise<AdminResponse> {
   const accessKey = requiredParameter(request, 'accessKey');
   const options = validMembers(KEY_CHANGE, await readSealed(request));
   const facts = factsIn(options, {
@@ -105,9 +111,11 @@ export async function editAccessKey({ changes, clock }: AdminContext, request: A
   });
   const status = textIn(options, 'newStatus');
   request.demand(['UpdateServiceAccount'], { details: lastingSeconds(facts.expires?.ms, clock.now()) });
-  await changes.make((draft) =>
-    updateAccessKey(draft, accessKey, { ...facts, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) }),
-  );
+  const change = { ...facts, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
+  await changes.make((draft) => {
+    grantorOf(authority, request, draft).checkKeyChange(accessKey, change);
+    return updateAccessKey(draft, accessKey, change);
+  });
   return { empty: 204 };
 }
 

@@ -23,9 +23,11 @@ export async function updateMembers({ changes }: AdminContext, request: AdminReq
   const group = textIn(update, 'group');
   if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The group name is missing.');
   const members = textsIn(update, 'members');
+  const isRemoval = update['isRemove'] === true;
+  request.demand([isRemoval ? 'RemoveUserFromGroup' : 'AddUserToGroup']);
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.groups.has(group), `The group ${group}`);
-    return update['isRemove'] === true ? leaveGroup(draft, group, members) : joinGroup(draft, group, members);
+    return isRemoval ? leaveGroup(draft, group, members) : joinGroup(draft, group, members);
   });
   return { empty: 200 };
 }
@@ -33,6 +35,7 @@ export async function updateMembers({ changes }: AdminContext, request: AdminReq
 export async function setStatusOfGroup({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const group = requiredParameter(request, 'group');
   const isEnabled = isEnabledBy(requiredParameter(request, 'status'));
+  request.demand([isEnabled ? 'EnableGroup' : 'DisableGroup']);
   await changes.make((draft) => setGroupStatus(draft, group, isEnabled));
   return { empty: 200 };
 }

@@ -14,6 +14,7 @@ import {
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError, type AdminErrorCode } from '../errors.js';
 import { archiveLimits, archiveResponse, readArchiveBody } from './archive-body.js';
+import { grantorOf } from './grantor.js';
 
 const FOLDER = 'iam-assets';
 /** Older MinIO releases export the group mappings a second time under this name. */
@@ -76,9 +77,9 @@ const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
   error: typeof outcome === 'object' ? outcome.failure : '',
 });
 
-async function take({ changes }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
+async function take({ changes, authority }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
   const archive = await readArchive(await readArchiveBody(request));
-  return changes.make((draft) => importIdentities(draft, archive));
+  return changes.make((draft) => importIdentities(draft, archive, grantorOf(authority, request, draft)));
 }
 
 /** Validates every file, before anything is changed. */

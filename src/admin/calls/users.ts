@@ -12,6 +12,7 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { AdminError } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
+import { grantorOf } from './grantor.js';
 
 export async function listUsers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const directory = await changes.directory();
@@ -30,7 +31,7 @@ export async function userInfo({ changes }: AdminContext, request: AdminRequest)
 }
 
 /** Users may change their own secret key, but not with one of their access keys. */
-export async function addUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+export async function addUser({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   const { who } = request;
   request.demand(['CreateUser'], { unlessDenied: name === who.accessKey });
@@ -46,6 +47,7 @@ export async function addUser({ changes }: AdminContext, request: AdminRequest):
   };
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.users.has(name), `The user ${name}`);
+    grantorOf(authority, request, draft).checkUser(name);
     return putUser(draft, name, user);
   });
   return { empty: 200 };
@@ -54,6 +56,7 @@ export async function addUser({ changes }: AdminContext, request: AdminRequest):
 export async function setStatusOfUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   const isEnabled = isEnabledBy(requiredParameter(request, 'status'));
+  request.demand([isEnabled ? 'EnableUser' : 'DisableUser']);
   refuseOneself(request, name);
   await changes.make((draft) => setUserStatus(draft, name, isEnabled));
   return { empty: 200 };

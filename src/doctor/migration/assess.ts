@@ -7,7 +7,7 @@ import {
   type Environment,
   type StoredSettings,
 } from '../../config/index.js';
-import { parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
+import { narrowingsOf, parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
 import { givenVariables } from '../../server/index.js';
 import { groupBy, messageOf } from '../finding.js';
 import type { BucketInventory, Inventory } from './inventory.js';
@@ -46,6 +46,7 @@ export function assess(inventory: Inventory): FeatureUse[] {
     ...bucketUses(buckets ?? []),
     ...[...(tiers ?? [])].map(([name, type]) => tierUse(name, type)),
     ...[...(policies ?? [])].map(([name, document]) => policyUse('IAM policy', name, document)),
+    ...[...(inventory.keyPolicies ?? [])].map(([name, document]) => policyUse('access key policy', name, document)),
     ...(users > 0 ? [use('supported', `IAM users (${users})`)] : []),
     ...(groups > 0 ? [use('supported', `IAM groups (${groups})`)] : []),
     ...(inventory.hasSiteReplication === true ? [use('supported', 'site replication')] : []),
@@ -165,6 +166,9 @@ function policyUse(feature: string, name: string, stored: unknown, bucket?: stri
   } catch (error) {
     return use('unsupported', feature, [name], `it grants nothing until it is corrected: ${messageOf(error)}`);
   }
+  const narrowings = narrowingsOf(document, bucket !== undefined).map(({ text }) => text);
+  if (narrowings.length > 0)
+    return use('unsupported', feature, [name], `it grants less than on MinIO. ${narrowings.join('. ')}`);
   try {
     validatePolicy(document, bucket);
     return use('supported', feature, [name]);

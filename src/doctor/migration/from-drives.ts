@@ -3,11 +3,13 @@ import type { Log } from '../../base/index.js';
 import { openStored, type Environment } from '../../config/index.js';
 import { kmsSettings, openDocument, openKms } from '../../content/index.js';
 import { listsSites, parseTierConfig, SITE_REPLICATION_PATH } from '../../format/index.js';
+import { accountOf, sessionPolicyOf, type Document } from '../../iam/index.js';
 import { openSource, rootCredential, type OpenedSource } from '../../offline/index.js';
 import { mapLimited } from '../requests.js';
 import { Gaps, type Inventory } from './inventory.js';
 
 const POLICIES = 'config/iam/policies/';
+const ACCESS_KEYS = 'config/iam/service-accounts/';
 
 const ENCRYPTED = "it is encrypted: run the command with the server's environment, or against its alias";
 
@@ -77,6 +79,14 @@ async function inventoryOf(source: OpenedSource, environment: Environment, signa
         return [path.slice(POLICIES.length, path.lastIndexOf('/')), stored.Policy ?? stored] as const;
       });
       return new Map(policies);
+    }),
+    keyPolicies: await gaps.read('access keys', async () => {
+      const keys = await mapLimited(await list(ACCESS_KEYS), signal, async (path) => {
+        const name = path.slice(ACCESS_KEYS.length, path.lastIndexOf('/'));
+        const account = accountOf(JSON.parse(Buffer.from(await open(path)).toString()) as Document, name);
+        return [name, sessionPolicyOf(account?.sessionToken ?? '')] as const;
+      });
+      return new Map(keys.filter(([, policy]) => policy !== undefined));
     }),
     users: await gaps.read('users', async () => (await list('config/iam/users/')).length),
     groups: await gaps.read('groups', async () => (await list('config/iam/groups/')).length),

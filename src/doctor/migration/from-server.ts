@@ -1,6 +1,7 @@
 /** The inventory of a running server, by read-only admin calls. */
 import { isS3Error, loadConfiguration, loadIdentities, readText, type Admin } from '../../client/index.js';
 import { MAIN_TARGET, settingNamed, subsystemNamed, withValues, type StoredSettings } from '../../config/index.js';
+import { isNoPolicy } from '../../iam/index.js';
 import { readZip } from '../../zip/index.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';
 
@@ -32,27 +33,29 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
   const { Identities } = await loadIdentities();
   const identities = new Identities(s3);
   const isMts = servers.some(({ mts }) => mts !== undefined);
-  const [environment, commandLine, settings, buckets, tiers, policies, users, groups, sites] = await Promise.all([
-    gaps.read('environment variables', async () => {
-      const silent = servers.find((server) => server.state === 'offline' || server.minio_env_vars === undefined);
-      if (silent !== undefined) throw new Error(`node ${silent.endpoint} is offline or too old to report them`);
-      return Promise.resolve(
-        Object.fromEntries(servers.flatMap((server) => Object.entries(server.minio_env_vars ?? {}))),
-      );
-    }),
-    isMts ? '' : gaps.read('server flags', () => admin.commandLines(signal).then((lines) => lines.join(' '))),
-    gaps.read('stored settings', () => settingsOf(admin)),
-    gaps.readBuckets(
-      () => s3.listBuckets(signal),
-      (name) => documentsOf(admin, name),
-      signal,
-    ),
-    gaps.read('tiers', () => orNone(get<{ Name: string; Type: string }[]>('tier'))),
-    gaps.read('policies', () => get<Record<string, unknown>>('list-canned-policies')),
-    gaps.read('users', async () => Object.keys(await identities.users.list()).length),
-    gaps.read('groups', async () => (await get<string[]>('groups'))?.length ?? 0),
-    gaps.read('site replication', () => orNone(get<{ enabled?: boolean }>('site-replication/info'))),
-  ]);
+  const [environment, commandLine, settings, buckets, tiers, policies, keyPolicies, users, groups, sites] =
+    await Promise.all([
+      gaps.read('environment variables', async () => {
+        const silent = servers.find((server) => server.state === 'offline' || server.minio_env_vars === undefined);
+        if (silent !== undefined) throw new Error(`node ${silent.endpoint} is offline or too old to report them`);
+        return Promise.resolve(
+          Object.fromEntries(servers.flatMap((server) => Object.entries(server.minio_env_vars ?? {}))),
+        );
+      }),
+      isMts ? '' : gaps.read('server flags', () => admin.commandLines(signal).then((lines) => lines.join(' '))),
+      gaps.read('stored settings', () => settingsOf(admin)),
+      gaps.readBuckets(
+        () => s3.listBuckets(signal),
+        (name) => documentsOf(admin, name),
+        signal,
+      ),
+      gaps.read('tiers', () => orNone(get<{ Name: string; Type: string }[]>('tier'))),
+      gaps.read('policies', () => get<Record<string, unknown>>('list-canned-policies')),
+      gaps.read('access keys', async () => keyPoliciesIn(await identities.export())),
+      gaps.read('users', async () => Object.keys(await identities.users.list()).length),
+      gaps.read('groups', async () => (await get<string[]>('groups'))?.length ?? 0),
+      gaps.read('site replication', () => orNone(get<{ enabled?: boolean }>('site-replication/info'))),
+    ]);
   const type = info.backend?.backendType?.toLowerCase() ?? 'gateway';
   return {
     backend: type.startsWith('erasure') ? 'erasure' : type === 'fs' ? 'fs' : 'gateway',
@@ -62,11 +65,26 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
     buckets,
     tiers: tiers === undefined ? undefined : new Map((tiers ?? []).map(({ Name, Type }) => [Name, Type.toLowerCase()])),
     policies: policies === undefined ? undefined : new Map(Object.entries(policies ?? {})),
+    keyPolicies,
     users,
     groups,
     hasSiteReplication: sites === undefined ? undefined : sites?.enabled === true,
     gaps: gaps.all,
   };
+}
+
+/** Only the export has all access keys in one call. Their secrets are not kept. */
+async function keyPoliciesIn(archive: Uint8Array): Promise<ReadonlyMap<string, unknown>> {
+  const file = (await readZip(archive)).find(({ name }) => name.endsWith('/svcaccts.json'));
+  const keys = JSON.parse(Buffer.from(file?.bytes ?? 'null').toString()) as Record<
+    string,
+    { sessionPolicy?: unknown }
+  > | null;
+  return new Map(
+    Object.entries(keys ?? {}).flatMap(([name, { sessionPolicy = null }]) =>
+      isNoPolicy(sessionPolicy) ? [] : [[name, sessionPolicy] as const],
+    ),
+  );
 }
 
 /** A release that lacks the call lacks the feature. */

@@ -20,6 +20,8 @@ export interface Inventory {
   /** Type by name, in lower case: `s3`, `minio`, `azure`, `gcs`. */
   readonly tiers: ReadonlyMap<string, string> | undefined;
   readonly policies: ReadonlyMap<string, unknown> | undefined;
+  /** Of the access keys that have a policy of their own. */
+  readonly keyPolicies?: ReadonlyMap<string, unknown> | undefined;
   readonly users: number | undefined;
   readonly groups: number | undefined;
   readonly hasSiteReplication: boolean | undefined;

@@ -6,6 +6,7 @@ import { sessionPolicyIn, sessionPolicyOf, tokenClaims } from '../accounts/sessi
 import { importAccessKey, type NewAccessKey } from './access-keys.js';
 import type { ArchivedKey, ArchiveKind, IdentityArchive } from './archive-schema.js';
 import type { Draft } from './draft.js';
+import type { Grantor } from './grantor.js';
 import { joinGroup } from './groups.js';
 import { knownGroup, refuseSiteKey } from './known.js';
 import { isExternalGroup } from './names.js';
@@ -41,9 +42,13 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
 
 /**
  * Imports a validated archive and reports the outcome of each entry. Each entry is a single write that replaces an existing
- * one; an entry that conflicts with this deployment fails without changing it.
+ * one; an entry that conflicts with this deployment, or that the grantor may not give, fails without changing it.
  */
-export async function importIdentities(draft: Draft, archive: IdentityArchive): Promise<readonly Imported[]> {
+export async function importIdentities(
+  draft: Draft,
+  archive: IdentityArchive,
+  grantor: Grantor,
+): Promise<readonly Imported[]> {
   const all: Imported[] = [];
   const apply = async (
     entry: Omit<Imported, 'outcome'>,
@@ -61,20 +66,35 @@ export async function importIdentities(draft: Draft, archive: IdentityArchive): 
   for (const [name, document] of archive.policies ?? []) {
     // As in MinIO, an empty policy stands for its removal.
     const isEmpty = document.Statement.length === 0;
-    const change = (): Promise<void> => (isEmpty ? removePolicy(draft, name) : putPolicy(draft, name, document));
+    const change = (): Promise<void> => {
+      grantor.checkPolicy(name, isEmpty ? undefined : document);
+      return isEmpty ? removePolicy(draft, name) : putPolicy(draft, name, document);
+    };
     await apply({ kind: 'policies', name, policies: [] }, change, isEmpty);
   }
   for (const [name, { secretKey, status }] of archive.users ?? [])
-    await apply({ kind: 'users', name, policies: [] }, () => putUser(draft, name, { secretKey, isEnabled: status }));
+    await apply({ kind: 'users', name, policies: [] }, () => {
+      grantor.checkUser(name);
+      return putUser(draft, name, { secretKey, isEnabled: status });
+    });
   for (const [name, { members, status }] of archive.groups ?? [])
-    await apply({ kind: 'groups', name, policies: [] }, () => joinGroup(draft, name, members, { disables: !status }));
-  for (const [name, key] of archive.svcaccts ?? [])
-    await apply({ kind: 'svcaccts', name, policies: [] }, () => importAccessKey(draft, keyIn(name, key)));
+    await apply({ kind: 'groups', name, policies: [] }, () => {
+      grantor.checkMembers(name, members);
+      return joinGroup(draft, name, members, { disables: !status });
+    });
+  for (const [name, archived] of archive.svcaccts ?? [])
+    await apply({ kind: 'svcaccts', name, policies: [] }, () => {
+      const key = keyIn(name, archived);
+      grantor.checkImportedKey(key);
+      return importAccessKey(draft, key);
+    });
   for (const kind of ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const)
     for (const [name, { policy }] of archive[kind] ?? [])
-      await apply({ kind, name, policies: namesIn(policy) }, () =>
-        setPolicies(draft, holderOf(draft, kind, name), policy),
-      );
+      await apply({ kind, name, policies: namesIn(policy) }, () => {
+        const holder = holderOf(draft, kind, name);
+        grantor.checkAttachments(holder, namesIn(policy));
+        return setPolicies(draft, holder, policy);
+      });
   return all;
 }
 

@@ -72,6 +72,17 @@ const ALL_ACTIONS = [OBJECT_ACTIONS, BUCKET_ACTIONS, ADMIN_ACTIONS, STS_ACTIONS,
   ...set,
 ]);
 
+/** Every action that a request can need, without patterns. */
+export const ACTION_NAMES: readonly string[] = ALL_ACTIONS.filter((action) => !action.endsWith('*'));
+
+/**
+ * True for the actions on a bucket that change or delete it. A grant on the objects of a bucket does not include them.
+ */
+export const changesBucket = (action: string): boolean =>
+  /^s3:(?:Put|Delete|Force)/.test(action) && !OBJECT_ACTIONS.has(action);
+
+export const isBucketAction = (action: string): boolean => BUCKET_ACTIONS.has(action);
+
 /** True if the name or pattern matches an action of any family, or one that only AWS has. */
 export function isDocumentedAction(pattern: string): boolean {
   const matches = (action: string): boolean => matchesWildcard(pattern, action);
@@ -82,8 +93,7 @@ export function isDocumentedAction(pattern: string): boolean {
 export function unknownAction(action: string): string {
   const name = JSON.stringify(shortened(action));
   if (AWS_ONLY_ACTIONS.includes(action)) return `the AWS action ${name} is not supported; remove it`;
-  const names = ALL_ACTIONS.filter((one) => !one.endsWith('*'));
-  return `unknown action ${name}; ${suggestion(action, names)}`;
+  return `unknown action ${name}; ${suggestion(action, ACTION_NAMES)}`;
 }
 
 /** True if the name or pattern matches an object action. */

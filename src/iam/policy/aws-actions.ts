@@ -28,3 +28,24 @@ const OTHER_SERVICES = /^(?:account|aws-portal|cloudfront|ec2|iam|organizations|
 /** True for an action of another AWS service. No request to this server needs one. */
 export const isOfOtherService = (action: string): boolean =>
   OTHER_SERVICES.test(action) || AWS_STS_AND_KMS_ACTIONS.includes(action);
+
+const standsInFor = (standIn: string, names: string): (readonly [string, readonly [string, string]])[] =>
+  names.split(/\s+/).map((name) => {
+    const [operation = '', action = operation] = name.split('=');
+    return [operation, [`s3:${standIn}`, `s3:${action}`]];
+  });
+
+/** By S3 operation: the action that MinIO and this server authorize, and the one that AWS requires. */
+export const AWS_ACTION_OF_OPERATION: ReadonlyMap<string, readonly [standIn: string, awsAction: string]> = new Map([
+  ...standsInFor(
+    'GetBucketPolicy',
+    `GetObjectAcl GetBucketAcl GetBucketOwnershipControls GetBucketWebsite GetBucketRequestPayment GetBucketLogging
+    GetPublicAccessBlock=GetBucketPublicAccessBlock GetBucketAccelerate=GetAccelerateConfiguration`,
+  ),
+  ...standsInFor(
+    'PutBucketPolicy',
+    `PutObjectAcl PutBucketAcl PutBucketLogging PutBucketOwnershipControls
+    DeleteBucketOwnershipControls=PutBucketOwnershipControls PutPublicAccessBlock=PutBucketPublicAccessBlock
+    DeletePublicAccessBlock=PutBucketPublicAccessBlock`,
+  ),
+]);

@@ -1,18 +1,21 @@
 /** Policy condition operators: validation of their values, and evaluation. */
 import { BlockList, isIP } from 'node:net';
-import { matchesWildcard, booleanOf, suggestion } from '../../base/index.js';
-import { COMMON_KEYS, isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
-import { conditionValueOf, type ConditionValues } from './condition-values.js';
+import { booleanOf, suggestion } from '../../base/index.js';
+import { isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
+import { conditionValueOf } from './condition-values.js';
 import { refuse, within } from './refusal.js';
+import { LOOKUP_STEPS, matchesPattern, substituted, type Matching } from './variables.js';
 
 export interface Condition {
+  /** As written in the document. */
+  readonly source: readonly [operator: string, key: string, values: readonly Value[]];
   /** Without what follows a slash. */
   readonly key: string;
-  readonly holds: (facts: ConditionValues) => boolean;
+  readonly holds: (matching: Matching) => boolean;
 }
 
 type Value = string | number | boolean;
-type Test = (given: readonly string[], facts: ConditionValues) => boolean;
+type Test = (given: readonly string[], matching: Matching) => boolean;
 interface Given {
   /** As written in the document, for error messages. */
   readonly operator: string;
@@ -25,26 +28,8 @@ const not =
   (make: (given: Given) => Test) =>
   (given: Given): Test => {
     const test = make(given);
-    return (values, facts) => !test(values, facts);
+    return (values, matching) => !test(values, matching);
   };
-
-/** A name ends at the next `$`, so that many unclosed variables do not take quadratic time. */
-const VARIABLE = /\$\{([^$}]*)\}/g;
-
-/**
- * Replaces the wildcards in a variable's value, and in the text it is matched with, by Unicode noncharacters. Otherwise a
- * user whose name claim is `*` would match everyone's prefix.
- */
-export const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
-
-/** Substitutes variables such as `${aws:username}`; a variable without a value is left unchanged. */
-export function substituted(text: string, facts: ConditionValues, escape = (value: string): string => value): string {
-  if (!text.includes('${')) return text;
-  return text.replace(VARIABLE, (variable, key: string) => {
-    const [value = ''] = COMMON_KEYS.includes(key) ? conditionValueOf(facts, key) : [];
-    return value === '' ? variable : escape(value);
-  });
-}
 
 function texts({ values }: Given): readonly string[] {
   return values.map((value) =>
@@ -70,33 +55,37 @@ function checkValues({ key }: Given, values: readonly string[], isPattern: boole
   }
 }
 
+type Comparison = (wanted: string, value: string, matching: Matching) => boolean;
+
+/** The values of the copy source are spellings of one value. */
+const isOneValue = (key: string): boolean => key === 's3:x-amz-copy-source';
+
 const compared =
-  (isSame: (wanted: string, value: string) => boolean, isPattern = false, decode = (value: string): string => value) =>
+  (isSame: Comparison, isPattern = false, decode = (value: string): string => value) =>
   (given: Given): Test => {
     const wanted = texts(given).map(decode);
     checkValues(given, wanted, isPattern);
-    return (values, facts) => {
+    return (values, matching) => {
+      // An exhausted budget ends the search, and voids its result.
       const fits = (value: string): boolean =>
-        wanted.some((text) =>
-          isPattern
-            ? isSame(substituted(text, facts, literal), literal(value))
-            : isSame(substituted(text, facts), value),
-        );
-      // The values of the copy source are spellings of one value.
-      const isOneValue = given.key === 's3:x-amz-copy-source' && values.length > 0;
-      return given.isForAll && !isOneValue ? values.every(fits) : values.some(fits);
+        wanted.some((text) => matching.budget.steps < 0 || isSame(text, value, matching));
+      return given.isForAll && !(isOneValue(given.key) && values.length > 0) ? values.every(fits) : values.some(fits);
     };
   };
-const equal = compared((wanted, value) => wanted === value);
-const equalInAnyCase = compared((wanted, value) => wanted.toLowerCase() === value.toLowerCase());
-const alike = compared(matchesWildcard, true);
-const equalBytes = compared(
-  (wanted, value) => wanted === value,
-  false,
-  (value) =>
-    /^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/.test(value) && !value.includes('_')
-      ? Buffer.from(value, 'base64').toString()
-      : refuse(`expected base64, found ${JSON.stringify(value)}`),
+const isEqual: Comparison = (wanted, value, matching) => {
+  matching.budget.steps -= 1 + (wanted.length >> 4);
+  return substituted(wanted, matching) === value;
+};
+const equal = compared(isEqual);
+const equalInAnyCase = compared((wanted, value, matching) => {
+  matching.budget.steps -= 1 + wanted.length + value.length;
+  return substituted(wanted, matching)?.toLowerCase() === value.toLowerCase();
+});
+const alike = compared(matchesPattern, true);
+const equalBytes = compared(isEqual, false, (value) =>
+  /^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/.test(value) && !value.includes('_')
+    ? Buffer.from(value, 'base64').toString()
+    : refuse(`expected base64, found ${JSON.stringify(value)}`),
 );
 
 function only({ operator, values }: Given): Value {
@@ -133,7 +122,7 @@ const ORDERS: Readonly<Record<string, Order>> = {
   GreaterThanEquals: (value, wanted) => value >= wanted,
 };
 
-const INTEGER = /^[+-]?\d{1,18}$/;
+const INTEGER = /^[+-]?\d+$/;
 const integerOf = (value: Value | undefined): number | undefined =>
   typeof value === 'number' ? value : typeof value === 'string' && INTEGER.test(value) ? Number(value) : undefined;
 
@@ -167,9 +156,13 @@ function fromAddress(given: Given): Test {
       refuse(`expected an IP address or a CIDR range such as 10.0.0.0/8, found ${JSON.stringify(text)}`);
     networks.addSubnet(address, prefix, family === 4 ? 'ipv4' : 'ipv6');
   }
-  return (values) =>
-    values.every((value) => isIP(value) !== 0) &&
-    values.some((value) => networks.check(value, isIP(value) === 4 ? 'ipv4' : 'ipv6'));
+  return (values, { budget }) => {
+    budget.steps -= LOOKUP_STEPS + given.values.length;
+    return (
+      values.every((value) => isIP(value) !== 0) &&
+      values.some((value) => networks.check(value, isIP(value) === 4 ? 'ipv4' : 'ipv6'))
+    );
+  };
 }
 
 const OPERATORS: Readonly<Record<string, (given: Given) => Test>> = {
@@ -204,6 +197,34 @@ const SERVICE_OPERATORS: typeof OPERATORS = {
 
 const QUALIFIERS = ['ForAllValues', 'ForAnyValue'];
 
+/** MinIO gives these keys an empty value where the request lacks them. */
+export const EMPTY_IF_ABSENT: readonly string[] = [
+  'aws:Referer',
+  'aws:UserAgent',
+  'aws:userid',
+  'aws:username',
+  'ldap:username',
+  's3:authType',
+  's3:signatureversion',
+  's3:versionid',
+];
+
+/** AWS's rules for set operators and absent keys, from a test that follows MinIO's. */
+function byAwsRules(test: Test, { operator, key, values: wanted, isForAll }: Given): Test {
+  const isForAny = operator.startsWith('ForAnyValue:');
+  const ifAbsent = isForAll || operator.endsWith('IfExists') || (!isForAny && operator.includes('Not'));
+  // Policies for MinIO compare with "" to test whether a key is absent.
+  const isEmptyAbsent = EMPTY_IF_ABSENT.includes(key) && !wanted.includes('');
+  return (given, matching) => {
+    const values = isEmptyAbsent && given.length === 1 && given[0] === '' ? [] : given;
+    if (operator.endsWith('Null')) return test(values, matching);
+    if (values.length === 0) return ifAbsent;
+    if (isOneValue(key) || !(isForAll || isForAny)) return test(values, matching);
+    const fits = (value: string): boolean => test([value], matching);
+    return isForAll ? values.every(fits) : values.some(fits);
+  };
+}
+
 /** The `Condition` of a statement. Throws policy-invalid. */
 export function parseConditions(document: unknown, isForServices = false): readonly Condition[] {
   const operators = isForServices ? SERVICE_OPERATORS : OPERATORS;
@@ -227,8 +248,16 @@ export function parseConditions(document: unknown, isForServices = false): reado
       within([operator, key], (): Condition => {
         const [plain = ''] = key.split('/');
         if (!isConditionKey(plain) && !(isForServices && isServiceKey(plain))) refuse(unknownConditionKey(plain));
-        const test = make({ operator, key: plain, values: valuesOf(values), isForAll: qualifier === 'ForAllValues' });
-        return { key: plain, holds: (facts) => test(conditionValueOf(facts, key), facts) };
+        const given = { operator, key: plain, values: valuesOf(values), isForAll: qualifier === 'ForAllValues' };
+        const minio = make(given);
+        const tests = { minio, aws: byAwsRules(minio, given) };
+        return {
+          source: [operator, key, given.values],
+          key: plain,
+          holds: (matching) =>
+            (matching.budget.steps -= LOOKUP_STEPS) >= 0 &&
+            tests[matching.rules](conditionValueOf(matching.facts, key), matching),
+        };
       }),
     );
   });

@@ -1,7 +1,4 @@
-/**
- * Parses, validates and evaluates policies as MinIO does: identity policies, and bucket policies, whose statements also
- * name principals. Deny takes precedence over Allow; a request that no statement matches is denied.
- */
+/** Parses and validates identity policies, and bucket policies, whose statements also name principals. */
 import { matchesWildcard, shortened } from '../../base/index.js';
 import {
   familyOf,
@@ -13,27 +10,18 @@ import {
   type ActionFamily,
 } from './actions.js';
 import { parseConditions, type Condition } from './conditions.js';
-import type { ConditionValues } from './condition-values.js';
 import { refuse, within } from './refusal.js';
-import { concernsBucket, isAbout, isOfBuckets, isOfObjects, parseResource, type Resource } from './resources.js';
+import { concernsBucket, isOfBuckets, isOfObjects, parseResource, type Resource } from './resources.js';
 
 export const POLICY_VERSION = '2012-10-17';
 
-/** An action to authorize. */
-export interface AccessRequest {
-  /** `s3:GetObject`, `admin:ServerInfo`. */
-  readonly action: string;
-  /** Empty if the action does not apply to a specific bucket. */
-  readonly bucket: string;
-  readonly key: string;
-  readonly facts: ConditionValues;
-}
-
-interface Statement {
+export interface Statement {
   readonly isDeny: boolean;
   readonly family: ActionFamily;
   readonly actions: readonly string[];
   readonly notActions: readonly string[];
+  /** Those of Action or NotAction, in lower case. */
+  readonly foldedActions: readonly string[];
   readonly resources: readonly Resource[];
   readonly notResources: readonly Resource[];
   readonly conditions: readonly Condition[];
@@ -45,15 +33,6 @@ export interface Policy {
   readonly statements: readonly Statement[];
 }
 
-export type Decision = 'allowed' | 'denied' | 'open';
-
-/** The combined decision of an identity's policies; `open` if no statement matches. */
-export function decide(policies: readonly Policy[], options: AccessRequest): Decision {
-  // A bucket name gets a trailing slash here, so that `photos/*` covers listing the bucket.
-  const name = `${options.bucket}${options.key.startsWith('/') ? '' : '/'}${options.key}`;
-  return decideBy(policies, (statement) => matchesRequest(statement, options, name));
-}
-
 /** True if a statement names the bucket or a pattern that matches it. */
 export const isAboutBucket = (policy: Policy, bucket: string): boolean =>
   policy.statements.some(({ resources }) => resources.some((resource) => concernsBucket(resource, bucket)));
@@ -63,59 +42,6 @@ export const isPublic = ({ statements }: Policy): boolean =>
   statements.some(
     ({ isDeny, principals = [] }) => !isDeny && principals.some((pattern) => matchesWildcard(pattern, '')),
   );
-
-/** Evaluates a bucket policy; `who` is empty for an anonymous request. */
-export function decideForBucket(policy: Policy, who: string, options: AccessRequest): Decision {
-  const name =
-    options.key === '' ? options.bucket : `${options.bucket}${options.key.startsWith('/') ? '' : '/'}${options.key}`;
-  return decideBy(
-    [policy],
-    (statement) =>
-      statement.principals?.some((pattern) => matchesWildcard(pattern, who)) === true &&
-      matchesRequest(statement, options, name),
-  );
-}
-
-/** Evaluates a bucket policy for a service that writes objects whose keys begin with `options.key`. */
-export function decideForService(policy: Policy, service: string, options: AccessRequest): Decision {
-  const name = `${options.bucket}/${options.key}`;
-  return decideBy(
-    [policy],
-    (statement) => statement.principals?.includes(service) === true && matchesRequest(statement, options, name),
-  );
-}
-
-function decideBy(policies: readonly Policy[], speaks: (statement: Statement) => boolean): Decision {
-  let isAllowed = false;
-  for (const { statements } of policies) {
-    for (const statement of statements) {
-      if ((isAllowed && !statement.isDeny) || !speaks(statement)) continue;
-      if (statement.isDeny) return 'denied';
-      isAllowed = true;
-    }
-  }
-  return isAllowed ? 'allowed' : 'open';
-}
-
-function matchesRequest(statement: Statement, { action, facts }: AccessRequest, name: string): boolean {
-  const { family, actions, notActions, resources, notResources, conditions } = statement;
-  if ((actions.length > 0 && !covers(actions, action)) || covers(notActions, action)) return false;
-  const isAnywhere =
-    family === 'admin' || family === 'sts' || (family === 'kms' && (name === '/' || resources.length === 0));
-  if (!isAnywhere) {
-    const isNamed = (resource: Resource): boolean => isAbout(resource, name, facts);
-    if (resources.length > 0 && !resources.some(isNamed)) return false;
-    if (notResources.some(isNamed)) return false;
-  }
-  return conditions.every(({ holds }) => holds(facts));
-}
-
-/** Permission to read versions includes the latest version. */
-function covers(patterns: readonly string[], action: string): boolean {
-  return patterns.some(
-    (pattern) => matchesWildcard(pattern, action) || (pattern === 's3:GetObjectVersion' && action === 's3:GetObject'),
-  );
-}
 
 /** The policy of an identity. Throws policy-invalid. */
 export function parsePolicy(document: unknown): Policy {
@@ -131,6 +57,7 @@ const DENY_ALL: Statement = {
   family: 's3',
   actions: ['*'],
   notActions: [],
+  foldedActions: ['*'],
   resources: [],
   notResources: [],
   conditions: [],
@@ -155,6 +82,42 @@ export function parseStoredPolicy(document: unknown): Policy {
 /** The policy of a bucket. Throws policy-invalid. */
 export function parseBucketPolicy(document: unknown, bucket: string): Policy {
   return parse(document, (fields) => bucketStatementOf(fields, bucket, false));
+}
+
+/**
+ * The Deny statements of a stored bucket policy, even if other statements are invalid. One with an unparsable condition
+ * applies unconditionally, and any other unparsable one denies everything. Throws policy-invalid.
+ */
+export function parseBucketDenials(document: unknown): Policy {
+  return parse(document, (fields) => {
+    if (fields('Effect') !== 'Deny') return undefined;
+    for (const read of [fields, (name: string) => (name === 'Condition' ? undefined : fields(name))]) {
+      try {
+        return statementOf(read, principalsOf(fields('Principal')));
+      } catch {
+        continue;
+      }
+    }
+    return { ...DENY_ALL, principals: ['*'] };
+  });
+}
+
+/** The statements of a stored policy by their positions; undefined for one that has no effect. */
+export function parseEachStatement(document: unknown, isOfBucket: boolean): readonly (Statement | undefined)[] {
+  const isObject = typeof document === 'object' && document !== null && !Array.isArray(document);
+  const statements = isObject ? fieldsOf(document)('Statement') : undefined;
+  return (Array.isArray(statements) ? statements : []).map((value: unknown) => {
+    try {
+      if (!isOfBucket) return parseStoredPolicy({ Statement: [value] }).statements[0];
+      const fields = fieldsOf(value);
+      return (
+        parseBucketDenials({ Statement: [value] }).statements[0] ??
+        statementOf(fields, principalsOf(fields('Principal')))
+      );
+    } catch {
+      return undefined;
+    }
+  });
 }
 
 /** The statements that a bucket's policy has for services. Throws policy-invalid. */
@@ -222,6 +185,7 @@ function statementOf(fields: Fields, principals: readonly string[] | undefined, 
     family: principals === undefined ? familyOf(actions) : 's3',
     actions,
     notActions,
+    foldedActions: [...actions, ...notActions].map((action) => action.toLowerCase()),
     resources,
     notResources,
     conditions: conditions === undefined ? [] : within(['Condition'], () => parseConditions(conditions, isForServices)),

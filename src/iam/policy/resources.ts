@@ -1,7 +1,5 @@
 /** Statement resources: patterns for buckets and objects (`arn:aws:s3:::photos/2025/*`), or for KMS keys. */
 import { matchesWildcard } from '../../base/index.js';
-import { literal, substituted } from './conditions.js';
-import type { ConditionValues } from './condition-values.js';
 import { refuse } from './refusal.js';
 
 const S3 = 'arn:aws:s3:::';
@@ -45,11 +43,11 @@ export function isOfObjects({ pattern }: Resource): boolean {
   return /[/*]/.test(pattern);
 }
 
-/** `name`: `bucket/key`, or a bucket with or without a slash. */
-export function isAbout({ pattern }: Resource, name: string, facts: ConditionValues): boolean {
-  const [wanted, text] = [substituted(pattern, facts, literal), literal(name)];
-  return matchesWildcard(wanted, text) || (text.endsWith('/') && text.length > 1 && wanted === text.slice(0, -1));
-}
+/** True if the pattern matches every name of its kind. */
+export const isEverything = ({ pattern }: Resource): boolean => /^\*+$/.test(pattern);
+
+/** The ARN, or `*`. */
+export const resourceText = ({ kind, pattern }: Resource): string => ({ s3: S3, kms: KMS, any: '' })[kind] + pattern;
 
 /** True if the pattern can match the bucket or an object in it. */
 export function concernsBucket({ pattern }: Resource, bucket: string): boolean {

@@ -21,6 +21,14 @@ export interface PolicyDocument {
 
 /** Of the compact JSON. Bucket, session and access key policies have lower limits of their own. */
 const POLICY_LENGTH_MAX = 256 * 1024;
+/** Of statements, actions, resources, condition keys and values together. */
+const ELEMENTS_MAX = 20_000;
+/** Validation compares each with every known action. */
+const WILDCARD_ACTIONS_MAX = 1000;
+/** The values of a condition are the deepest elements. */
+const DEPTH_MAX = 6;
+/** Of the JSON as it was sent, with its white space. */
+const INPUT_BYTES_MAX = 4 * POLICY_LENGTH_MAX;
 /** Go, in which MinIO and mc are written, matches field names in any case. */
 const ANY_CASE = { ignoreCase: true };
 
@@ -28,6 +36,17 @@ const ANY_CASE = { ignoreCase: true };
 const isUnset = (input: unknown): boolean =>
   input === '' ||
   (typeof input === 'object' && input !== null && !Array.isArray(input) && Object.keys(input).length === 0);
+
+function isBounded(document: unknown): boolean {
+  let left = ELEMENTS_MAX;
+  const fits = (value: unknown, depth: number): boolean => {
+    if (--left < 0 || depth > DEPTH_MAX) return false;
+    if (typeof value !== 'object' || value === null) return true;
+    return (Array.isArray(value) ? value : Object.values(value)).every((member) => fits(member, depth + 1));
+  };
+  // One level too many is left to the schema, whose error has the path.
+  return fits(document, -1);
+}
 
 const statementSchema = defineSchema((v) => {
   const texts = v.nullish(v.oneOrMany(v.string()), []);
@@ -77,6 +96,8 @@ type SentDocument = SchemaOutput<typeof documentSchema>;
 export const policySchema = (bucket?: string): ReturnType<typeof defineSchema<PolicyDocument>> =>
   defineSchema((v) =>
     v.pipe(
+      v.unknown(),
+      v.check(isBounded, `the policy has more than ${ELEMENTS_MAX} elements, or is nested too deeply`),
       documentSchema(),
       v.rawTransform(({ dataset: { value }, addIssue, NEVER }) => {
         try {
@@ -100,6 +121,8 @@ export const policySchema = (bucket?: string): ReturnType<typeof defineSchema<Po
  * @param bucket undefined for the policy of a user, group, session or access key
  */
 export function validatePolicy(input: unknown, bucket?: string): PolicyDocument {
+  if (input instanceof Uint8Array && input.length > INPUT_BYTES_MAX)
+    refuse(`the policy is longer than ${POLICY_LENGTH_MAX} characters`);
   const schema = policySchema(bucket);
   try {
     return input instanceof Uint8Array ? readJson(schema, input) : validate(schema, input);
@@ -117,6 +140,9 @@ function checked({ Id, Version, Statement: sent }: SentDocument, bucket: string 
   const document = { ...(Id && { ID: Id }), ...(Version && { Version }), Statement: sent.map(storedForm) };
   if (JSON.stringify(document).length > POLICY_LENGTH_MAX)
     refuse(`the policy is longer than ${POLICY_LENGTH_MAX} characters`);
+  const patterns = sent.flatMap(({ Action, NotAction }) => [...Action, ...NotAction]).filter((one) => /[*?]/.test(one));
+  if (patterns.length > WILDCARD_ACTIONS_MAX)
+    refuse(`the policy has more than ${WILDCARD_ACTIONS_MAX} actions with wildcards`);
   if (bucket === undefined) parsePolicy(document);
   for (const [index, statement] of sent.entries())
     within(['Statement', index], () => {

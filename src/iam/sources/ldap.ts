@@ -1,11 +1,13 @@
 /** LDAP authentication: a successful bind authenticates the user, and the directory supplies the groups. */
 import { resolveSrv } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { ConnectionOptions } from 'node:tls';
+import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 import type { Client } from 'ldapts';
-import { StorageError, UsageError } from '../../base/index.js';
+import { Slots, StorageError, UsageError, type Clock } from '../../base/index.js';
 import { trusted } from '../../net/index.js';
 import { isWithin, normalName } from './distinguished-name.js';
+import { escaped, parseFilter } from './ldap-filter.js';
+import { LoginAttempts } from './login-attempts.js';
 import {
   inTime,
   isOn,
@@ -19,6 +21,8 @@ import {
 export interface Login {
   readonly name: string;
   readonly password: string;
+  /** Of the client. Failed logins from an address delay its next ones. */
+  readonly address?: string;
 }
 
 /** The directory entry of a user or group. */
@@ -40,20 +44,37 @@ interface Search {
 /** Asks for no attributes (RFC 4511, 4.5.1.8). */
 const NO_ATTRIBUTES = ['1.1'];
 
+/** Each login opens a connection to the directory, and anyone can request one. */
+const LOGINS_AT_ONCE = 8;
+const LOGINS_WAITING_MAX = 256;
+/** Of a user name and of a password. */
+const LOGIN_BYTES_MAX = 1024;
+
+/** Directories ignore case, spaces and invisible characters in names, so such spellings count as one user. */
+const folded = (user: string): string =>
+  user
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/[\p{C}\p{M}\p{Z}]/gu, '');
+
 export class LdapSource implements IdentitySource<Login> {
   readonly #address: string;
   readonly #srv: string;
   readonly #scheme: 'ldap' | 'ldaps';
   readonly #startsTls: boolean;
-  readonly #tls: ConnectionOptions;
+  readonly #verifiesTls: boolean;
   readonly #lookupBind: readonly [name: string, password: string];
   readonly #users: Search;
   readonly #groups: Search;
+  readonly #attempts = new LoginAttempts();
+  readonly #logins = new Slots(LOGINS_AT_ONCE, { waitingMax: LOGINS_WAITING_MAX, refusal: tooManyLogins });
 
   /** Throws a UsageError if the settings are invalid. @param authorities additional CA certificates, PEM */
   constructor(
     values: Values,
     private readonly authorities: readonly string[],
+    private readonly clock: Pick<Clock, 'now'> = Date,
+    private readonly resolve: typeof resolveSrv = resolveSrv,
   ) {
     this.#address = needed(values, 'server_addr');
     this.#srv = values('srv_record_name');
@@ -61,11 +82,7 @@ export class LdapSource implements IdentitySource<Login> {
       throw new UsageError('srv_record_name must be on, ldap or ldaps');
     this.#startsTls = isOn(values, 'server_starttls');
     this.#scheme = this.#startsTls || isOn(values, 'server_insecure') ? 'ldap' : 'ldaps';
-    const host = hostOf(this.#address);
-    this.#tls = {
-      rejectUnauthorized: !isOn(values, 'tls_skip_verify'),
-      ...(isIP(host) === 0 && { servername: host }),
-    };
+    this.#verifiesTls = !isOn(values, 'tls_skip_verify');
     this.#lookupBind = [needed(values, 'lookup_bind_dn'), values('lookup_bind_password')];
     this.#users = {
       bases: listed(needed(values, 'user_dn_search_base_dn'), ';'),
@@ -81,12 +98,34 @@ export class LdapSource implements IdentitySource<Login> {
       : { bases: [], filter: '' };
   }
 
-  async identify({ name, password }: Login): Promise<ExternalIdentity> {
+  /** Also throws login-throttled. */
+  async identify({ name, password, address }: Login): Promise<ExternalIdentity> {
     // A directory treats a bind without a password as anonymous, and accepts it.
     if (name === '' || password === '') refuseExternalUser('A user name and a password are required');
+    if ([name, password].some((text) => Buffer.byteLength(text) > LOGIN_BYTES_MAX))
+      refuseExternalUser(`A user name or password must not exceed ${LOGIN_BYTES_MAX} bytes`);
+    const { clock } = this;
+    const [user, startedMs] = [folded(name), clock.now()];
+    return this.#logins.run(async () => {
+      if (clock.now() - startedMs > SOURCE_MS) throw tooManyLogins();
+      if (address === undefined) return this.#logIn(name, password);
+      // Checked in the slot, so that waiting attempts see the failures of those before them.
+      this.#attempts.check(user, address, clock.now());
+      try {
+        const who = await this.#logIn(name, password);
+        this.#attempts.succeeded(user, address);
+        return who;
+      } catch (error) {
+        if (error instanceof WrongLogin) this.#attempts.failed(user, address, clock.now());
+        throw error;
+      }
+    });
+  }
+
+  #logIn(name: string, password: string): Promise<ExternalIdentity> {
     return this.#ask(async (client) => {
       const user = await this.#userCalled(client, name);
-      if (typeof user === 'string') return wrongLogin(user);
+      if (typeof user === 'string') throw new WrongLogin(user);
       await logIn(client, user, password);
       // The user may lack permission to search for groups.
       await stillThere(client).bind(...this.#lookupBind);
@@ -184,9 +223,11 @@ export class LdapSource implements IdentitySource<Login> {
     const answer = async (): Promise<T> => {
       let failure: unknown = new Error(`no SRV record found for ${this.#address}`);
       const isPlain = this.#scheme === 'ldap' && !this.#startsTls;
-      const tls = isPlain ? {} : { ...this.#tls, ca: await trusted(this.authorities) };
+      const ca = isPlain ? undefined : await trusted(this.authorities);
       for (const address of await this.#addresses()) {
         if (isOver) break;
+        const tls = { ...this.#tlsFor(hostOf(address)), ...(ca && { ca }) };
+        client?.unbind().catch(() => undefined);
         client = new LdapClient({
           url: `${this.#scheme}://${address}`,
           timeout: SOURCE_MS,
@@ -194,7 +235,7 @@ export class LdapSource implements IdentitySource<Login> {
           ...(this.#scheme === 'ldaps' && { tlsOptions: tls }),
         });
         try {
-          if (this.#startsTls) await client.startTLS({ ...tls, host: hostOf(this.#address) });
+          if (this.#startsTls) await client.startTLS({ ...tls, host: hostOf(address) });
           await client.bind(...this.#lookupBind);
         } catch (error) {
           failure = error;
@@ -215,9 +256,21 @@ export class LdapSource implements IdentitySource<Login> {
     }
   }
 
+  /** With an SRV record, a certificate may name the host in the record or the configured domain (RFC 6125). */
+  #tlsFor(host: string): ConnectionOptions {
+    return {
+      rejectUnauthorized: this.#verifiesTls,
+      ...(isIP(host) === 0 && { servername: host }),
+      checkServerIdentity: (_, certificate) => {
+        const mismatch = checkServerIdentity(host, certificate);
+        return mismatch && checkServerIdentity(hostOf(this.#address), certificate) && mismatch;
+      },
+    };
+  }
+
   async #addresses(): Promise<readonly string[]> {
     if (this.#srv === '') return [/:\d+$/.test(this.#address) ? this.#address : `${this.#address}:636`];
-    const found = await resolveSrv(this.#srv === 'on' ? this.#address : `_${this.#srv}._tcp.${this.#address}`);
+    const found = await this.resolve(this.#srv === 'on' ? this.#address : `_${this.#srv}._tcp.${this.#address}`);
     return found.sort((one, other) => one.priority - other.priority).map(({ name, port }) => `${name}:${port}`);
   }
 }
@@ -233,23 +286,23 @@ async function logIn(client: Client, user: Entry, password: string): Promise<voi
   try {
     await stillThere(client).bind(user.written, password);
   } catch (error) {
-    if (error instanceof ResultCodeError) wrongLogin(`the bind failed for ${user.written}: ${error.name}`);
+    if (error instanceof ResultCodeError) throw new WrongLogin(`the bind failed for ${user.written}: ${error.name}`);
     throw error;
   }
 }
 
 /** The normalized DN of an entry, if it exists. */
 async function entryAt(client: Client, name: string, filter = '(objectClass=*)'): Promise<string | undefined> {
-  const { NoSuchObjectError } = await import('ldapts');
+  const ldap = await import('ldapts');
   try {
     const { searchEntries } = await stillThere(client).search(name, {
       scope: 'base',
-      filter,
+      filter: parseFilter(ldap, filter),
       attributes: NO_ATTRIBUTES,
     });
     return normalName(searchEntries[0]?.dn ?? '');
   } catch (error) {
-    if (error instanceof NoSuchObjectError) return undefined;
+    if (error instanceof ldap.NoSuchObjectError) return undefined;
     throw error;
   }
 }
@@ -259,16 +312,19 @@ async function search(
   { bases, filter, attributes = [] }: Search,
   { name, written = '' }: { readonly name: string; readonly written?: string },
 ): Promise<readonly Entry[]> {
-  const { NoSuchObjectError } = await import('ldapts');
+  const ldap = await import('ldapts');
   const found: Entry[] = [];
   const skipMissingBase = (error: unknown): { readonly searchEntries: readonly never[] } => {
-    if (error instanceof NoSuchObjectError) return { searchEntries: [] };
+    if (error instanceof ldap.NoSuchObjectError) return { searchEntries: [] };
     throw error;
   };
   for (const base of bases) {
     const { searchEntries } = await stillThere(client)
       .search(base, {
-        filter: filter.replace(/%[sd]/g, (mark) => escaped(mark === '%s' ? name : written)),
+        filter: parseFilter(
+          ldap,
+          filter.replace(/%[sd]/g, (mark) => escaped(mark === '%s' ? name : written)),
+        ),
         attributes: attributes.length === 0 ? NO_ATTRIBUTES : [...attributes],
       })
       .catch(skipMissingBase);
@@ -282,13 +338,15 @@ async function search(
   return found;
 }
 
-/** Escapes user input so that it stays a literal filter value (RFC 4515). */
-const escaped = (text: string): string =>
-  text.replace(/[\\*()\0]/g, (letter) => `\\${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
-
 /** Does not reveal whether the name or the password was wrong. */
-function wrongLogin(reason: unknown): never {
-  refuseExternalUser('The user name or password is incorrect', reason);
+class WrongLogin extends StorageError {
+  constructor(reason: string) {
+    super('outsider-refused', 'The user name or password is incorrect', { cause: reason });
+  }
+}
+
+function tooManyLogins(): StorageError {
+  return new StorageError('login-throttled', 'Too many LDAP logins are in progress. Try again later.');
 }
 
 /** Throws a UsageError if the setting is missing or does not match the pattern. */

@@ -56,6 +56,10 @@ interface Provider {
 const ANSWER_BYTES_MAX = 1024 * 1024;
 /** A token with an unknown key triggers a refetch of the keys, at most once per this interval. */
 const KEYS_PAUSE_MS = 1000;
+/** For a provider that announces none. */
+const PUBLIC_KEY_ALGORITHMS = ['RS', 'PS', 'ES']
+  .flatMap((kind) => [256, 384, 512].map((bits) => kind + bits))
+  .concat('EdDSA', 'Ed25519');
 /** Claims that this server sets in its own tokens; a provider cannot supply them. */
 const OWN_CLAIMS = /^(?:accessKey|parent|roleArn|sa-policy|sessionPolicy|tokenRevokeType|ldap.*)$/;
 
@@ -203,6 +207,11 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   async #claimsOf({ token, accessToken }: WebIdentity): Promise<JWTPayload> {
     const provider = await this.#found();
     const claims = await this.#verified(token, provider);
+    if (!issuersOf(provider.description, claims).includes(claims.iss))
+      refuseExternalUser(
+        'The token was not issued by the OpenID provider: iss differs from its issuer',
+        `iss is ${JSON.stringify(claims.iss)}`,
+      );
     if (![claims.aud, claims['azp']].flat().includes(this.clientId))
       refuseExternalUser('The token was not issued for this server: neither aud nor azp matches its client ID');
     if (!this.#asksUserInfo) return claims;
@@ -212,7 +221,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     return { ...more, ...claims };
   }
 
-  async #verified(token: string, { jose, keys }: Provider): Promise<JWTPayload> {
+  async #verified(token: string, { jose, keys, description }: Provider): Promise<JWTPayload> {
     const secret = Buffer.from(this.#clientSecret);
     const keyFor: JWTVerifyGetKey = (header, input) => {
       if (!header.alg.startsWith('HS')) return keys(header, input);
@@ -221,7 +230,12 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     };
     try {
       const currentDate = new Date(this.tools.clock.now());
-      return (await jose.jwtVerify(token, keyFor, { currentDate, requiredClaims: ['sub', 'exp', 'aud'] })).payload;
+      const options = {
+        currentDate,
+        requiredClaims: ['iss', 'sub', 'exp', 'aud'],
+        algorithms: algorithmsOf(description),
+      };
+      return (await jose.jwtVerify(token, keyFor, options)).payload;
     } catch (error) {
       if (error instanceof StorageError) throw error;
       if (error instanceof jose.errors.JWTExpired)
@@ -267,6 +281,23 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
     };
     return { jose, fetch, keys, description };
   }
+}
+
+/** Every application that has the client secret can sign with it, so only a provider's own list permits that. */
+function algorithmsOf({ id_token_signing_alg_values_supported: announced }: Claims): string[] {
+  return Array.isArray(announced) && announced.length > 0 ? announced.map(String) : PUBLIC_KEY_ALGORITHMS;
+}
+
+/** The values that `iss` may have. Providers that serve several tenants sign the tokens of all with the same keys. */
+function issuersOf(description: Claims, { tid }: JWTPayload): readonly unknown[] {
+  // AD FS has another issuer for access tokens.
+  return [description['issuer'], description['access_token_issuer']].flatMap((issuer) => {
+    if (typeof issuer !== 'string') return [];
+    // Google documents both forms.
+    if (issuer === 'https://accounts.google.com') return [issuer, 'accounts.google.com'];
+    // The multi-tenant endpoints of Microsoft Entra ID have a placeholder.
+    return typeof tid === 'string' ? issuer.replace('{tenantid}', () => tid) : issuer;
+  });
 }
 
 /** Some providers report groups in UserInfo and not in their tokens. */

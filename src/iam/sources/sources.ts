@@ -63,7 +63,7 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
   let isLdapOff = false;
   const ldap = open('identity_ldap', () => {
     isLdapOff = !isWanted(settings.ldap, 'server_addr');
-    return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities);
+    return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities, tools.clock);
   });
   // Parsing a DN for every request would be slow; the claims of a session are one object for its lifetime.
   const covered = new WeakSet<Claims>();

@@ -1,16 +1,16 @@
 /**
  * Authorization of S3 requests, between signature check and handler. The requester's policies decide; for anonymous
- * requests, the bucket policy does. The root user is never checked.
+ * requests, the bucket policy does. A Deny in the bucket policy applies to both. The root user is never checked.
  */
+import { setImmediate } from 'node:timers/promises';
 import { isStorageError, type Clock } from '../../base/index.js';
-import { publicAccessBlock } from '../../bucket/index.js';
 import {
-  decideForBucket,
-  parseBucketPolicy,
+  AWS_ACTION_OF_OPERATION,
+  EvaluationBudget,
+  type AccessRequest,
   type Authority,
   type Decision,
   type ConditionValues,
-  type Policy,
   type Requester,
 } from '../../iam/index.js';
 import type { ObjectInfo, ObjectStore } from '../../store/index.js';
@@ -22,6 +22,7 @@ import { parseTags } from '../parameters/tag-text.js';
 import { trimKey } from '../parameters/values.js';
 import { actionsOf, type OperationName } from '../operations.js';
 import { header, type RawRequest } from '../request/request.js';
+import { bucketPolicyFor, decideWithBucketPolicy } from './bucket-policies.js';
 import { AuthorizationContext, type ExistingTags } from './context.js';
 import { versionOf, type RequestDetails } from './request-keys.js';
 
@@ -59,13 +60,23 @@ export const OWNER: Permission = {
   dependsOnTags: () => false,
 };
 
-/** Each action here is also granted by the action that it maps to. */
-const IMPLIED: Readonly<Record<string, string>> = { HeadBucket: 'ListBucket', ListBucketVersions: 'ListBucket' };
+/** After this much policy evaluation, a request lets others run. */
+const STEPS_PER_TURN = 500_000;
+
+/** What an action stands for in an operation, if AWS has a more specific one. */
+function meaningOf(
+  action: string,
+  bucket: string,
+  operation: OperationName,
+  { target }: RawRequest,
+): Pick<AccessRequest, 'awsAction' | 'aclKey'> | undefined {
+  if (operation === 'ListBuckets' && bucket !== '') return { awsAction: 's3:ListAllMyBuckets' };
+  if (operation === 'ListenNotification' && bucket !== '') return { awsAction: 's3:ListenBucketNotification' };
+  const [standIn, awsAction] = AWS_ACTION_OF_OPERATION.get(operation) ?? [];
+  return standIn === action ? { awsAction, aclKey: trimKey(target.key) || undefined } : undefined;
+}
 
 export class Access {
-  /** Parsed bucket policies by their stored document: one listing can take thousands of decisions. */
-  readonly #policies = new WeakMap<Uint8Array, Policy>();
-
   constructor(
     private readonly authority: Authority,
     private readonly store: Pick<ObjectStore, 'bucketSettings' | 'stat'>,
@@ -77,6 +88,8 @@ export class Access {
     if (who?.isOwner === true) return OWNER;
     const { target } = request;
     const context = new AuthorizationContext(request, who, this.clock, operation);
+    const budget = new EvaluationBudget();
+    let turnEnd = STEPS_PER_TURN;
     let dependsOnTags = false;
     const decide = async (
       name: string,
@@ -86,11 +99,14 @@ export class Access {
       opened?: ObjectInfo,
     ): Promise<Decision> => {
       const action = `s3:${name}`;
-      const policy = who === undefined ? await this.#policyOf(bucket) : undefined;
-      const evaluate = (facts: ConditionValues): Decision => {
-        if (who !== undefined) return this.authority.decide(who, { action, bucket, key, facts });
-        return policy === undefined ? 'open' : decideForBucket(policy, '', { action, bucket, key, facts });
-      };
+      const policy = await bucketPolicyFor(this.authority, this.store, who, bucket);
+      while (budget.spent > turnEnd) {
+        await setImmediate();
+        turnEnd = budget.spent + STEPS_PER_TURN;
+      }
+      const meaning = meaningOf(action, bucket, operation, request);
+      const evaluate = (facts: ConditionValues): Decision =>
+        decideWithBucketPolicy(this.authority, who, policy, { action, bucket, key, facts, budget, ...meaning });
       const tags: ExistingTags = { known: undefined, isNeeded: false };
       const first = context.decide(evaluate, details, tags);
       if (!tags.isNeeded || key === '') return first;
@@ -101,18 +117,8 @@ export class Access {
       return context.decide(evaluate, details, tags);
     };
     return {
-      may: async (
-        action,
-        bucket = target.bucket,
-        key = ofBucket(action) ? '' : trimKey(target.key),
-        details,
-        found,
-      ) => {
-        const decision = await decide(action, bucket, key, details, found);
-        const other = IMPLIED[action];
-        if (decision === 'allowed' || other === undefined) return decision === 'allowed';
-        return (await decide(other, bucket, key)) === 'allowed';
-      },
+      may: async (action, bucket = target.bucket, key = ofBucket(action) ? '' : trimKey(target.key), details, found) =>
+        (await decide(action, bucket, key, details, found)) === 'allowed',
       isDenied: async (...question) => (await decide(...question)) === 'denied',
       dependsOnTags: () => dependsOnTags,
       confirm: async (bucket, opened, details, action = 'GetObject') => {
@@ -120,26 +126,6 @@ export class Access {
           throw new S3Error('AccessDenied');
       },
     };
-  }
-
-  /** The bucket policy, for anonymous requests. An unparsable policy allows nothing. */
-  async #policyOf(bucket: string): Promise<Policy | undefined> {
-    try {
-      const settings = await this.store.bucketSettings(bucket);
-      const document = settings.documents.get('PolicyConfigJSON');
-      if (document === undefined || publicAccessBlock(settings).has('RestrictPublicBuckets')) return undefined;
-      const policy =
-        this.#policies.get(document) ?? parseBucketPolicy(JSON.parse(Buffer.from(document).toString('utf8')), bucket);
-      this.#policies.set(document, policy);
-      return policy;
-    } catch (error) {
-      if (
-        error instanceof SyntaxError ||
-        isStorageError(error, 'policy-invalid', 'document-malformed', 'bucket-not-found')
-      )
-        return undefined;
-      throw error;
-    }
   }
 
   async #tagsOf(bucket: string, key: string, versionId: string | undefined): Promise<ReadonlyMap<string, string>> {

@@ -41,7 +41,7 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy }, buck
       ['ServicePolicyJSON', stored(ofServices)],
     ]),
   );
-  onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers);
+  onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers, 'bucket');
 };
 
 const stored = (document: unknown): Buffer => Buffer.from(document === undefined ? '' : JSON.stringify(document));

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
 import type { Authority, ExternalIdentity } from '../../iam/index.js';
+import { clientOf } from '../../net/index.js';
 import { element } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
@@ -26,11 +27,15 @@ interface StsAnswer {
 
 type StsAction = (asked: StsRequest) => Promise<StsAnswer>;
 
-const credentialOptions = ({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] => ({
-  seconds: value('DurationSeconds'),
-  policy: value('Policy'),
-  revokeType: value('TokenRevokeType'),
-});
+/** It is stored with the credentials, and is part of the session token that every request carries. */
+const REVOKE_TYPE_BYTES_MAX = 256;
+
+function credentialOptions({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] {
+  const revokeType = value('TokenRevokeType');
+  if (Buffer.byteLength(revokeType) > REVOKE_TYPE_BYTES_MAX)
+    throw new S3Error('InvalidParameterValue', `TokenRevokeType must not exceed ${REVOKE_TYPE_BYTES_MAX} bytes.`);
+  return { seconds: value('DurationSeconds'), policy: value('Policy'), revokeType };
+}
 
 /** For built-in users, authenticated by their own credentials. */
 const assumeRole: StsAction = async (asked) => {
@@ -49,9 +54,10 @@ async function issueForExternal(
   asked: StsRequest,
   identify: () => Promise<ExternalIdentity>,
 ): Promise<StsAnswer & { who: ExternalIdentity }> {
+  const options = credentialOptions(asked);
   await asked.authority.ready();
   const who = await identify();
-  return { who, credentials: await asked.authority.issueExternal(who, credentialOptions(asked)) };
+  return { who, credentials: await asked.authority.issueExternal(who, options) };
 }
 
 function setUp<T>(source: T | undefined, what: string): T {
@@ -75,7 +81,11 @@ const withToken =
 
 const withLogin: StsAction = (asked) => {
   const { authority, value } = asked;
-  const login = { name: value('LDAPUsername'), password: value('LDAPPassword') };
+  const login = {
+    name: value('LDAPUsername'),
+    password: value('LDAPPassword'),
+    address: clientOf(asked.request.message).address,
+  };
   if (login.name === '' || login.password === '')
     throw new S3Error('MissingParameter', 'LDAPUsername and LDAPPassword are required.');
   return issueForExternal(asked, () => setUp(authority.sources().ldap, 'LDAP directory').identify(login));

@@ -2,7 +2,7 @@
 import type { Clock, Log, Random, Tracer } from '../../base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
 import type { EventDispatcher } from '../../events/index.js';
-import { sourceIpWarning, type Authority } from '../../iam/index.js';
+import { policyWarnings, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
@@ -44,7 +44,7 @@ interface Tools {
 }
 
 export function openS3(
-  { encryptsAll, domains, isBesideConsole, trustedProxies }: S3Settings,
+  { encryptsAll, domains, isBesideConsole, trustedProxies, policyRules }: S3Settings,
   { served, caches, ...tools }: Tools,
 ): RequestHandler {
   let compression: CompressionRules | undefined;
@@ -60,7 +60,7 @@ export function openS3(
     domains,
     origins: () => originsIn(served.latest),
     isBesideConsole,
-    onPolicy: trustedProxies === undefined ? sourceIpWarning(tools.log) : undefined,
+    onPolicy: policyWarnings(tools.log, { policyRules, trustedProxies }),
     serverName: SERVER_NAME,
     ...tools,
   });

@@ -12,6 +12,7 @@ import {
   type IamDocuments,
   type PolicyListener,
   type RootUser,
+  type Rules,
   type Sources,
 } from '../../iam/index.js';
 import { SiteRecorder } from '../../sites/index.js';
@@ -31,6 +32,7 @@ export interface IdentitySettings extends RootUser {
   /** Additional CA certificates for verifying other servers and clients, PEM. */
   readonly authorities: readonly string[];
   readonly kms: KmsSettings;
+  readonly policyRules: Rules;
   /** undefined if MTS_TRUSTED_PROXIES is not set. */
   readonly trustedProxies: readonly string[] | undefined;
 }

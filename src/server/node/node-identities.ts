@@ -4,7 +4,7 @@ import type { Clock, Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { Kms } from '../../content/index.js';
 import {
-  sourceIpWarning,
+  policyWarnings,
   sourceSettings,
   type Authority,
   type Changes,
@@ -57,7 +57,9 @@ export interface NodeIdentities {
 export function openNodeIdentities(settings: IdentitySettings, tools: Tools): NodeIdentities {
   const { isReadOnly, log } = tools;
   const services = new Closing();
-  const onPolicy = settings.trustedProxies === undefined ? sourceIpWarning(log) : undefined;
+  const onPolicy = policyWarnings(log, settings);
+  if (settings.policyRules === 'minio')
+    log.warn('MTS_POLICY_EVALUATION=minio: policies can grant more than they say; unset it once they are corrected');
   const deliverToSites = (newBucket?: string): Promise<void> => sites.deliver(newBucket);
   const open = openIdentities(settings, { ...tools, onPolicy, deliverToSites });
   services.defer(open.close);

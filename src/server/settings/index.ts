@@ -9,6 +9,7 @@ import { wordsOf } from './words.js';
 export { checkCompression, compressionIn } from './compression.js';
 export { publicUrls, sharesPublicOrigin } from './console.js';
 export { defaultBuckets, type DefaultBucket } from './default-buckets.js';
+export { policyRules } from './policy-rules.js';
 export { withFiles } from './environment.js';
 export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';

@@ -81,7 +81,7 @@ async function bucketsWithUnknownTargets(
     const some = names.slice(at, at + READ_AT_ONCE);
     const settings = await Promise.all(some.map((name) => store.bucketSettings(name).catch(() => undefined)));
     for (const [index, name] of some.entries()) {
-      onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'));
+      onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'), 'bucket');
       const rules = notificationRules(settings[index] ?? { documents: new Map() });
       if (rules.some(({ target }) => !targets.includes(target))) found.push(name);
     }

@@ -5,18 +5,24 @@
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isStorageError, type Clock, type Random } from '../../base/index.js';
-import { removeDerived, type Authority, type Changes, type ExternalIdentity } from '../../iam/index.js';
+import {
+  CONSOLE_SESSION,
+  LoginAttempts,
+  removeDerived,
+  type Authority,
+  type Changes,
+  type ExternalIdentity,
+} from '../../iam/index.js';
 import { clientOf } from '../../net/index.js';
 import type { Credentials } from '../../s3/index.js';
 import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
-import { Attempts } from './attempts.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 
 /** The same session lifetime as in MinIO's console. */
 const LASTS_SECONDS = 12 * 3600;
 /** `revoke-tokens` finds browser sessions by this token type. */
-const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: 'console' };
+const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: CONSOLE_SESSION };
 const CIPHER = 'aes-256-gcm';
 const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
@@ -38,23 +44,26 @@ interface SessionsOptions {
 }
 
 export class Sessions {
-  readonly #attempts = new Attempts();
+  readonly #attempts = new LoginAttempts();
   readonly #cookie: CookieKind;
 
   constructor(private readonly options: SessionsOptions) {
     this.#cookie = { name: 'mts-session', addresses: options.addresses, path: '' };
   }
 
-  /** Throws LoginRefused, LoginSlowed, outsider-refused, outsider-denied. */
+  /** Throws LoginRefused, login-throttled, outsider-refused, outsider-denied. */
   async logIn(name: string, secretKey: string, message: IncomingMessage): Promise<Session> {
     const { authority, clock } = this.options;
     if (Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
     await authority.ready();
     const address = clientOf(message).address;
-    this.#attempts.begin(name, address, clock.now());
+    this.#attempts.check(name, address, clock.now());
+    // It counts as failed until it succeeds, which also limits concurrent attempts.
+    this.#attempts.failed(name, address, clock.now());
     const known = await this.#secretOf(name);
-    const session = known === undefined ? this.#ldapLogin(name, secretKey) : this.#builtinLogin(name, known, secretKey);
+    const session =
+      known === undefined ? this.#ldapLogin(name, secretKey, address) : this.#builtinLogin(name, known, secretKey);
     const begun = await session;
     this.#attempts.succeeded(name, address);
     return { ...begun, expiresMs: clock.now() + LASTS_SECONDS * 1000 };
@@ -111,10 +120,10 @@ export class Sessions {
   }
 
   /** Logs in an LDAP user. */
-  async #ldapLogin(name: string, password: string): Promise<Omit<Session, 'expiresMs'>> {
+  async #ldapLogin(name: string, password: string, address: string): Promise<Omit<Session, 'expiresMs'>> {
     const { ldap } = this.options.authority.sources();
     if (ldap === undefined || name === '' || password === '') throw new ConsoleError('LoginRefused');
-    return this.#vouched(() => ldap.identify({ name, password }));
+    return this.#vouched(() => ldap.identify({ name, password, address }));
   }
 
   async #vouched(identify: () => Promise<ExternalIdentity>): Promise<Omit<Session, 'expiresMs'>> {

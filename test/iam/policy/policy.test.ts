@@ -6,10 +6,12 @@ import { describe, expect, it } from 'vitest';
 import {
   decide,
   decideForBucket,
+  narrowingsOf,
   parseBucketPolicy,
   parsePolicy,
   validatePolicy,
   type Policy,
+  type Rules,
 } from '../../../src/iam/index.js';
 
 type Facts = Readonly<Record<string, readonly string[]>>;
@@ -65,11 +67,15 @@ const TAGS: Facts = {
 
 type May = (action: string, more?: Facts, bucket?: string, key?: string) => boolean;
 
-function mayUnder(policy: Policy, on: Recorded['on'], args: Request['args']): May {
+function mayUnder(policy: Policy, on: Recorded['on'], args: Request['args'], rules: Rules): May {
   return (action, more = {}, bucket = String(args['Bucket'] ?? ''), key = String(args['Key'] ?? '')) => {
     const facts = { ...(on === 'user' ? ADA : NOBODY), ...more };
     const wish = { action: `s3:${action}`, bucket, key, facts: (name: string) => facts[name] };
-    return (on === 'user' ? decide([policy], wish) : decideForBucket(policy, '', wish)) === 'allowed';
+    // ListBuckets names no bucket, and asks for each one.
+    const request = { ...wish, awsAction: args['Bucket'] === undefined ? 's3:ListAllMyBuckets' : undefined };
+    return (
+      (on === 'user' ? decide([policy], request, rules) : decideForBucket(policy, '', request, rules)) === 'allowed'
+    );
   };
 }
 
@@ -81,9 +87,9 @@ const CALLS: Readonly<Record<string, (may: May, args: Request['args'], on: Recor
       head.buckets.some((bucket) =>
         ['ListBucket', 'GetBucketLocation'].some((action) => may(action, { prefix: [''], delimiter: ['/'] }, bucket)),
       )),
-  head_bucket: (may) => may('HeadBucket') || may('ListBucket'),
+  head_bucket: (may) => may('HeadBucket'),
   list_objects_v2: (may, args) => may('ListBucket', listing(args)),
-  list_object_versions: (may, args) => may('ListBucketVersions', listing(args)) || may('ListBucket', listing(args)),
+  list_object_versions: (may, args) => may('ListBucketVersions', listing(args)),
   get_object: (may, { Key }) => may('GetObject', Key === 'tagged' ? TAGS : {}),
   get_object_tagging: (may, { Key }) => may('GetObjectTagging', Key === 'tagged' ? TAGS : {}),
   put_object: (may, { Tagging }) => may('PutObject', Tagging === undefined ? {} : TAGS),
@@ -126,15 +132,39 @@ describe('policies', () => {
     }
   });
 
-  it('allow and deny what they do on a real server', () => {
-    for (const [index, one] of recorded.entries()) {
-      if (one.stored !== true || one.allowed === undefined) continue;
-      const policy = read(one);
-      const answers = head.requests.map(({ call, args }) =>
-        CALLS[call]!(mayUnder(policy, one.on, args), args, one.on) ? 'y' : 'n',
+  const answersOf = (one: Recorded, rules: Rules): string[] => {
+    const policy = read(one);
+    return head.requests.map(({ call, args }) =>
+      CALLS[call]!(mayUnder(policy, one.on, args, rules), args, one.on) ? 'y' : 'n',
+    );
+  };
+  const answered = [...recorded.entries()].filter(([, one]) => one.stored === true && one.allowed !== undefined);
+
+  it("allow and deny what they do on a real server, by MinIO's rules", () => {
+    for (const [index, one] of answered)
+      expect(answersOf(one, 'minio').join(''), `policy ${index}: ${JSON.stringify(one.policy)}`).toBe(one.allowed);
+  });
+
+  it("deny only the listed requests in addition by AWS's rules, and are then reported", () => {
+    const narrowed = answered.flatMap(([index, one]) => {
+      const answers = answersOf(one, 'aws');
+      const changed = head.requests.filter((_, at) => answers[at] !== one.allowed?.[at]);
+      if (changed.length === 0) return [];
+      expect(answers.filter((answer, at) => answer === 'y' && one.allowed?.[at] === 'n')).toEqual([]);
+      const [first] = narrowingsOf(
+        validatePolicy(one.policy, one.on === 'user' ? undefined : 'docs'),
+        one.on === 'bucket',
       );
-      expect(answers.join(''), `policy ${index}: ${JSON.stringify(one.policy)}`).toBe(one.allowed);
-    }
+      return `${index}: ${changed.length} denied; ${first?.reason}`;
+    });
+    expect(narrowed).toMatchInlineSnapshot(`
+      [
+        "29: 1 denied; it does not grant uploads with tags",
+        "162: 1 denied; it does not grant s3:ListBucketVersions; it does not grant s3:DeleteBucket, s3:DeleteBucketCors, s3:DeleteBucketPolicy and 10 more on the bucket docs",
+        "175: 1 denied; it does not grant admin:AddUserToGroup, admin:AttachUserOrGroupPolicy, admin:BandwidthMonitor and 91 more for the whole server; it does not grant s3:ListAllMyBuckets",
+        "266: 5 denied; the Deny takes effect for s3:HeadBucket",
+      ]
+    `);
   });
 
   it('grant nothing more by one more Deny', () => {

@@ -1,10 +1,12 @@
 import { expect, it } from 'vitest';
 
-import { substituted } from '../../../src/iam/policy/conditions.js';
+import { substituted } from '../../../src/iam/policy/variables.js';
 
 const facts = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
 
 it('substitutes a variable that follows any number of unclosed ones', () => {
   const unclosed = '${'.repeat(100_000);
-  expect(substituted(`${unclosed}\${aws:username}/${unclosed}`, facts)).toBe(`${unclosed}ada/${unclosed}`);
+  expect(substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', facts, budget: { steps: 1e6 } })).toBe(
+    `${unclosed}ada/${unclosed}`,
+  );
 });

@@ -73,6 +73,66 @@ describe('a directory', () => {
     }
   });
 
+  it('must have a certificate for the host that an SRV record names', async () => {
+    for (const [more, port] of [
+      [{}, server.tlsPort],
+      [{ server_starttls: 'on' }, server.port],
+    ] as const) {
+      const settings: Record<string, string> = {
+        ...server.settings,
+        server_insecure: 'off',
+        server_addr: 'corp.test',
+        srv_record_name: 'ldap',
+        ...more,
+      };
+      const at = (name: string): LdapSource =>
+        new LdapSource(
+          (key) => settings[key] ?? '',
+          [one.cert.toString()],
+          Date,
+          () => Promise.resolve([{ name, port, priority: 0, weight: 0 }]),
+        );
+      expect(await refusal(at('localhost'), 'ada', 'ada-secret')).toBe('nothing');
+      // Another spelling of the loopback address, which the certificate does not list.
+      expect(await refusal(at('[::ffff:127.0.0.1]'), 'ada', 'ada-secret')).toMatch(NO_ANSWER);
+    }
+  });
+
+  it.each([String.raw`cn=zo\c3\ab`, String.raw`cn=*\C3\AB`, 'cn=zoë', String.raw`cn:caseExactMatch:=zo\c3\ab`])(
+    'excludes the users that match %s',
+    async (test) => {
+      const source = sourceWith({ user_dn_search_filter: `(&(uid=%s)(!(${test})))` });
+      expect(await refusal(source, 'ada', 'ada-secret')).toBe('nothing');
+      expect(await refusal(source, 'zoë', 'zoë-secret')).toMatch(/incorrect/);
+      expect(await source.hasUser('uid=zoë,ou=People,dc=example,dc=org')).toBe(false);
+    },
+  );
+
+  it('delays logins after wrong passwords, however the name is spelt, and accepts many correct ones at once', async () => {
+    let nowMs = 0;
+    const source = new LdapSource((name) => server.settings[name] ?? '', [], { now: () => nowMs });
+    const logIn = (name: string, password: string, address = '192.0.2.1'): Promise<string> =>
+      source.identify({ name, password, address }).then(
+        () => 'ok',
+        ({ code }: { code: string }) => code,
+      );
+    const atOnce = (count: number, password: string): Promise<string[]> =>
+      Promise.all(
+        Array.from({ length: count }, (_, index) =>
+          logIn(`${index % 2 ? 'ADA' : 'ada'}${' '.repeat(index)}`, password),
+        ),
+      );
+    expect(new Set(await atOnce(20, 'ada-secret'))).toEqual(new Set(['ok']));
+    const guessed = (await atOnce(300, 'guess')).filter((code) => code !== 'login-throttled');
+    expect(guessed.length).toBeLessThanOrEqual(10);
+    expect([await logIn('ada', 'ada-secret'), await logIn('ada', 'ada-secret', '192.0.2.2')]).toEqual([
+      'login-throttled',
+      'ok',
+    ]);
+    nowMs += 60_000;
+    expect(await logIn('ada', 'ada-secret')).toBe('ok');
+  });
+
   it('that is down or talks nonsense lets nobody in', async () => {
     const babbling = createServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     for (const port of [await reservePort(), await listening(babbling)])

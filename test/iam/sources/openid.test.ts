@@ -1,7 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { OpenIdSource } from '../../../src/iam/sources/openid.js';
 import { reservePort } from '../../ports.js';
@@ -40,6 +40,15 @@ const part = (value: object): string => Buffer.from(JSON.stringify(value)).toStr
 const claimsOf = (token: string): Record<string, unknown> =>
   JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as Record<string, unknown>;
 
+/** The URL of the provider's discovery document with some changes. */
+async function announcing(changes: object): Promise<string> {
+  const description = (await (await fetch(provider.settingsUrl)).json()) as object;
+  const server = createServer((_, response) => response.end(JSON.stringify({ ...description, ...changes })));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
 describe('a provider', () => {
   it('vouches for whom it signed a token', async () => {
     const { user, claims, policies, groups, endsMs } = await sourceWith().identify(ada);
@@ -65,18 +74,41 @@ describe('a provider', () => {
     expect(await refusal(source, eve.token, ada.accessToken)).toMatch(/belongs to a different user/);
   });
 
-  it('can sign with the secret of the client', async () => {
+  it('can sign with the secret of the client if it announces that', async () => {
     const claims = part({ ...claimsOf(ada.token), sub: 'bob' });
     const sign = (secret: string): string => {
       const text = `${part({ alg: 'HS256', kid: 'app' })}.${claims}`;
       return `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
     };
-    const source = sourceWith({ client_secret: 'app-secret-of-32-characters-here' });
+    const client_secret = 'app-secret-of-32-characters-here';
+    expect(await refusal(sourceWith({ client_secret }), sign(client_secret))).toMatch(/not valid/);
+    expect(
+      await refusal(
+        sourceWith({
+          client_secret,
+          config_url: await announcing({ id_token_signing_alg_values_supported: undefined }),
+        }),
+        sign(client_secret),
+      ),
+    ).toMatch(/not valid/);
+    const config_url = await announcing({ id_token_signing_alg_values_supported: ['HS256'] });
+    const source = sourceWith({ client_secret, config_url });
+    expect(await refusal(source, ada.token)).toMatch(/not valid/);
     expect(
       (await source.identify({ token: sign('app-secret-of-32-characters-here'), accessToken: '' })).claims['sub'],
     ).toBe('bob');
     expect(await refusal(source, sign('another'))).toMatch(/not valid/);
-    expect(await refusal(sourceWith({ client_secret: '' }), sign(''))).toMatch(/client_secret is not configured/);
+    expect(await refusal(sourceWith({ client_secret: '', config_url }), sign(''))).toMatch(
+      /client_secret is not configured/,
+    );
+  });
+
+  it.each([
+    { issuer: 'https://other.example.org' },
+    { issuer: 'https://example.org/{tenantid}' },
+    { issuer: undefined },
+  ])('refuses a token with a valid signature if the discovery document has %j', async (changes) => {
+    expect(await refusal(sourceWith({ config_url: await announcing(changes) }), ada.token)).toMatch(/iss differs/);
   });
 
   it('does not vouch by tokens that are expired, foreign, unsigned, changed or for others', async () => {

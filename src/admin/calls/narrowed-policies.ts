@@ -1,0 +1,50 @@
+/** `mts/narrowed-policies`: the stored policies that grant less than they do on MinIO. */
+import { setImmediate } from 'node:timers/promises';
+import { isStorageError } from '../../base/index.js';
+import { narrowingsOf, sessionPolicyOf, type NarrowedPolicy } from '../../iam/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+
+const BUCKETS_AT_ONCE = 16;
+
+/** Policies that the requester may not read are only counted, in `hidden`. */
+export async function listNarrowedPolicies(
+  { changes, store }: AdminContext,
+  { may, signal }: AdminRequest,
+): Promise<AdminResponse> {
+  const directory = await changes.directory();
+  const policies: NarrowedPolicy[] = [];
+  let hidden = 0;
+  const check = async (kind: NarrowedPolicy['kind'], name: string, document: unknown): Promise<void> => {
+    if (document === undefined) return;
+    const narrowings = narrowingsOf(document, kind === 'bucket');
+    if (narrowings.length > 0) {
+      const isVisible =
+        kind === 'bucket'
+          ? may('s3:GetBucketPolicy', name)
+          : may(kind === 'policy' ? 'admin:ListUserPolicies' : 'admin:ListServiceAccounts', '');
+      if (isVisible) policies.push({ kind, name, narrowings });
+      else hidden++;
+    }
+    await setImmediate(undefined, { signal });
+  };
+  for (const [name, { document }] of [...directory.storedPolicies]) await check('policy', name, document);
+  for (const [name, { sessionToken }] of [...directory.accessKeys])
+    await check('access key', name, sessionPolicyOf(sessionToken));
+  const buckets = await store.listBuckets();
+  for (let at = 0; at < buckets.length; at += BUCKETS_AT_ONCE) {
+    const some = buckets.slice(at, at + BUCKETS_AT_ONCE);
+    const documents = await Promise.all(some.map(({ name }) => policyOfBucket(store, name)));
+    for (const [index, { name }] of some.entries()) await check('bucket', name, documents[index]);
+  }
+  return { json: { policies, hidden } };
+}
+
+function policyOfBucket(store: AdminContext['store'], name: string): Promise<Uint8Array | undefined> {
+  return store.bucketSettings(name).then(
+    ({ documents }) => documents.get('PolicyConfigJSON'),
+    (error: unknown) => {
+      if (isStorageError(error, 'bucket-not-found')) return undefined;
+      throw error;
+    },
+  );
+}

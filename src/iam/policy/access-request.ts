@@ -1,0 +1,26 @@
+/** The input and the result of an authorization decision. */
+import type { EvaluationBudget } from './budget.js';
+import type { ConditionValues } from './condition-values.js';
+
+/** An action to authorize. */
+export interface AccessRequest {
+  /** `s3:GetObject`, `admin:ServerInfo`. */
+  readonly action: string;
+  /** Empty if the action does not apply to a specific bucket. KMS actions have the name of the key here. */
+  readonly bucket: string;
+  readonly key: string;
+  readonly facts: ConditionValues;
+  /** The action that AWS requires for the operation, if `action` stands in for it. A Deny of either applies. */
+  readonly awsAction?: string | undefined;
+  /** The key of the object whose ACL a bucket action reads or writes. */
+  readonly aclKey?: string | undefined;
+  /** Shared by the decisions of one request. */
+  readonly budget?: EvaluationBudget | undefined;
+}
+
+/** `open` if no statement applies. */
+export type Decision = 'allowed' | 'denied' | 'open';
+
+/** `bucket/key`. A bucket alone gets a trailing slash. */
+export const pathOfRequest = ({ bucket, key }: Pick<AccessRequest, 'bucket' | 'key'>): string =>
+  `${bucket}${key.startsWith('/') ? '' : '/'}${key}`;

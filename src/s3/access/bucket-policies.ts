@@ -1,0 +1,81 @@
+/** Bucket policies: they decide anonymous requests, and their Deny statements also apply to signed ones. */
+import { isStorageError } from '../../base/index.js';
+import { publicAccessBlock } from '../../bucket/index.js';
+import {
+  decideForBucket,
+  isDeniedByBucket,
+  parseBucketDenials,
+  parseBucketPolicy,
+  SITE_ACCESS_KEY,
+  type AccessRequest,
+  type Authority,
+  type Decision,
+  type Policy,
+  type Requester,
+} from '../../iam/index.js';
+import type { BucketSettings } from '../../bucket/index.js';
+import type { ObjectStore } from '../../store/index.js';
+
+/** Parsed policies by their stored document: one listing can take thousands of decisions. */
+const policies = new WeakMap<Uint8Array, Policy>();
+const denials = new WeakMap<Uint8Array, Policy>();
+
+const EMPTY: Policy = { statements: [] };
+
+function parsedOnce(cache: typeof policies, document: Uint8Array, parse: (value: unknown) => Policy): Policy {
+  let policy = cache.get(document);
+  if (policy !== undefined) return policy;
+  try {
+    policy = parse(JSON.parse(Buffer.from(document).toString('utf8')));
+  } catch (error) {
+    if (!(error instanceof SyntaxError || isStorageError(error, 'policy-invalid'))) throw error;
+    policy = EMPTY;
+  }
+  cache.set(document, policy);
+  return policy;
+}
+
+/**
+ * Reads the part of a bucket's policy that applies to a requester: all of it for an anonymous request, and otherwise its
+ * Deny statements. An unparsable policy allows nothing. Throws store errors.
+ */
+export async function bucketPolicyFor(
+  { policyRules }: Pick<Authority, 'policyRules'>,
+  store: Pick<ObjectStore, 'bucketSettings'>,
+  who: Requester | undefined,
+  bucket: string,
+): Promise<Policy> {
+  // A peer site repeats changes that it has authorized itself.
+  if (
+    who !== undefined &&
+    (policyRules === 'minio' || who.isOwner || who.accessKey === SITE_ACCESS_KEY || bucket === '')
+  )
+    return EMPTY;
+  try {
+    return policyIn(await store.bucketSettings(bucket), who, bucket);
+  } catch (error) {
+    if (isStorageError(error, 'document-malformed', 'bucket-not-found')) return EMPTY;
+    if (who !== undefined && isStorageError(error, 'bucket-name-invalid')) return EMPTY;
+    throw error;
+  }
+}
+
+function policyIn(settings: BucketSettings, who: Requester | undefined, bucket: string): Policy {
+  const document = settings.documents.get('PolicyConfigJSON');
+  if (document === undefined) return EMPTY;
+  if (who !== undefined) return parsedOnce(denials, document, parseBucketDenials);
+  if (publicAccessBlock(settings).has('RestrictPublicBuckets')) return EMPTY;
+  return parsedOnce(policies, document, (value) => parseBucketPolicy(value, bucket));
+}
+
+/** The decision on an S3 action. @param policy from `bucketPolicyFor` */
+export function decideWithBucketPolicy(
+  authority: Pick<Authority, 'decide' | 'policyRules'>,
+  who: Requester | undefined,
+  policy: Policy,
+  request: AccessRequest,
+): Decision {
+  if (who === undefined) return decideForBucket(policy, '', request, authority.policyRules);
+  if (policy.statements.length > 0 && isDeniedByBucket(policy, [who.user, who.accessKey], request)) return 'denied';
+  return authority.decide(who, request);
+}
