@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { isS3Error, loadVerify, type Difference, type TargetLine, type Totals } from '../../src/client/index.js';
+import {
+  isS3Error,
+  loadVerify,
+  type Difference,
+  type SiteLine,
+  type TargetLine,
+  type Totals,
+} from '../../src/client/index.js';
 import type { RemotePlace } from '../../src/operations/index.js';
 import { AdminCommand, argument, EXIT, Failure } from '../../src/view/index.js';
 
@@ -12,15 +19,16 @@ const WORDS = {
 } as const;
 
 export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify> {
-  static override summary = 'Compare a bucket with its replication targets, version by version.';
+  static override summary = 'Compare a bucket with its replication targets, or two sites with each other.';
   static override description =
-    'Compares the ID, time, size, ETag, metadata, tags and lock of every version, and every delete marker. Without ' +
-    'TARGET, an mts server compares what its rules cover with each target. With TARGET, this command compares ' +
-    'everything in two buckets on MinIO or mts. Changes that are still in the backlog count as differences. ' +
-    'Exit status: 0 no difference, 1 a difference or a failure, 130 interrupted.';
+    'Compares the ID, time, size, ETag, metadata, tags, lock and encryption of every version, and every delete ' +
+    'marker. Without TARGET, an mts server compares what its rules cover with each target. With two buckets, this ' +
+    'command compares everything in them, on MinIO or mts. With two aliases, it compares all buckets, their settings ' +
+    'and all identities, and succeeds only if nothing would be lost without the first site. Changes that are still ' +
+    'in the backlog count as differences. Exit status: 0 no difference, 1 a difference or a failure, 130 interrupted.';
   static override args = {
-    source: argument('ALIAS/BUCKET[/PREFIX]'),
-    target: argument('ALIAS/BUCKET of the replica; required if the source is MinIO'),
+    source: argument('ALIAS/BUCKET[/PREFIX], or the ALIAS of the old site'),
+    target: argument('ALIAS/BUCKET of the replica, required if the source is MinIO; or the ALIAS of the new site'),
   };
   static override flags = {
     bytes: Flags.boolean({ description: 'also read and compare the content' }),
@@ -34,10 +42,21 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
       description: 'Compare a MinIO bucket with its replica, including the content.',
       command: '<%= config.bin %> replicate verify --bytes old/photos new/photos',
     },
+    {
+      description: 'Check that the old site can be switched off.',
+      command: '<%= config.bin %> replicate verify old new',
+    },
   ];
 
   async run(): Promise<void> {
     const [source = '', target] = await this.given(1, 2);
+    if (target !== undefined && (this.flags.repair || this.flags['remote-bucket'] !== undefined))
+      throw new UsageError(
+        '--repair and --remote-bucket cannot be used with a second bucket or alias.',
+        'Leave it out for an mts source. For a MinIO source, use `mts replicate resync start`.',
+      );
+    if (target !== undefined && [source, target].every((text) => this.server(text).bucket === ''))
+      return this.#compareSites(this.server(source), this.server(target));
     const place = this.#bucket(source);
     const lines = target === undefined ? this.#onServer(place) : this.#between(place, this.#bucket(target));
     let isSame = true;
@@ -61,9 +80,22 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     if (!isSame) this.exit(EXIT.failed);
   }
 
+  async #compareSites(old: RemotePlace, next: RemotePlace): Promise<void> {
+    const { compareSites } = await (await loadVerify()).loadSiteComparison();
+    const names = [old.s3.alias.name, next.s3.alias.name] as const;
+    let isSafe = false;
+    for await (const line of compareSites(old.s3, next.s3, { withBytes: this.flags.bytes, signal: this.signal })) {
+      isSafe = 'result' in line && line.result.losses === 0;
+      this.say({ status: 'success', ...line }, describeSiteLine(line, ...names));
+      await this.outputReady();
+    }
+    if (!isSafe) this.exit(EXIT.failed);
+  }
+
   #bucket(text: string): RemotePlace {
     const place = this.server(text);
-    if (place.bucket === '') throw new UsageError(`\`${text}\` names no bucket.`, 'Use ALIAS/BUCKET.');
+    if (place.bucket === '')
+      throw new UsageError(`\`${text}\` names no bucket.`, 'Use ALIAS/BUCKET, or two aliases to compare two sites.');
     return place;
   }
 
@@ -74,12 +106,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
   }
 
   async *#between(source: RemotePlace, target: RemotePlace): AsyncGenerator<TargetLine, void> {
-    const { bytes: withBytes, repair, 'remote-bucket': arn } = this.flags;
-    if (repair || arn !== undefined)
-      throw new UsageError(
-        '--repair and --remote-bucket cannot be used with a second bucket.',
-        'Leave it out for an mts source. For a MinIO source, use `mts replicate resync start`.',
-      );
+    const { bytes: withBytes } = this.flags;
     if (target.key !== '' && target.key !== source.key)
       throw new UsageError('A replica has the keys of its source: give the prefix only with the source.');
     const { compareBuckets, s3Side } = await loadVerify();
@@ -100,11 +127,39 @@ function describe({ difference, key, versionId, isDeleteMarker, fields, reason, 
   return `${JSON.stringify(key)} (${version}): ${WORDS[difference]}${detail === undefined ? '' : ` (${detail})`}${repair}`;
 }
 
-function summary(target: string, { versions, differences, outsideRules, sealed }: Totals): string {
-  const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+function summary(target: string, totals: Totals, oneSided = 'on one side only, as the rules allow'): string {
+  const { versions, differences, outsideRules, sealed, unsearched } = totals;
   return (
     `${target}: ${counted(versions, 'version')} compared, ${counted(differences, 'difference')}` +
-    (outsideRules === 0 ? '' : `; ${outsideRules} on one side only, as the rules allow`) +
-    (sealed === 0 ? '' : `; ${counted(sealed, 'SSE-C object')} compared by time and size only`)
+    (outsideRules === 0 ? '' : `; ${outsideRules} ${oneSided}`) +
+    (sealed === 0 ? '' : `; ${counted(sealed, 'SSE-C object')} compared by time and size only`) +
+    (unsearched === undefined
+      ? ''
+      : `; not searched for keys that MinIO does not list, which needs admin:InspectData (${unsearched})`)
+  );
+}
+
+function describeSiteLine(line: SiteLine, old: string, next: string): string {
+  if ('totals' in line) return summary(line.bucket, line.totals, `only on ${next}`);
+  if ('key' in line) return `${line.bucket}: ${describe(line)}`;
+  if ('result' in line) {
+    const { buckets, versions, losses, notCompared } = line.result;
+    const compared = `${counted(buckets, 'bucket')} and ${counted(versions, 'version')} compared.`;
+    const result =
+      losses === 0
+        ? `${next} has everything that was compared.`
+        : `Do not switch off ${old}: ${counted(losses, 'problem')}.`;
+    return ['Not compared:', ...notCompared.map((text) => `  ${text}`), `${compared} ${result}`].join('\n');
+  }
+  const { bucket, kind, name, difference, fields, reason, isLoss, isNotReplicated } = line;
+  const subject = kind === 'setting' ? name : name === '' ? kind : `${kind} ${JSON.stringify(name)}`;
+  const words = { ...WORDS, missing: `missing on ${next}`, extra: `only on ${next}` }[difference];
+  const detail = fields?.join(', ') ?? reason;
+  return (
+    `${bucket === undefined ? '' : `${bucket}: `}${subject}: ${words}${detail === undefined ? '' : ` (${detail})`}` +
+    (isNotReplicated === true ? `; site replication does not copy it: create it on ${next}` : '') +
+    (isLoss ? '' : '; not a loss')
   );
 }

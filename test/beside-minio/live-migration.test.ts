@@ -10,6 +10,13 @@ import { TestSite, WAIT } from '../sites/site.js';
 import { MINIO } from './servers.js';
 
 const BUCKET = 'photos';
+const DEFAULT_RETENTION =
+  '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>' +
+  '<Mode>COMPLIANCE</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>';
+const LIFECYCLE =
+  '<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter><Prefix></Prefix></Filter>' +
+  '<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration></Rule>' +
+  '</LifecycleConfiguration>';
 const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/live-migration.md'), 'utf8');
 
 /** The commands under each heading. */
@@ -59,11 +66,41 @@ it(
   'migrates to mts, back to MinIO and to mts again without a failed request or a lost write',
   { timeout: 400_000 },
   async () => {
-    await using old = await TestSite.start('old', { program: MINIO });
-    await using next = await TestSite.start('new');
-    await old.s3.createBucket(BUCKET);
+    const env = { MINIO_SITE_REGION: 'eu-central-1' };
+    await using old = await TestSite.start('old', { program: MINIO, env });
+    await using next = await TestSite.start('new', { env });
+    await using backup = await TestSite.start('backup', { program: MINIO });
+    const aliases = { ...old.alias, ...next.alias };
+    const backupUrl = backup.alias['MC_HOST_backup']!;
     const existing = ['archive/a', 'archive/b', 'archive/c'];
-    for (const key of existing) await old.put(key, BUCKET);
+    for (const bucket of [BUCKET, 'unversioned']) {
+      await old.s3.createBucket(bucket);
+      for (const key of existing) await old.put(key, bucket);
+    }
+    // MinIO serves this object, but does not list it.
+    await old.put('archive/a/below', 'unversioned');
+    await old.s3.createBucket('records', { withLock: true });
+    await old.setSetting('object-lock', DEFAULT_RETENTION, 'records');
+    await old.put('locked', 'records');
+    await backup.s3.createBucket(BUCKET);
+    for (const { s3 } of [old, backup]) await s3.setVersioning(BUCKET, 'Enabled');
+    await old.setSetting('lifecycle', LIFECYCLE, BUCKET);
+    const addBackup = [
+      'replicate',
+      'add',
+      `old/${BUCKET}`,
+      '--remote-bucket',
+      `${backupUrl}/${BUCKET}`,
+      '--priority',
+      '1',
+    ];
+    expect(await runMts(addBackup, aliases)).toMatchObject({ code: 0 });
+    const rootKey = await old.addAccessKey(old.root.accessKey, 'root-key');
+    const filledIn = (word: string): string =>
+      word
+        .replace('ROOT-KEY-SECRET', rootKey.secretKey)
+        .replace('ROOT-KEY', rootKey.accessKey)
+        .replace('BACKUP-URL', backupUrl);
     await old.addUser('app', 'readwrite');
     const key = await old.addAccessKey('app', 'app-key');
     const [onOld, onNew] = [old.client(key), next.client(key)];
@@ -72,7 +109,7 @@ it(
     const follow = async (heading: string): Promise<void> => {
       done.add(heading);
       for (const words of STEPS.get(heading)!) {
-        const run = (): ReturnType<typeof runMts> => runMts(words, { ...old.alias, ...next.alias });
+        const run = (): ReturnType<typeof runMts> => runMts(words.map(filledIn), aliases);
         // The guide says to repeat these.
         if (words.includes('verify')) await expect.poll(run, WAIT).toMatchObject({ code: 0 });
         else if (words.join(' ').includes('resync status'))
@@ -84,21 +121,34 @@ it(
     const application = new Application(onOld);
     try {
       await application.use(onOld);
-      for (const heading of ['1. Join the sites', '2. Copy the existing objects', '3. Compare']) await follow(heading);
+      for (const heading of ['1. Join the sites', '2. Copy the existing objects']) await follow(heading);
+      const early = await runMts(['replicate', 'verify', '--json', 'old', 'new'], aliases);
+      expect(early.code).toBe(1);
+      expect(early.objects.filter((line) => line['isNotReplicated'] === true)).toMatchObject([
+        { kind: 'access key', name: rootKey.accessKey },
+        { bucket: BUCKET, name: 'replication rule' },
+      ]);
+      for (const heading of ['3. Recreate what is not replicated', '4. Compare']) await follow(heading);
       await application.use(onNew);
-      await follow('4. Switch the clients');
+      await follow('5. Switch the clients');
       await follow('Rollback');
       await application.use(onOld);
       const beforeRollback = [...existing, ...application.written];
       await expect.poll(() => old.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(beforeRollback));
       await application.use(onNew);
-      await follow('5. Remove MinIO');
+      await follow('6. Remove MinIO');
       await old.server.end('SIGKILL');
       await application.use(onNew);
     } finally {
       await application.stop();
     }
     expect(await next.keys(BUCKET)).toEqual([...existing, ...application.written]);
+    await expect.poll(() => backup.keys(BUCKET), WAIT).toEqual(expect.arrayContaining(application.written));
+    expect(await next.keys('unversioned')).toEqual([...existing, 'archive/a/below'].sort());
+    expect(await next.setting('object-lock', 'records')).toContain('<Mode>COMPLIANCE</Mode><Days>30</Days>');
+    expect((await next.s3.head('records', 'locked')).headers['x-amz-object-lock-mode']).toBe('COMPLIANCE');
+    expect(await next.setting('lifecycle', BUCKET)).toContain('<NoncurrentDays>30</NoncurrentDays>');
+    expect(await next.client(rootKey).listBuckets()).toHaveLength(3);
     expect([...done]).toEqual([...STEPS.keys()]);
   },
 );

@@ -284,6 +284,14 @@ it('a read of what only the target has is passed to it, unless that is disabled'
   await expect(a.s3.head(bucket, 'remote')).rejects.toMatchObject({ status: 404 });
 });
 
+it('an object that the target cannot serve does not stop reads of its other objects', async () => {
+  await a.replicate(bucket, link.address);
+  for (const key of ['bad', 'good']) await b.put(bucket, key, key);
+  link.fate = ({ url = '' }) => (url.includes('/bad') ? 507 : 'pass');
+  await expect(a.s3.head(bucket, 'bad')).rejects.toMatchObject({ status: 404 });
+  expect(await text((await a.s3.get(bucket, 'good')).body)).toBe('good');
+});
+
 it('a tag change of what only the target has is passed to it, but not one from another server', async () => {
   await a.replicate(bucket, link.address);
   const versionId = await b.put(bucket, 'remote');

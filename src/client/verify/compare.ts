@@ -1,9 +1,11 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
 import { compareKeys } from '../../base/index.js';
+import { ConnectionError } from '../errors.js';
 import { differingFacts } from './facts.js';
-import type { Described, Difference, ListedKey, ListedVersion, Side, VerifyLine } from './types.js';
+import type { Described, Difference, ListedKey, ListedVersion, Side, Totals, VerifyLine } from './types.js';
 
 const CONCURRENCY = 16;
+const UNLISTED = 'the source does not list it, because a part of its path is an object too';
 
 export interface Comparison {
   readonly source: Side;
@@ -11,6 +13,8 @@ export interface Comparison {
   readonly withBytes: boolean;
   /** False for a key of which the target may have versions that the source lacks. */
   readonly isMirrored: (key: string) => boolean;
+  /** Delete markers above the same version count as equal, because each side's lifecycle rules create their own. */
+  readonly matchesMarkersByPosition?: boolean;
 }
 
 interface Pair {
@@ -19,38 +23,56 @@ interface Pair {
   readonly copy: ListedVersion | undefined;
 }
 
-type Verdict = 'same' | 'sealed' | 'outside' | 'gone' | Pick<Difference, 'difference' | 'fields' | 'reason'>;
+type Counts = { -readonly [Name in keyof Totals]: Totals[Name] };
+
+type Outcome = 'same' | 'sealed' | 'outside' | 'gone' | Pick<Difference, 'difference' | 'fields' | 'reason'>;
 
 /** Throws what the listings throw. */
 export async function* compareBuckets(comparison: Comparison): AsyncGenerator<VerifyLine, void> {
-  const totals = { versions: 0, differences: 0, outsideRules: 0, sealed: 0 };
-  for await (const batch of batches(pairs(comparison))) {
-    const verdicts = await Promise.all(batch.map((pair) => judge(comparison, pair).catch(unreadable)));
-    for (const [index, { key, own, copy }] of batch.entries()) {
-      const verdict = verdicts[index];
-      if (verdict === 'outside') totals.outsideRules++;
-      else if (verdict !== 'gone') totals.versions++;
-      if (verdict === 'sealed') totals.sealed++;
-      if (typeof verdict !== 'object') continue;
-      totals.differences++;
-      const { versionId = '', isDeleteMarker = false } = own ?? copy ?? {};
-      yield { ...verdict, key, versionId, isDeleteMarker };
-    }
+  const totals: Counts = { versions: 0, differences: 0, outsideRules: 0, sealed: 0 };
+  yield* differences(comparison, pairs(comparison), totals);
+  try {
+    for await (const line of differences(comparison, unlistedPairs(comparison), totals))
+      yield line.difference === 'missing' ? { ...line, reason: UNLISTED } : line;
+  } catch (error) {
+    if (error instanceof ConnectionError || (error as Error).name === 'AbortError') throw error;
+    totals.unsearched = (error as Error).message;
   }
   yield { totals };
 }
 
-function unreadable(error: unknown): Verdict {
+async function* differences(
+  comparison: Comparison,
+  all: AsyncIterable<Pair>,
+  totals: Counts,
+): AsyncGenerator<Difference, void> {
+  for await (const batch of batches(all)) {
+    const outcomes = await Promise.all(batch.map((pair) => comparePair(comparison, pair).catch(unreadable)));
+    for (const [index, { key, own, copy }] of batch.entries()) {
+      const outcome = outcomes[index];
+      if (outcome === 'outside') totals.outsideRules++;
+      else if (outcome !== 'gone') totals.versions++;
+      if (outcome === 'sealed') totals.sealed++;
+      if (typeof outcome !== 'object') continue;
+      totals.differences++;
+      const { versionId = '', isDeleteMarker = false } = own ?? copy ?? {};
+      yield { ...outcome, key, versionId, isDeleteMarker };
+    }
+  }
+}
+
+function unreadable(error: unknown): Outcome {
   return { difference: 'unreadable', reason: error instanceof Error ? error.message : String(error) };
 }
 
-async function* batches(all: AsyncIterable<Pair>): AsyncGenerator<Pair[], void> {
-  const batch: Pair[] = [];
-  for await (const pair of all) if (batch.push(pair) === CONCURRENCY) yield batch.splice(0);
+/** Groups the items whose requests are sent at a time. */
+export async function* batches<T>(all: AsyncIterable<T>): AsyncGenerator<T[], void> {
+  const batch: T[] = [];
+  for await (const item of all) if (batch.push(item) === CONCURRENCY) yield batch.splice(0);
   yield batch;
 }
 
-async function* pairs({ source, target }: Comparison): AsyncGenerator<Pair, void> {
+async function* pairs({ source, target, matchesMarkersByPosition }: Comparison): AsyncGenerator<Pair, void> {
   const [sourceKeys, targetKeys] = [source.keys()[Symbol.asyncIterator](), target.keys()[Symbol.asyncIterator]()];
   const next = async (keys: AsyncIterator<ListedKey>): Promise<ListedKey | undefined> =>
     (await keys.next()).value as ListedKey | undefined;
@@ -58,8 +80,11 @@ async function* pairs({ source, target }: Comparison): AsyncGenerator<Pair, void
   while (here !== undefined || there !== undefined) {
     const order = here === undefined ? 1 : there === undefined ? -1 : compareKeys(here.key, there.key);
     const { key = '' } = (order <= 0 ? here : there) ?? {};
-    const copies = new Map((order >= 0 ? there : undefined)?.versions.map((copy) => [copy.versionId, copy]));
-    for (const own of (order <= 0 ? here?.versions : undefined) ?? []) {
+    const owns = (order <= 0 ? here?.versions : undefined) ?? [];
+    const listed = (order >= 0 ? there?.versions : undefined) ?? [];
+    const matched = matchesMarkersByPosition === true ? withMatchedMarkers(owns, listed) : listed;
+    const copies = new Map(matched.map((copy) => [copy.versionId, copy]));
+    for (const own of owns) {
       const id = own.targetVersionId ?? own.versionId;
       yield { key, own, copy: copies.get(id) };
       copies.delete(id);
@@ -70,11 +95,35 @@ async function* pairs({ source, target }: Comparison): AsyncGenerator<Pair, void
   }
 }
 
+/** Replaces each marker that only the target has with one that only the source has above the same version. */
+function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly ListedVersion[]): ListedVersion[] {
+  const unmatched = (
+    versions: readonly ListedVersion[],
+    others: readonly ListedVersion[],
+  ): Map<string, ListedVersion> => {
+    const ids = new Set(others.map(({ versionId }) => versionId));
+    const byHidden = new Map<string, ListedVersion>();
+    let hidden = '';
+    for (const version of versions.toReversed())
+      if (!version.isDeleteMarker) hidden = version.versionId;
+      else if (!ids.has(version.versionId)) byHidden.set(hidden, version);
+    return byHidden;
+  };
+  const ownMarkers = unmatched(owns, copies);
+  const matches = new Map([...unmatched(copies, owns)].map(([hidden, copy]) => [copy, ownMarkers.get(hidden)]));
+  return copies.map((copy) => matches.get(copy) ?? copy);
+}
+
+async function* unlistedPairs({ source }: Comparison): AsyncGenerator<Pair, void> {
+  for await (const { key, versions } of source.unlistedKeys?.() ?? [])
+    for (const own of versions) yield { key, own, copy: undefined };
+}
+
 /** What only one listing shows is looked up again: it may have been written or replicated in between. */
-async function judge(
+async function comparePair(
   { source, target, withBytes, isMirrored }: Comparison,
   { key, own, copy }: Pair,
-): Promise<Verdict> {
+): Promise<Outcome> {
   if (own === undefined) {
     if (copy === undefined || !isMirrored(key)) return 'outside';
     return isPresent(await source.describe(key, copy.versionId, false), copy) ? 'gone' : { difference: 'extra' };

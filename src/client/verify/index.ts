@@ -11,4 +11,6 @@ export {
 } from './facts.js';
 export { s3Side } from './s3-side.js';
 export { verifyOnServer, type TargetLine } from './server.js';
+/** The comparison of two deployments, which needs most of the admin API. */
+export const loadSiteComparison = () => import('./site.js');
 export type * from './types.js';

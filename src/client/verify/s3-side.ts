@@ -5,7 +5,8 @@ import type { Marker, ObjectHead } from '../s3-types.js';
 import { digestOf, factsOfHead, INSPECTION_HEADERS, tagsOfHead } from './facts.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
-export function s3Side(s3: S3, bucket: string, { prefix, signal }: VerifyOptions): Side {
+export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Side {
+  const { prefix, signal } = verifyOptions;
   return {
     async *keys(): AsyncGenerator<ListedKey, void> {
       let current: { key: string; versions: ListedVersion[] } | undefined;
@@ -20,6 +21,10 @@ export function s3Side(s3: S3, bucket: string, { prefix, signal }: VerifyOptions
         marker = page.next;
       } while (marker !== undefined);
       if (current !== undefined) yield current;
+    },
+
+    async *unlistedKeys() {
+      yield* (await import('./unlisted-keys.js')).unlistedKeys(s3, bucket, verifyOptions);
     },
 
     async describe(key, versionId, withBytes) {

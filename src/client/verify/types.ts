@@ -23,6 +23,8 @@ export type Described = Facts | 'absent' | 'marker' | 'sealed';
 export interface Side {
   /** In the order of their UTF-8 bytes. */
   keys(): AsyncIterable<ListedKey>;
+  /** The keys that the server has but does not list, without sizes and times. */
+  unlistedKeys?(): AsyncIterable<ListedKey>;
   describe(key: string, versionId: string, withBytes: boolean): Promise<Described>;
 }
 
@@ -47,6 +49,8 @@ export interface Totals {
   readonly outsideRules: number;
   /** SSE-C objects, of which only ID, time and size were compared. */
   readonly sealed: number;
+  /** Why the source could not be searched for keys that it does not list. */
+  readonly unsearched?: string;
 }
 
 /** The last line about a target has the totals. */
@@ -57,3 +61,29 @@ export interface VerifyOptions {
   readonly withBytes: boolean;
   readonly signal: AbortSignal;
 }
+
+/** A difference between two deployments in anything but a version. */
+export interface SiteDifference extends Pick<Difference, 'difference' | 'fields' | 'reason'> {
+  /** `bucket`, `setting`, `user`, `access key` and so on. */
+  readonly kind: string;
+  readonly name: string;
+  readonly bucket?: string;
+  /** It prevents switching off the old deployment. */
+  readonly isLoss: boolean;
+  /** Site replication never copies it. */
+  readonly isNotReplicated?: boolean;
+}
+
+export interface SiteResult {
+  readonly buckets: number;
+  readonly versions: number;
+  readonly losses: number;
+  /** What the comparison cannot see. */
+  readonly notCompared: readonly string[];
+}
+
+export type SiteLine =
+  | SiteDifference
+  | (Difference & { readonly bucket: string; readonly isLoss: true })
+  | { readonly bucket: string; readonly totals: Totals }
+  | { readonly result: SiteResult };

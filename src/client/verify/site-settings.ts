@@ -1,0 +1,107 @@
+/** The settings of a bucket, each as a list of entries that can be compared between two servers. */
+import { Admin } from '../admin/admin.js';
+import { readText } from '../body.js';
+import { isS3Error } from '../errors.js';
+import { ReplicationAdmin } from '../replication/index.js';
+import type { S3 } from '../s3.js';
+import { child, childrenOf, parseResponse, textOf, type XmlElement } from '../xml.js';
+import { canonicalXml, policyPermissions } from './canonical.js';
+
+interface BucketAt {
+  readonly s3: S3;
+  readonly bucket: string;
+  readonly signal: AbortSignal;
+}
+
+export interface BucketSetting {
+  readonly name: string;
+  /** Site replication does not copy it from MinIO. */
+  readonly isLocal?: boolean;
+  /** An additional entry grants or denies access. */
+  readonly isExact?: boolean;
+  readonly read: (at: BucketAt) => Promise<string[]>;
+}
+
+const EXPIRATIONS = [
+  'Expiration',
+  'NoncurrentVersionExpiration',
+  'DelMarkerExpiration',
+  'AbortIncompleteMultipartUpload',
+];
+const TRANSITIONS = ['Transition', 'NoncurrentVersionTransition'];
+
+export const BUCKET_SETTINGS: readonly BucketSetting[] = [
+  { name: 'policy', isExact: true, read: async (at) => policyPermissions(await documentOf(at, 'policy')) },
+  { name: 'versioning', read: (at) => entriesOf(at, 'versioning', ['MfaDelete']) },
+  { name: 'object lock', read: (at) => entriesOf(at, 'object-lock') },
+  { name: 'default encryption', read: (at) => entriesOf(at, 'encryption') },
+  { name: 'tags', read: async (at) => entries(childrenOf(child(await rootOf(at, 'tagging'), 'TagSet'), 'Tag')) },
+  { name: 'quota', read: quotaOf },
+  { name: 'lifecycle expiration', read: (at) => lifecycleActions(at, EXPIRATIONS) },
+  { name: 'CORS', read: (at) => entriesOf(at, 'cors', ['ID']) },
+  { name: 'public access block', read: (at) => entriesOf(at, 'publicAccessBlock') },
+  { name: 'lifecycle transition', isLocal: true, read: (at) => lifecycleActions(at, TRANSITIONS) },
+  { name: 'notification', isLocal: true, read: (at) => entriesOf(at, 'notification', ['Id']) },
+  { name: 'replication rule', isLocal: true, read: replicationRules },
+  { name: 'access logging', isLocal: true, read: (at) => entriesOf(at, 'logging') },
+  { name: 'object ownership', isLocal: true, read: (at) => entriesOf(at, 'ownershipControls') },
+];
+
+/** Empty if the bucket has no such setting, or the server no such feature. */
+async function documentOf({ s3, bucket, signal }: BucketAt, resource: string): Promise<string> {
+  try {
+    return await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body);
+  } catch (error) {
+    if (isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket') return '';
+    throw error;
+  }
+}
+
+async function rootOf(at: BucketAt, resource: string): Promise<XmlElement | undefined> {
+  const text = await documentOf(at, resource);
+  const root = parseResponse(text);
+  if (root === undefined && text !== '') throw new Error('the response is not valid XML');
+  // A release that does not know the resource lists the bucket.
+  return root?.name === 'ListBucketResult' ? undefined : root;
+}
+
+const entries = (elements: readonly XmlElement[], ignored?: readonly string[]): string[] =>
+  elements.map((element) => canonicalXml([element], ignored)).filter((text) => text !== '');
+
+async function entriesOf(at: BucketAt, resource: string, ignored?: readonly string[]): Promise<string[]> {
+  return entries((await rootOf(at, resource))?.children ?? [], ignored);
+}
+
+async function quotaOf({ s3, bucket }: BucketAt): Promise<string[]> {
+  const { quota, size } = await new Admin(s3).quota(bucket).catch((error: unknown) => {
+    if (isS3Error(error, 'XMinioAdminNoSuchQuotaConfiguration')) return { quota: 0, size: 0 };
+    throw error;
+  });
+  return size || quota ? [`${size || quota} bytes`] : [];
+}
+
+/** Each action with the conditions of its rule, because site replication splits rules. */
+async function lifecycleActions(at: BucketAt, names: readonly string[]): Promise<string[]> {
+  return childrenOf(await rootOf(at, 'lifecycle'), 'Rule').flatMap(({ children }) => {
+    const conditions = children.filter(({ name }) => ['Status', 'Filter', 'Prefix'].includes(name));
+    const actions = children.filter((action) => names.includes(action.name) && canonicalXml([action]) !== '');
+    return actions.map((action) => canonicalXml([action, ...conditions]));
+  });
+}
+
+/** With the address of the target instead of its ARN, which differs between servers. */
+async function replicationRules(at: BucketAt): Promise<string[]> {
+  const root = await rootOf(at, 'replication');
+  const rules = childrenOf(root, 'Rule').filter((rule) => !textOf(rule, 'ID').startsWith('site-repl-'));
+  const targets = rules.length === 0 ? [] : await new ReplicationAdmin(at.s3).targets(at.bucket);
+  return rules.map((rule) => {
+    const arns = [textOf(child(rule, 'Destination'), 'Bucket'), textOf(root, 'Role')];
+    const target = targets.find(({ arn = '' }) => arns.includes(arn));
+    const compared = rule.children.filter(
+      (element) =>
+        ['Status', 'Filter', 'Prefix'].includes(element.name) ||
+        (element.name.startsWith('Delete') && textOf(element, 'Status') === 'Enabled'),
+    );
+    return `to ${target === undefined ? arns[0] : `${target.endpoint}/${target.targetbucket}`}: ${canonicalXml(compared)}`;
+  });
+}
