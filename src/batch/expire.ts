@@ -1,6 +1,6 @@
 /** The expire job and its dry run. The latest version of a key decides which of its versions are deleted. */
 import { isStorageError, StorageError } from '../base/index.js';
-import { awaitsReplication, isLocked, lockOf, lockText, removalEvent } from '../bucket/index.js';
+import { awaitsReplication, isLocked, keptUntilMs, lockOf, lockText, removalEvent } from '../bucket/index.js';
 import { decodeVersion, isHidden, nsToMs, NULL_VERSION_ID, type Version } from '../format/index.js';
 import type { VersionInfo } from '../store/index.js';
 import type { ExpireDefinition } from './definition/definition.js';
@@ -11,7 +11,7 @@ import { itemOf, type Item, type Run } from './run.js';
 import type { BatchTools } from './types.js';
 
 const WOULD_RESURFACE = 'an older version could not be deleted, and would become the current one';
-const UNREPLICATED = 'the version has not reached a replication target yet';
+const UNREPLICATED = 'replication of the key is not complete yet';
 
 /** How many of the newest versions stay. A key that was written after the job's start is left alone. */
 function retainedCount(
@@ -79,8 +79,17 @@ async function requireDoomed(
     throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
   await starter.require(definition, key, current);
   // The next attempt may find it replicated.
-  if (awaitsReplication(current, await tools.store.bucketSettings(definition.bucket))) throw new Error(UNREPLICATED);
+  if (await isReplicating(tools, definition, current)) throw new Error(UNREPLICATED);
   if (index === 0 && entries.length > 1) throw new ItemDenied(WOULD_RESURFACE);
+}
+
+/** As for lifecycle expiration: a target lacks the version, or versions of its key may still arrive from another site. */
+async function isReplicating(
+  { store, clock }: Pick<BatchTools, 'store' | 'clock'>,
+  { bucket }: ExpireDefinition,
+  version: Version,
+): Promise<boolean> {
+  return keptUntilMs(version) > clock.now() || awaitsReplication(version, await store.bucketSettings(bucket));
 }
 
 export interface PlannedDeletion extends Item {
@@ -102,7 +111,7 @@ export async function* planExpiry(
       if (error instanceof ItemDenied) return error.message;
       throw error;
     }
-    if (awaitsReplication(version, await store.bucketSettings(definition.bucket))) return UNREPLICATED;
+    if (await isReplicating({ store, clock }, definition, version)) return UNREPLICATED;
     const lock = version.kind === 'object' ? lockOf(version.metaUser) : {};
     return isLocked(lock, { nowMs }) ? `the version is ${lockText(lock)}` : undefined;
   };
