@@ -7,6 +7,7 @@ export * from './drive.js';
 export { DriveClaims } from './local/claims.js';
 export { DiskThreads } from './local/disk-threads.js';
 export { DriveThreads } from './local/drive-threads.js';
+export { useDirectIo } from './local/local-data.js';
 export { LocalDrive } from './local/local-drive.js';
 export { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
 export { PeerDrive } from './peer-drive.js';

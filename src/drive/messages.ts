@@ -28,6 +28,8 @@ export interface PartName {
   readonly transaction: string;
   readonly dataDir: string;
   readonly partNumber: number;
+  /** Written without direct I/O. */
+  readonly isBuffered?: boolean;
 }
 
 /** VersionChange with its byte strings packed. */

@@ -27,8 +27,8 @@ export const API = subsystem('api', 'S3 API', { isLive: true }, [
   idle('delete_cleanup_interval', 'duration', '5m', 'interval between cleanups of deleted data', {
     variables: ['MINIO_DELETE_CLEANUP_INTERVAL'],
   }),
-  idle('disable_odirect', 'on|off', '', 'inverse of `odirect` (MinIO until 2023)', { isFormer: true }),
-  idle('odirect', 'on|off', 'on', 'bypass the page cache with O_DIRECT'),
+  setting('disable_odirect', 'on|off', '', 'inverse of `odirect` (MinIO until 2023)', { isFormer: true }),
+  setting('odirect', 'on|off', 'on', 'write large objects with O_DIRECT, where the file system supports it'),
   idle('gzip_objects', 'on|off', 'off', 'gzip responses for clients that accept it'),
   setting('root_access', 'on|off', 'on', 'set to `off` to disable the root user and its service accounts'),
   idle('sync_events', 'on|off', 'off', 'deliver bucket notifications before responding'),

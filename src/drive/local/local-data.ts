@@ -5,13 +5,23 @@ import type { DataReader, ShardWriter } from '../drive.js';
 import { ARENA, type BytesRef, type PartName } from '../messages.js';
 import type { ThreadLink } from './thread-link.js';
 
+let usesDirectIo = true;
+
+/** Whether the part files that this process creates from now on bypass the page cache where that is possible. */
+export function useDirectIo(isUsed: boolean): void {
+  usesDirectIo = isUsed;
+}
+
 export class LocalShardWriter implements ShardWriter {
+  private readonly part: PartName;
   #failure: Error | undefined;
 
   constructor(
     private readonly link: ThreadLink,
-    private readonly part: PartName,
-  ) {}
+    part: PartName,
+  ) {
+    this.part = usesDirectIo ? part : { ...part, isBuffered: true };
+  }
 
   write(buffers: readonly Uint8Array[]): Promise<void> {
     // Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once.

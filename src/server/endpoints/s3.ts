@@ -1,6 +1,7 @@
 /** The S3 API, the same in the node's process and in its request workers. */
 import type { Clock, Log, Random, Tracer } from '../../base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
+import { useDirectIo } from '../../drive/index.js';
 import type { EventDispatcher } from '../../events/index.js';
 import { policyWarnings, type Authority } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
@@ -11,7 +12,7 @@ import type { Store } from '../../store/index.js';
 import type { CacheSync } from '../node/cache-sync.js';
 import type { IdentitySettings } from '../node/identities.js';
 import type { ServedSettings } from '../node/served-settings.js';
-import { compressionIn, originsIn, regionIn } from '../settings/index.js';
+import { compressionIn, originsIn, regionIn, usesDirectIo } from '../settings/index.js';
 import { SERVER_NAME } from '../version.js';
 
 export interface S3Settings extends IdentitySettings {
@@ -49,6 +50,7 @@ export function openS3(
 ): RequestHandler {
   let compression: CompressionRules | undefined;
   served.follow((latest) => {
+    useDirectIo(usesDirectIo(latest));
     const wasEnabled = compression !== undefined;
     compression = compressionIn(latest);
     if (compression !== undefined && !wasEnabled) void warnWithoutCompressor(tools.log);

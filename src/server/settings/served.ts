@@ -20,6 +20,11 @@ export function isRootDisabled(settings: Settings): boolean {
   return said !== '' && !isSwitchedOn(said);
 }
 
+export function usesDirectIo(settings: Settings): boolean {
+  const [on, off] = [settings.rawValue('api.odirect'), settings.rawValue('api.disable_odirect')];
+  return (on === '' || isSwitchedOn(on)) && (off === '' || !isSwitchedOn(off));
+}
+
 export const hasDefaultClasses = (settings: Settings): boolean =>
   settings.chosen('storage_class.standard') === undefined && settings.chosen('storage_class.rrs') === undefined;
 

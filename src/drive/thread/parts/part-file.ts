@@ -10,13 +10,16 @@ import { writeAll } from '../files/file-steps.js';
 import type { Syncs } from '../files/syncs.js';
 import type { AlignedMemory } from './aligned-memory.js';
 
+/** How file systems refuse direct I/O. Some, such as mergerfs, accept the flag and then refuse the writes. */
+const isRefusal = (error: unknown): boolean => isErrno(error, 'EINVAL', 'ENOTSUP', 'ENOSYS', 'EFAULT');
+
 export class PartFile {
   readonly #fd: number;
   #chunk: Uint8Array | undefined;
   #used = 0;
   #position = 0;
-  /** Descriptor for direct I/O: not opened yet, or refused by the file system. */
-  #direct: number | 'not-opened' | 'refused' = 'not-opened';
+  /** Descriptor for direct I/O: not opened yet, or refused by the file system or the settings. */
+  #direct: number | 'not-opened' | 'refused';
   #last: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -25,7 +28,9 @@ export class PartFile {
     readonly path: string,
     private readonly memory: AlignedMemory,
     private readonly syncs: Syncs,
+    usesDirectIo: boolean,
   ) {
+    this.#direct = usesDirectIo ? 'not-opened' : 'refused';
     this.#fd = openSync(path, 'wx');
     this.#chunk = memory.take();
   }
@@ -76,9 +81,7 @@ export class PartFile {
   }
 
   async #writeChunk(chunk: Uint8Array): Promise<void> {
-    const direct = this.#openDirect();
-    if (direct === undefined) writeAll(this.#fd, [chunk], this.#position);
-    else await this.syncs.direct(direct, chunk, this.#position);
+    if (!(await this.#writeDirect(chunk))) writeAll(this.#fd, [chunk], this.#position);
     this.#position += chunk.length;
     this.#used = 0;
   }
@@ -90,21 +93,27 @@ export class PartFile {
     this.#used = 0;
   }
 
-  #openDirect(): number | undefined {
-    if (this.#direct === 'not-opened') {
-      try {
-        this.#direct = openSync(this.path, constants.O_WRONLY | constants.O_DIRECT);
-      } catch (error) {
-        if (!isErrno(error, 'EINVAL', 'ENOTSUP')) throw error;
-        this.#direct = 'refused';
-      }
+  /** False if the chunk, and the rest of the file, must go through the page cache. */
+  async #writeDirect(chunk: Uint8Array): Promise<boolean> {
+    if (this.#direct === 'refused') return false;
+    try {
+      if (this.#direct === 'not-opened') this.#direct = openSync(this.path, constants.O_WRONLY | constants.O_DIRECT);
+      await this.syncs.direct(this.#direct, chunk, this.#position);
+      return true;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#closeDirect();
+      return false;
     }
-    return typeof this.#direct === 'number' ? this.#direct : undefined;
+  }
+
+  #closeDirect(): void {
+    if (typeof this.#direct === 'number') closeSync(this.#direct);
+    this.#direct = 'refused';
   }
 
   #release(): void {
-    if (typeof this.#direct === 'number') closeSync(this.#direct);
-    this.#direct = 'refused';
+    this.#closeDirect();
     if (this.#chunk !== undefined) this.memory.give(this.#chunk);
     this.#chunk = undefined;
   }

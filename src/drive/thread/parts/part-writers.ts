@@ -114,7 +114,7 @@ export class PartWriters {
       // On a swapped disk, the file would pass for that disk's own shard, which has the same name.
       this.root.check();
       if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
-      const file = new PartFile(this.#path(part), this.#memory, this.syncs);
+      const file = new PartFile(this.#path(part), this.#memory, this.syncs, part.isBuffered !== true);
       this.#writers.set(part.writer, { transaction: part.transaction, file });
       return file;
     } catch (error) {

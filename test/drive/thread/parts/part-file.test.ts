@@ -1,0 +1,41 @@
+import { randomBytes } from 'node:crypto';
+import { closeSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+
+import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
+import { Syncs } from '../../../../src/drive/thread/files/syncs.js';
+import { AlignedMemory } from '../../../../src/drive/thread/parts/aligned-memory.js';
+import { PartFile } from '../../../../src/drive/thread/parts/part-file.js';
+import { temporaryFolder } from '../../../e2e/server-process.js';
+
+const CHUNK_BYTES = 64 * 1024;
+
+/** Writes a part on a file system whose direct writes fail with this errno. Returns how many were attempted. */
+async function write(code: string, usesDirectIo: boolean): Promise<number> {
+  using folder = temporaryFolder('part-file');
+  const path = join(folder.toString(), 'part.1');
+  const syncs = new Syncs(new DriveRoot(folder.toString()));
+  const direct = vi.spyOn(syncs, 'direct').mockRejectedValue(Object.assign(new Error(code), { errno: -1, code }));
+  const file = new PartFile(path, new AlignedMemory(CHUNK_BYTES), syncs, usesDirectIo);
+  const bytes = randomBytes(3 * CHUNK_BYTES + 5);
+  await file.append([bytes]).catch(async (error: unknown) => {
+    await file.close();
+    throw error;
+  });
+  closeSync(await file.finish());
+  expect(readFileSync(path)).toEqual(bytes);
+  return direct.mock.calls.length;
+}
+
+it.each(['EINVAL', 'ENOTSUP'])('continues through the page cache after a direct write fails with %s', async (code) => {
+  expect(await write(code, true)).toBe(1);
+});
+
+it('reports an I/O error of a direct write', async () => {
+  await expect(write('EIO', true)).rejects.toThrow('EIO');
+});
+
+it('does not use direct I/O where it is turned off', async () => {
+  expect(await write('EIO', false)).toBe(0);
+});
