@@ -133,8 +133,8 @@ export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promi
 
 const PROBE_PATH = 'tmp/.writable-check';
 
-/** Writes and removes a small file. Returns the reason if that fails. */
-export async function checkWritable(drive: Drive): Promise<string | undefined> {
+/** Writes and removes a small file. Returns the error if that fails. */
+export async function checkWritable(drive: Drive): Promise<Error | undefined> {
   try {
     await drive.writeFile(SYSTEM_VOLUME, PROBE_PATH, new Uint8Array(1));
     await drive.remove(SYSTEM_VOLUME, PROBE_PATH);
@@ -143,7 +143,7 @@ export async function checkWritable(drive: Drive): Promise<string | undefined> {
     // Another node may clean up the temporary directory at any time. A drive that just went offline is not read-only.
     if (isStorageError(error, 'file-not-found', 'drive-not-found', 'drive-foreign', 'drive-unformatted'))
       return undefined;
-    return error instanceof Error ? error.message : String(error);
+    return error instanceof Error ? error : new Error(String(error));
   }
 }
 

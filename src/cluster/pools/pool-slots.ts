@@ -1,7 +1,7 @@
 /**
  * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
  */
-import { UsageError } from '../../base/index.js';
+import { UsageError, isStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
 import type { PoolFormat } from '../identity/pool-format.js';
@@ -178,24 +178,33 @@ export class PoolSlots {
     else await this.drives.withFresh(position, (fresh) => claims.take(fresh));
   }
 
-  /** A read-only drive still serves reads, but a pool without a writable drive is a configuration error. */
+  /**
+   * A read-only drive still serves reads, but a pool without a writable drive is a configuration error. Full drives are
+   * not: only a running server can delete objects from them.
+   */
   async checkWritable(): Promise<void> {
     const usable = this.#plans.flatMap((plan, position) => {
       const drive = this.drives.all[position];
       return plan.condition === 'ok' && drive !== undefined && isOwn(this.layout.drives[position]) ? [drive] : [];
     });
-    const failures = (
-      await Promise.all(usable.map(async (drive) => ({ drive, reason: await checkWritable(drive) })))
-    ).filter(({ reason }) => reason !== undefined);
+    const errors = await Promise.all(usable.map(checkWritable));
+    const failures = usable.flatMap((drive, index) => {
+      const error = errors[index];
+      if (!isStorageError(error, 'drive-full')) return error === undefined ? [] : [{ drive, reason: error.message }];
+      this.context.log.warn(`drive ${drive.endpoint} is full: it takes no new objects until some are deleted`, {
+        drive: drive.endpoint,
+      });
+      return [];
+    });
     const [first] = failures;
     if (first !== undefined && failures.length === usable.length) {
       throw new UsageError(
-        `nothing can be written to ${usable.length === 1 ? 'the drive' : 'any drive of'} "${this.layout.commandLine}": ${first.reason ?? ''}`,
+        `nothing can be written to ${usable.length === 1 ? 'the drive' : 'any drive of'} "${this.layout.commandLine}": ${first.reason}`,
         'mount the drives read-write, or make the user that runs the server their owner',
       );
     }
     for (const { drive, reason } of failures)
-      this.context.log.warn(`drive ${drive.endpoint} is read-only: ${reason ?? ''}`, { drive: drive.endpoint });
+      this.context.log.warn(`drive ${drive.endpoint} is read-only: ${reason}`, { drive: drive.endpoint });
   }
 }
 

@@ -14,6 +14,7 @@ import {
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { Removals } from './files/removals.js';
 import { DriveRoot, WHOLE_FILE_BYTES } from './files/root.js';
+import { SpareFiles } from './files/spare-files.js';
 import { Syncs } from './files/syncs.js';
 import { WorkArea } from './files/work-area.js';
 import { MissedChangeLog } from './missed-changes.js';
@@ -23,7 +24,6 @@ import { DataReaders } from './parts/data-readers.js';
 import { PartMoves } from './parts/part-moves.js';
 import { PartWriters } from './parts/part-writers.js';
 import { verifyPart } from './parts/verify-part.js';
-import { SpareFiles } from './transactions/spare-files.js';
 import { listStaged } from './transactions/staged-state.js';
 import { Transactions } from './transactions/transactions.js';
 import { Volumes } from './volumes.js';
@@ -61,6 +61,7 @@ export class ThreadCalls {
   readonly #syncs: Syncs;
   readonly #removals = new Removals();
   readonly #readers: DataReaders;
+  readonly #spares: SpareFiles;
   readonly #area: WorkArea;
   readonly #writers: PartWriters;
   readonly #transactions: Transactions;
@@ -83,7 +84,8 @@ export class ThreadCalls {
     this.#root = new DriveRoot(root);
     this.#syncs = new Syncs(this.#root);
     this.#readers = new DataReaders(this.#root);
-    this.#area = new WorkArea(this.#root);
+    this.#spares = new SpareFiles(this.#root);
+    this.#area = new WorkArea(this.#root, this.#spares);
     this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, writesParts);
     const tools = {
       root: this.#root,
@@ -92,7 +94,7 @@ export class ThreadCalls {
       readers: this.#readers,
       area: this.#area,
       writers: this.#writers,
-      spares: new SpareFiles(this.#root),
+      spares: this.#spares,
     };
     this.#transactions = new Transactions(tools);
     this.#partMoves = new PartMoves(tools);
@@ -187,7 +189,7 @@ export class ThreadCalls {
       case 'info':
         return this.#volumes.info();
       case 'makeVolume':
-        return this.#volumes.make(...args);
+        return this.#volumes.make(...args, this.#spares);
       case 'statVolume':
         return this.#volumes.stat(...args);
       case 'listVolumes':
@@ -196,6 +198,7 @@ export class ThreadCalls {
         return this.#volumes.delete(...args);
       case 'attach':
         this.#missed.recount();
+        this.#spares.reset();
         return this.#root.attach(...args);
       case 'probe':
         return this.#probe();

@@ -12,6 +12,7 @@ import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { pruneFolders, renameInto } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from './files/root.js';
+import type { SpareFiles } from './files/spare-files.js';
 import type { Syncs } from './files/syncs.js';
 import type { WorkArea } from './files/work-area.js';
 import type { DataReaders } from './parts/data-readers.js';
@@ -47,11 +48,12 @@ export class Volumes {
     });
   }
 
-  async make(volume: string): Promise<void> {
+  /** A new bucket needs its directory in a full pool too. */
+  async make(volume: string, spares: SpareFiles): Promise<void> {
     const { root } = this;
     root.check();
     try {
-      mkdirSync(root.folderOf(volume));
+      spares.spend('system-creation', () => mkdirSync(root.folderOf(volume)));
       await this.syncs.folder(root.path);
     } catch (error) {
       if (isErrno(error, 'EEXIST'))

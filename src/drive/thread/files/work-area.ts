@@ -10,12 +10,16 @@ import { isErrno } from '../../failures.js';
 import { unlinkIfThere } from './file-steps.js';
 import { checkName } from './names.js';
 import type { DriveRoot } from './root.js';
+import type { SpareFiles } from './spare-files.js';
 
 export class WorkArea {
   /** Transactions of this process -> data dirs made in them. */
   readonly #live = new Map<string, Set<string>>();
 
-  constructor(private readonly root: DriveRoot) {}
+  constructor(
+    private readonly root: DriveRoot,
+    private readonly spares: SpareFiles,
+  ) {}
 
   /** A transaction's file, or folder of part files. Throws file-name-invalid. */
   path(transaction: string, member: string): string {
@@ -75,7 +79,8 @@ export class WorkArea {
     this.root.check();
     for (const path of [dirname(this.root.tmp), this.root.tmp]) {
       try {
-        mkdirSync(path);
+        // Without it nothing can be deleted.
+        this.spares.spend('removal', () => mkdirSync(path));
       } catch (error) {
         if (!isErrno(error, 'EEXIST')) throw error;
       }

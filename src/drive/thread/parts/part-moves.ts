@@ -10,6 +10,7 @@ import { checkName } from '../files/names.js';
 import { makeFolder, removeEmptyFolder, renameInto } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
 import type { DriveRoot } from '../files/root.js';
+import type { SpareFiles } from '../files/spare-files.js';
 import type { Syncs } from '../files/syncs.js';
 import type { WorkArea } from '../files/work-area.js';
 import { gatherLegacyParts, moveLegacyParts } from '../old/old-objects.js';
@@ -21,6 +22,7 @@ interface PartTools {
   readonly removals: Removals;
   readonly area: WorkArea;
   readonly writers: PartWriters;
+  readonly spares: SpareFiles;
 }
 
 export class PartMoves {
@@ -42,6 +44,7 @@ export class PartMoves {
     const folder = `${upload}/${dataDir}`;
     const name = `part.${partNumber}`;
     try {
+      this.tools.spares.refill();
       await Promise.all([this.#writePartMeta(`${from}/${name}.meta`, partMeta), writers.sync(transaction)]);
       makeFolder(folder, upload);
       // The meta of an earlier upload of this part must never stand beside the new data.

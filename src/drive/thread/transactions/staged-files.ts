@@ -7,8 +7,8 @@ import { isFull } from '../../failures.js';
 import { createFile, linkIfPossible } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { linkTo } from '../files/object-folder.js';
+import type { SpareFiles, SpareUse } from '../files/spare-files.js';
 import type { WorkArea } from '../files/work-area.js';
-import type { SpareFiles } from './spare-files.js';
 import { namedMeta, namedRemoval, type StagedState } from './staged-state.js';
 import type { ChangePlan } from './version-change.js';
 
@@ -22,16 +22,17 @@ export class StagedFiles {
   ) {}
 
   /**
-   * Writes the object's next xl.meta. A removal on a full drive uses a spare file: the replaced data dir is then
-   * recorded only in memory, and a crash right after the commit orphans it.
+   * Writes the object's next xl.meta. On a full drive, a change with a `spareUse` takes a spare file: the replaced
+   * data dir is then recorded only in memory, and a crash right after the commit orphans it.
    */
   writeMeta(
     transaction: string,
     link: string,
     plan: ChangePlan,
     change: VersionChange,
+    spareUse: SpareUse | undefined,
   ): Pick<StagedState, 'metaMember' | 'hasLink' | 'usesSpareFile'> & { readonly file: number } {
-    const { area, spares } = this;
+    const { area } = this;
     const isFromUpload = change.kind === 'put' && change.dataFrom !== undefined;
     // After the commit such a change needs no trace: nothing is left to do.
     const named = plan.replaced !== undefined || isFromUpload ? undefined : namedMeta(link);
@@ -40,12 +41,34 @@ export class StagedFiles {
         ? { file: this.#writeLinked(transaction, link, plan, change), metaMember: 'xl.meta', hasLink: true }
         : { file: createFile(area.path(transaction, named), plan.bytes), metaMember: named, hasLink: false };
     } catch (error) {
-      const metaMember = namedMeta(link);
-      if (!isFull(error) || change.kind !== 'remove' || metaMember === undefined) throw error;
-      area.unlink(transaction, [...STAGED, metaMember]);
-      const file = spares.take(area.path(transaction, metaMember), plan.bytes);
-      if (file === undefined) throw error;
-      return { file, metaMember, hasLink: false, usesSpareFile: true };
+      if (!isFull(error) || spareUse === undefined) throw error;
+      const spare = this.#writeSpare(transaction, link, plan, spareUse);
+      if (spare === undefined) throw error;
+      return { ...spare, usesSpareFile: true };
+    }
+  }
+
+  /** Leaves no file behind if the spare files do not suffice. */
+  #writeSpare(
+    transaction: string,
+    link: string,
+    plan: ChangePlan,
+    use: SpareUse,
+  ): (Pick<StagedState, 'metaMember' | 'hasLink'> & { readonly file: number }) | undefined {
+    const { area, spares } = this;
+    const named = namedMeta(link);
+    const metaMember = named ?? 'xl.meta';
+    area.unlink(transaction, [...STAGED, metaMember]);
+    let file: number | undefined;
+    try {
+      file = spares.take(use, area.path(transaction, metaMember), plan.bytes);
+      if (file === undefined) return undefined;
+      if (named === undefined) spares.spend(use, () => symlinkSync(link, area.path(transaction, 'target')));
+      return { file, metaMember, hasLink: named === undefined };
+    } catch (error) {
+      if (file !== undefined) closeSync(file);
+      area.unlink(transaction, [metaMember]);
+      throw error;
     }
   }
 

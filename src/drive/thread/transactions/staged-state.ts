@@ -9,6 +9,7 @@ import { isThere, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
+import type { SpareUse } from '../files/spare-files.js';
 import type { WorkArea } from '../files/work-area.js';
 import { dataDirsOf } from './version-change.js';
 
@@ -61,6 +62,8 @@ export interface StagedState {
   readonly displaced: Set<string>;
   /** `target` is there. */
   hasLink: boolean;
+  /** Set if the change may take spare files. */
+  readonly spareUse?: SpareUse | undefined;
   /** The drive is too full for the transaction's other files. */
   readonly usesSpareFile?: boolean;
   /** The object did not exist, so its directory probably does not either. */

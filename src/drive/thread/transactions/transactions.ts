@@ -16,7 +16,7 @@
  */
 import { symlinkSync } from 'node:fs';
 
-import { assert, StorageError } from '../../../base/index.js';
+import { assert, isStorageError, pause, StorageError } from '../../../base/index.js';
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../format/index.js';
 import type { StageResult, VersionChange } from '../../drive.js';
 import { syncAndClose } from '../files/file-steps.js';
@@ -24,6 +24,7 @@ import { checkName } from '../files/names.js';
 import { linkTo } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
 import type { DriveRoot } from '../files/root.js';
+import { spareUseOf, type SpareFiles } from '../files/spare-files.js';
 import type { Syncs } from '../files/syncs.js';
 import type { WorkArea } from '../files/work-area.js';
 import { removeLegacyParts } from '../old/old-objects.js';
@@ -31,7 +32,6 @@ import type { DataReaders } from '../parts/data-readers.js';
 import type { PartWriters } from '../parts/part-writers.js';
 import { readCurrent, usedDataDirs } from './current-meta.js';
 import { ObjectMoves } from './object-moves.js';
-import type { SpareFiles } from './spare-files.js';
 import { dataDirOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
 import { planChange } from './version-change.js';
@@ -47,12 +47,17 @@ interface TransactionTools {
   readonly spares: SpareFiles;
 }
 
+/** Two transactions can each hold a spare file on the drive where the other waits. */
+const SPARE_WAIT_MS = 5000;
+
 export class Transactions {
   readonly #files: StagedFiles;
   readonly #moves: ObjectMoves;
   readonly #states = new Map<string, StagedState>();
   /** Uncommitted transactions of an earlier process, by object directory; if undefined, the next `stage` reads them. */
   #before: Map<string, string[]> | undefined;
+  /** The changes that wait for a spare file, in the order of their arrival. */
+  readonly #waiting = new Set<AbortController>();
 
   constructor(private readonly tools: TransactionTools) {
     this.#files = new StagedFiles(tools.area, tools.spares);
@@ -60,6 +65,24 @@ export class Transactions {
   }
 
   async stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
+    for (let untilMs: number | undefined; ;) {
+      try {
+        return await this.#stage(transaction, volume, path, change);
+      } catch (error) {
+        // A bulk delete has more changes in progress than there are spare files.
+        const mayWait = isStorageError(error, 'drive-full') && spareUseOf(volume, path, change, false) !== undefined;
+        if (!mayWait || ![...this.#states.values()].some(({ usesSpareFile }) => usesSpareFile)) throw error;
+        const leftMs = (untilMs ??= performance.now() + SPARE_WAIT_MS) - performance.now();
+        if (leftMs <= 0) throw error;
+        const woken = new AbortController();
+        this.#waiting.add(woken);
+        await pause(leftMs, woken.signal);
+        this.#waiting.delete(woken);
+      }
+    }
+  }
+
+  async #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
     const { root, area, writers, spares } = this.tools;
     // Another disk in its place would get this drive's shard.
     root.check();
@@ -76,6 +99,8 @@ export class Transactions {
       this.#unstage(transaction);
       await this.#dropEarlier(transaction, objectFolder);
       if (plan === undefined) return;
+      spares.fill();
+      const spareUse = spareUseOf(volume, path, change, isNew);
       const dataDirs = this.#dataDirs(transaction, change);
       const { removesObject, replaced } = plan;
       const link = linkTo(volume, path);
@@ -88,6 +113,7 @@ export class Transactions {
         replaced,
         displaced: new Set<string>(),
         isNew,
+        spareUse,
         isVisible: false,
         isDurable: false,
       };
@@ -98,10 +124,11 @@ export class Transactions {
         this.#states.set(transaction, { ...common, metaMember, hasLink: false });
         return;
       }
-      const { file, ...form } = area.create(transaction, () => this.#files.writeMeta(transaction, link, plan, change));
+      const { file, ...form } = area.create(transaction, () =>
+        this.#files.writeMeta(transaction, link, plan, change, spareUse),
+      );
       this.#states.set(transaction, { ...common, ...form });
       await Promise.all([syncAndClose(file, this.tools.syncs), writers.sync(transaction)]);
-      if (change.kind === 'put') spares.fill();
     });
     return result;
   }
@@ -138,20 +165,21 @@ export class Transactions {
 
   /** True if nothing is left to settle. */
   async commit(transaction: string, leavesTrace: boolean): Promise<boolean> {
-    const { root, syncs, area } = this.tools;
+    const { root, syncs, area, spares } = this.tools;
     root.check();
     const state = this.#state(transaction);
     if (state === undefined || state.isDurable) return false;
     await this.#guarded(state.volume, `commit a change of ${state.volume}/${state.path}`, async () => {
-      if (leavesTrace) this.#leaveTrace(transaction, state);
+      if (leavesTrace) spares.spend(state.spareUse, () => this.#leaveTrace(transaction, state));
       if (state.removesObject) {
         this.#moves.takeAway(transaction, state);
         state.isVisible = true;
         if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectFolder);
         else await this.#moves.clearAndSync(transaction, state);
       } else {
-        this.#moves.putIn(transaction, state);
+        spares.spend(state.spareUse, () => this.#moves.putIn(transaction, state));
         state.isVisible = true;
+        spares.refill();
         await syncs.renames(state.objectFolder);
       }
       state.isDurable = true;
@@ -162,7 +190,6 @@ export class Transactions {
     });
     const isSettled = !leavesTrace && state.replaced === undefined && !state.hasLink && state.displaced.size === 0;
     if (isSettled) this.#forget(transaction);
-    if (state.usesSpareFile === true) this.tools.spares.fill();
     return isSettled;
   }
 
@@ -251,6 +278,9 @@ export class Transactions {
   #forget(transaction: string): void {
     this.#states.delete(transaction);
     this.tools.area.forget(transaction);
+    // Whatever the transaction has freed goes to the spare files first.
+    if (this.tools.root.state === 'online') this.tools.spares.refill();
+    for (const waiting of this.#waiting) waiting.abort();
   }
 
   async #guarded(volume: string, action: string, calls: () => Promise<void>): Promise<void> {
