@@ -15,6 +15,8 @@ interface JobDocuments {
 
 export interface JobContext {
   readonly deployment: Deployment;
+  /** The deployment without its decommissioned pools, whose drives may be offline. */
+  readonly inUse?: (() => Deployment) | undefined;
   readonly locker: Locker;
   readonly clock: Clock;
   readonly log: Log;

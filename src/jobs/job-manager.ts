@@ -64,7 +64,7 @@ export class JobManager implements Jobs {
   async start<Params>(request: JobRequest<Params>): Promise<JobStatus> {
     const { context } = this;
     const { deployment, random, clock } = context;
-    const { kind, params, exclusive, sets = allSets(deployment) } = request;
+    const { kind, params, exclusive, sets = allSets(context.inUse?.() ?? deployment) } = request;
     const implementation = await this.#kind(kind);
     const run = random.uuid();
     const entry: JobEntry = {
@@ -280,8 +280,9 @@ export class JobManager implements Jobs {
         ended = { ...ended, state: 'failed', error: reasonOf(error) };
       }
       await lease.check();
-      await this.#change(() => ended);
       const { done, failed, error } = jobStatus(ended, records, endedMs);
+      // On full drives the checkpoint with the reason may not have been saved.
+      await this.#change(() => (ended.state === 'failed' ? { ...ended, error } : ended));
       const fields = { done: done.objects, failed: failed.objects, ...(error !== '' && { reason: error }) };
       if (ended.state === 'failed') context.log.warn(`job ${entry.id} failed; see mts admin jobs status`, fields);
       else context.log.info(`job ${entry.id} ${ended.state}`, fields);

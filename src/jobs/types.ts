@@ -81,7 +81,7 @@ export interface JobRequest<Params = unknown> {
   readonly description: string;
   /** The default is the kind and a random suffix. An ended job with the same ID is replaced. */
   readonly id?: string | undefined;
-  /** One task runs for each. The default is all sets. */
+  /** One task runs for each. The default is all sets of the pools that are not decommissioned. */
   readonly sets?: readonly ErasureSet[] | undefined;
   /** At most one job with this value is active at a time. */
   readonly exclusive?: string | undefined;

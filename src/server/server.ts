@@ -398,7 +398,7 @@ async function openEndpoints(
   if (!endpoints.isReadOnly)
     services.defer(await createDefaultBuckets(defaultBuckets(environment), endpoints.store, endpoints.log));
   front.open({
-    deployment,
+    deployment: endpoints.store.pools.inUse ?? (() => deployment),
     hasDefaultClasses: () => hasDefaultClasses(endpoints.served.latest),
     s3,
     admin,

@@ -1,7 +1,8 @@
 /** The context shared by all store operations, and object lookup: pool, set, path and lock. */
-import { StorageError, type Clock, type Log, type Random } from '../base/index.js';
+import { StorageError, isStorageError, withLimit, type Clock, type Log, type Random } from '../base/index.js';
 import {
   choosePool,
+  halfOf,
   setFor,
   withCurrentDrives,
   type Deployment,
@@ -60,10 +61,53 @@ export interface StoreContext {
   readonly lockTime: LockTime;
   /** The pools that take no new objects. */
   readonly leavingPools: () => Promise<LeavingPools>;
+  /** See `inUse`. Undefined if no pool can have been decommissioned. */
+  readonly inUse?: (() => Deployment) | undefined;
   /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
   /** undefined if tiered objects cannot be read. */
   readonly tiers?: Tiers | undefined;
+}
+
+/**
+ * The deployment without the pools whose decommission is complete. They hold nothing, and their drives may be offline
+ * until a restart removes them. A pool's `index` is then not its position in `pools`.
+ */
+export function inUse(context: Pick<StoreContext, 'deployment' | 'inUse'>): Deployment {
+  return context.inUse?.() ?? context.deployment;
+}
+
+/**
+ * The pools in which keys are looked up: `inUse`, and each decommissioned pool while all its drives are online. What
+ * MinIO left there by accident then stays visible, and can be saved or deleted.
+ */
+export function searched(context: Pick<StoreContext, 'deployment' | 'inUse'>): Deployment {
+  const { deployment } = context;
+  const used = inUse(context);
+  if (used === deployment) return deployment;
+  const isOnline = ({ sets }: Pool): boolean =>
+    sets.every(({ drives }) => drives.every((drive) => drive?.state === 'online'));
+  return { ...deployment, pools: deployment.pools.filter((pool) => used.pools.includes(pool) || isOnline(pool)) };
+}
+
+/** How long a listing waits for the drives of a decommissioned pool. */
+const EMPTIED_POOL_WAIT_MS = 500;
+
+/** `searched`, without the decommissioned pools that cannot list this bucket: they were offline when it was created. */
+export async function poolsToList(context: StoreContext, bucket: string): Promise<Deployment> {
+  const candidates = searched(context);
+  const unfit = new Set(candidates.pools.filter(({ index }) => isEmptiedPool(context, index)));
+  if (unfit.size === 0) return candidates;
+  const probes = [...unfit].map(async (pool) => {
+    await Promise.all(pool.sets.flatMap(({ drives }) => drives.flatMap((drive) => drive?.statVolume(bucket) ?? [])));
+    unfit.delete(pool);
+  });
+  await withLimit(Promise.allSettled(probes), EMPTIED_POOL_WAIT_MS);
+  return { ...candidates, pools: candidates.pools.filter((pool) => !unfit.has(pool)) };
+}
+
+export function isEmptiedPool(context: Pick<StoreContext, 'deployment' | 'inUse'>, poolIndex: number): boolean {
+  return !inUse(context).pools.some(({ index }) => index === poolIndex);
 }
 
 /** A validated object name and its path on the drives. */
@@ -148,7 +192,12 @@ export async function locate(
   };
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
-  const { results, moving } = await lookInPools(context, (pool) => look(setFor(pool, ref.path)));
+  const { results, moving } = await lookInPools(context, (pool) =>
+    look(setFor(pool, ref.path)).catch((error: unknown) => {
+      if (!isEmptiedPool(context, pool.index)) throw error;
+      return undefined;
+    }),
+  );
   let newest: FoundVersion | undefined;
   for (const result of results) {
     if (result.status !== 'fulfilled' || result.value === undefined) continue;
@@ -172,9 +221,9 @@ async function lookInPools<T>(
   context: StoreContext,
   look: (pool: Pool) => Promise<T>,
 ): Promise<{ readonly results: readonly PromiseSettledResult<T>[]; readonly moving: readonly number[] }> {
-  const { pools } = context.deployment;
   for (;;) {
     const leaving = await context.leavingPools();
+    const { pools } = searched(context);
     const moving = movingPools(leaving);
     const first = pools.map((pool) => (moving.includes(pool.index) ? look(pool) : undefined));
     if (moving.length > 0) await Promise.allSettled(first.filter((looking) => looking !== undefined));
@@ -222,7 +271,13 @@ export async function setForMarker(context: StoreContext, ref: ObjectRef): Promi
   const { bucket, key, path } = ref;
   const found =
     context.deployment.pools.length === 1 ? undefined : await locate(context, { bucket, key, path }, { inline: false });
-  return found === undefined ? setForWrite(context, ref, 0) : withCurrentDrives(found.set);
+  if (found !== undefined) return withCurrentDrives(found.set);
+  // Deleting a key that does not exist writes nothing, and succeeds in full pools too.
+  return setForWrite(context, ref, 0).catch((error: unknown) => {
+    const first = setsOf(context, ref)[0];
+    if (!isStorageError(error, 'storage-full') || first === undefined) throw error;
+    return first;
+  });
 }
 
 async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | undefined): Promise<ErasureSet> {
@@ -232,18 +287,24 @@ async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | u
   const { bucket, key, path } = ref;
   const found = await locate(context, { bucket, key, path }, { inline: false });
   const leaving = await context.leavingPools();
-  if (found !== undefined && !isClosedPool(leaving, found.set.poolIndex)) return found.set;
+  const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
   // Servers look for their own objects in the first pool first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
-  if (first !== undefined && bucket === SYSTEM_VOLUME) return setFor(first, path);
-  return setWithSpace(context, ref, size);
+  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
+  const usual = holder ?? setFor(first, path);
+  if (leaving.has(usual.poolIndex)) return usual;
+  // They leave a full pool for one with space. If there is none, the drives' spare files may still take them.
+  return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
+    if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
+    return usual;
+  });
 }
 
 /**
  * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full, and
  * write-quorum if a pool's space is unknown.
  *
- * @param move for a move out of the pool `except`: the first of the `preferred` pools that has space is chosen
+ * @param move the first of the `preferred` pools that has space is chosen, and never the pool `except`
  */
 export async function setWithSpace(
   context: StoreContext,
@@ -251,7 +312,7 @@ export async function setWithSpace(
   size: number | undefined,
   move?: {
     readonly preferred: readonly number[];
-    readonly except: number;
+    readonly except?: number;
     readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   },
 ): Promise<ErasureSet> {
@@ -268,7 +329,7 @@ export async function setWithSpace(
       );
       const isWaitedFor = (slot: number): boolean =>
         set.drives[slot] !== undefined && !context.lanes.isOverdue(set.drives[slot]);
-      const outcomes = await gather(infos, Math.ceil(set.size / 2), { ...SHORT_GRACE, isWaitedFor });
+      const outcomes = await gather(infos, halfOf(set.size), { ...SHORT_GRACE, isWaitedFor });
       const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
       return { index: pool.index, setCount: pool.sets.length, drives, isSuspended: false };
     }),
@@ -280,7 +341,7 @@ export async function setWithSpace(
     if (chosen !== undefined) return withCurrentDrives(setFor(chosen, path));
   }
   const isOffline = spaces.some(
-    ({ drives }) => drives.filter((drive) => drive !== undefined).length < drives.length / 2,
+    ({ drives }) => drives.filter((drive) => drive !== undefined).length < halfOf(drives.length),
   );
   if (isOffline) {
     const message =
@@ -291,9 +352,9 @@ export async function setWithSpace(
   throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
 }
 
-/** The key's set in each pool, with its current drives. */
+/** The key's set in each pool that is `searched`, with its current drives. */
 export function setsOf(context: StoreContext, ref: ObjectRef): ErasureSet[] {
-  return context.deployment.pools.map((pool) => withCurrentDrives(setFor(pool, ref.path)));
+  return searched(context).pools.map((pool) => withCurrentDrives(setFor(pool, ref.path)));
 }
 
 /**

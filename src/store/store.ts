@@ -11,7 +11,7 @@ import { Buckets } from './buckets/buckets.js';
 import { bucketCapacity } from './buckets/capacity.js';
 import { Quotas, type QuotaLedgers } from './buckets/quota.js';
 import { RecentlyChecked } from './buckets/recently-checked.js';
-import { objectRef, withLock, type HealNotices, type StoreContext } from './context.js';
+import { inUse, objectRef, poolsToList, withLock, type HealNotices, type StoreContext } from './context.js';
 import { DamageNotices } from './heal/damage-notices.js';
 import { StoreHealing, type HealingOptions } from './heal/healing.js';
 import { reportingUnreadable } from './heal/unreadable-objects.js';
@@ -137,6 +137,7 @@ export function createStore(options: StoreOptions): Store {
   };
   const reading = <Args extends readonly unknown[], Result>(read: (...args: Args) => Promise<Result>) =>
     activity.reading(reportingUnreadable(context, read));
+  const listings = listingsOf(context, settings, poolStates);
   const buckets = new Buckets({ context, settings, exclusively });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
@@ -168,7 +169,8 @@ export function createStore(options: StoreOptions): Store {
   return {
     makeBucket: activity.changing((bucket, make) => buckets.make(bucket, make)),
     listBuckets: () => buckets.list(),
-    capacity: async (bucket) => bucketCapacity({ deployment, objects }, bucket, await settings.read(bucket)),
+    capacity: async (bucket) =>
+      bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
     async bucketSettings(bucket) {
       await checked.check(bucket);
       return settings.read(bucket);
@@ -199,15 +201,8 @@ export function createStore(options: StoreOptions): Store {
     tiering,
     keyVersions: async (bucket, key) => keyVersions(context, objectRef(bucket, key)),
 
-    list: reportingUnreadable(context, async (bucket, list) => {
-      const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
-      return poolStates.listing((readFirst) =>
-        listObjects(deployment, bucket, { ...list, mayHoldDeleteMarkers, readFirst }),
-      );
-    }),
-    listVersions: reading((bucket, list) =>
-      poolStates.listing((readFirst) => listObjectVersions(deployment, bucket, { ...list, readFirst })),
-    ),
+    list: reportingUnreadable(context, listings.list),
+    listVersions: reading(listings.listVersions),
 
     createUpload: admission.createUpload,
     putPart: activity.reading(admission.putPart),
@@ -247,6 +242,25 @@ function forgetBucket(bucket: string, checked: RecentlyChecked, settings: Bucket
   void quotas.bucketChanged(bucket);
 }
 
+function listingsOf(
+  context: StoreContext,
+  settings: BucketSettingsFile,
+  poolStates: PoolStates,
+): Pick<Store, 'list' | 'listVersions'> {
+  return {
+    list: async (bucket, list) => {
+      const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
+      return poolStates.listing(async (readFirst) =>
+        listObjects(await poolsToList(context, bucket), bucket, { ...list, mayHoldDeleteMarkers, readFirst }),
+      );
+    },
+    listVersions: (bucket, list) =>
+      poolStates.listing(async (readFirst) =>
+        listObjectVersions(await poolsToList(context, bucket), bucket, { ...list, readFirst }),
+      ),
+  };
+}
+
 function uploadReads(
   context: StoreContext,
 ): Pick<Store, 'uploadInfo' | 'listParts' | 'listUploads' | 'completedUpload'> {
@@ -267,6 +281,7 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
     notices: options.notices ?? notices,
     lockTime: new LockTime(options.clock),
     leavingPools: () => poolStates.current(),
+    inUse: () => poolStates.inUse(),
     lifecycleDayMs: options.lifecycleDayMs,
   };
 }

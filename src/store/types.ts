@@ -271,7 +271,13 @@ export interface ObjectStore {
   makeBucket(
     bucket: string,
     /** `createdMs` is the time of a bucket that was created on another site. */
-    options: { readonly versioning?: Versioning; readonly objectLock?: boolean; readonly createdMs?: number },
+    options: {
+      readonly versioning?: Versioning;
+      readonly objectLock?: boolean;
+      readonly createdMs?: number;
+      /** Further settings that the bucket has from the start. */
+      readonly documents?: BucketSettings['documents'];
+    },
   ): Promise<void>;
   listBuckets(): Promise<BucketInfo[]>;
   capacity(bucket: string): Promise<BucketCapacity>;

@@ -19,7 +19,6 @@ import {
   type BucketSettings,
   type ReplicaUpdate,
   type VersionLock,
-  type Versioning,
 } from '../../src/bucket/index.js';
 import type * as store from '../../src/store/index.js';
 
@@ -64,12 +63,12 @@ export class MemoryStore implements store.ObjectStore {
     return written;
   }
 
-  makeBucket(name: string, options: { versioning?: Versioning; objectLock?: boolean }): Promise<void> {
+  makeBucket(name: string, options: Parameters<store.ObjectStore['makeBucket']>[1]): Promise<void> {
     return attempt(() => {
       if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(name))
         throw new StorageError('bucket-name-invalid', 'bad name', { bucket: name });
       if (this.buckets.has(name)) throw new StorageError('bucket-exists', 'there', { bucket: name });
-      const documents = new Map<BucketDocumentName, Uint8Array>();
+      const documents = new Map<BucketDocumentName, Uint8Array>(options.documents);
       if (options.versioning === 'enabled')
         documents.set(
           'VersioningConfigXML',

@@ -42,12 +42,12 @@ export const createBucket: Handler<CreateBucketParameters> = async (context, req
     throw new S3Error('AccessDenied');
   if (locationConstraint !== '' && context.region !== '' && locationConstraint !== context.region)
     throw new S3Error('InvalidLocationConstraint');
-  await context.store.makeBucket(request.bucket, objectLock ? { objectLock, versioning: 'enabled' } : {});
-  if (ownership !== undefined)
-    await context.store.updateBucket(
-      request.bucket,
-      new Map([['OwnershipControlsXML', Buffer.from(ownershipDocument(ownership))]]),
-    );
+  await context.store.makeBucket(request.bucket, {
+    ...(objectLock && { objectLock, versioning: 'enabled' }),
+    ...(ownership !== undefined && {
+      documents: new Map([['OwnershipControlsXML', Buffer.from(ownershipDocument(ownership))]]),
+    }),
+  });
   await request.tell('s3:BucketCreated:*', { key: '' });
   return { status: 200, headers: { Location: `/${request.bucket}` } };
 };

@@ -10,8 +10,8 @@ import type { Drive } from '../../drive/index.js';
 import { corsHeaders, isPreflight } from '../../s3/index.js';
 
 export interface HealthOptions {
-  /** undefined while the server starts. */
-  readonly deployment: Deployment | undefined;
+  /** The pools that requests depend on; undefined while the server starts. */
+  readonly deployment: (() => Deployment) | undefined;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
 }
@@ -43,7 +43,7 @@ async function answer(
   response: ServerResponse,
   options: HealthOptions,
 ): Promise<void> {
-  const { deployment } = options;
+  const deployment = options.deployment?.();
   switch (probe) {
     case 'live':
     case 'ready':

@@ -10,7 +10,7 @@ import { StartupHandler } from './starting.js';
 
 interface Endpoints {
   /** The deployment that health probes check. */
-  readonly deployment: Deployment;
+  readonly deployment: () => Deployment;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
   readonly s3: RequestHandler;

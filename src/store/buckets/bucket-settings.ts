@@ -58,12 +58,18 @@ export class BucketSettingsFile {
 
   create(
     bucket: string,
-    options: { readonly createdMs: number; readonly versioning?: Versioning; readonly objectLock?: boolean },
+    options: {
+      readonly createdMs: number;
+      readonly versioning?: Versioning;
+      readonly objectLock?: boolean;
+      readonly documents?: BucketSettings['documents'];
+    },
   ): Promise<void> {
     const documents = new Map<BucketDocumentName, BucketDocument>();
-    const set = (name: BucketDocumentName, xml: string): void => {
+    const set = (name: BucketDocumentName, xml: string | Uint8Array): void => {
       documents.set(name, { bytes: Buffer.from(xml), updatedNs: msToNs(options.createdMs) });
     };
+    for (const [name, bytes] of options.documents ?? []) set(name, bytes);
     if (options.objectLock === true) set('ObjectLockConfigXML', OBJECT_LOCK_DOCUMENT);
     const versioning = options.objectLock === true ? 'enabled' : options.versioning;
     if (versioning !== undefined && versioning !== 'unversioned')

@@ -1,21 +1,24 @@
 /**
  * Buckets: a directory on every drive of every set, and one settings object. A bucket exists if at least half of a
- * set's drives have its directory; creating and removing it need more than half.
+ * set's drives have its directory; creating and removing it need more than half. The settings are written before the
+ * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
  */
-import type { BucketSettings, Versioning } from '../../bucket/index.js';
+import type { BucketSettings } from '../../bucket/index.js';
 import { StorageError, isStorageError } from '../../base/index.js';
-import { allSets, type ErasureSet } from '../../cluster/index.js';
+import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { movingPools, type StoreContext } from '../context.js';
+import { inUse, movingPools, poolsToList, type StoreContext } from '../context.js';
 import { listObjectVersions } from '../list/list.js';
 import { checkNewBucketName, isBucketName } from './bucket-name.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
 import { journalRemoteObjects } from '../tier/remote-deletion.js';
 import { settleTombstones } from '../replication/tombstones.js';
+import { recordEarlierUploads } from './earlier-uploads.js';
 import { dropFreeVersions } from './free-versions.js';
+import { removeUploads } from './remove-uploads.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf, type DriveOutcome } from '../outcomes.js';
-import type { BucketInfo } from '../types.js';
+import type { BucketInfo, ObjectStore } from '../types.js';
 
 export interface BucketsOptions {
   readonly context: StoreContext;
@@ -24,50 +27,79 @@ export interface BucketsOptions {
   readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
 }
 
+type MakeOptions = Parameters<ObjectStore['makeBucket']>[1];
+
 export class Buckets {
   readonly #options: BucketsOptions;
-  readonly #sets: readonly ErasureSet[];
 
   constructor(options: BucketsOptions) {
     this.#options = options;
-    this.#sets = allSets(options.context.deployment);
   }
 
-  /** Throws bucket-exists, bucket-name-invalid, write-quorum. */
-  async make(
-    bucket: string,
-    options: { readonly versioning?: Versioning; readonly objectLock?: boolean },
-  ): Promise<void> {
+  /** The sets that decide which buckets exist. */
+  async #sets(): Promise<ErasureSet[]> {
+    const { context } = this.#options;
+    await context.leavingPools();
+    return allSets(inUse(context));
+  }
+
+  /** MinIO still reads the directories in decommissioned pools, so those that are online follow each change. */
+  async #inEmptiedPools(sets: readonly ErasureSet[], call: (drive: Drive) => Promise<void>): Promise<void> {
+    const others = allSets(this.#options.context.deployment).filter((set) => !sets.includes(set));
+    await Promise.all(others.map((set) => onMostDrives(set, call)));
+  }
+
+  /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
+  async make(bucket: string, options: MakeOptions): Promise<void> {
     checkNewBucketName(bucket);
     return this.#options.exclusively(bucket, () => this.#make(bucket, options));
   }
 
-  async #make(
-    bucket: string,
-    options: { readonly versioning?: Versioning; readonly objectLock?: boolean },
-  ): Promise<void> {
+  async #make(bucket: string, options: MakeOptions): Promise<void> {
+    const { context, settings } = this.#options;
+    const sets = await this.#sets();
+    if (await this.#exists(sets, bucket)) {
+      // An interrupted creation may have reached only some of the sets.
+      for (const set of sets) await makeDirectories(set, bucket);
+      throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
+    }
+    // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
+    await this.#removeSettings(sets, bucket);
+    const newestUploadMs = await removeUploads(context, bucket);
+    if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs);
+    await settings.create(bucket, { createdMs: context.clock.now(), ...options });
     const made: Drive[] = [];
-    let isNew = false;
-    let isKnown = false;
-    for (const set of this.#sets) {
-      const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
-      outcomes.forEach(({ drive, error }) => drive && error === undefined && made.push(drive));
-      const present = outcomes.filter(
-        ({ error }) => error === undefined || isStorageError(error, 'volume-exists'),
-      ).length;
-      if (present <= set.size / 2) {
-        await Promise.allSettled(made.map((drive) => drive.deleteVolume(bucket, { force: false })));
+    try {
+      for (const set of sets) await makeDirectories(set, bucket, made);
+    } catch (error) {
+      await Promise.allSettled(made.map((drive) => drive.deleteVolume(bucket, { force: false })));
+      // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
+      await settings.remove(bucket);
+      throw error;
+    }
+    await this.#inEmptiedPools(sets, (drive) => drive.makeVolume(bucket));
+  }
+
+  /** Stricter than `check`, because a creation replaces the settings. Throws write-quorum, read-quorum. */
+  async #exists(sets: readonly ErasureSet[], bucket: string): Promise<boolean> {
+    let isDoubtful = false;
+    for (const set of sets) {
+      const outcomes = await onMostDrives(set, (drive) => drive.statVolume(bucket));
+      const present = outcomes.filter(({ error }) => error === undefined).length;
+      const lacking = outcomes.filter(({ error }) => isStorageError(error, 'volume-not-found'));
+      if (present + lacking.length < majorityOf(set.size))
         throw quorumError('write-quorum', 'Creating the bucket', bucket, set, outcomes);
-      }
-      await noteMissed(set, outcomes, bucket, 'volume-exists');
-      const holders = outcomes.filter(({ error }) => isStorageError(error, 'volume-exists')).length;
-      isNew ||= holders < Math.ceil(set.size / 2);
-      isKnown ||= holders > 0;
+      const absent = lacking.filter(({ drive }) => drive !== undefined && !set.isHealing(drive)).length;
+      if (judgeBucket(set, present, absent) === 'present') return true;
+      isDoubtful ||= present > 0 && set.size - absent >= halfOf(set.size);
     }
     // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
-    if (!isNew || (isKnown && (await this.#options.settings.isThere(bucket))))
-      throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
-    await this.#options.settings.create(bucket, { createdMs: this.#options.context.clock.now(), ...options });
+    return isDoubtful && this.#options.settings.isThere(bucket);
+  }
+
+  async #removeSettings(sets: readonly ErasureSet[], bucket: string): Promise<void> {
+    const remove = (drive: Drive): Promise<void> => drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`);
+    await Promise.all(sets.map((set) => onMostDrives(set, remove)));
   }
 
   /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
@@ -84,10 +116,10 @@ export class Buckets {
   async list(): Promise<BucketInfo[]> {
     const names = new Set<string>();
     const doubtful = new Set<string>();
-    for (const set of this.#sets) {
+    for (const set of await this.#sets()) {
       const outcomes = await onMostDrives(set, (drive) => drive.listVolumes());
       const answered = outcomes.filter(({ value }) => value !== undefined).length;
-      if (answered < set.size / 2) throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
+      if (answered < halfOf(set.size)) throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
       const holders = new Map<string, Set<unknown>>();
       for (const { value = [], drive } of outcomes) {
         for (const { name } of value)
@@ -117,14 +149,14 @@ export class Buckets {
     if (!isBucketName(bucket))
       throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
     let isDoubtful = false;
-    for (const set of this.#sets) {
+    for (const set of await this.#sets()) {
       let seen = 0;
       let enough: () => void = () => undefined;
       // Once half of the drives have it, do not wait for a hung drive.
       const isSeen = new Promise<undefined>((resolve) => (enough = () => resolve(undefined)));
       const all = onMostDrives(set, async (drive): Promise<VolumeInfo> => {
         const info = await drive.statVolume(bucket);
-        if (++seen >= set.size / 2) enough();
+        if (++seen >= halfOf(set.size)) enough();
         return info;
       });
       const outcomes = await Promise.race([all, isSeen]);
@@ -157,7 +189,8 @@ export class Buckets {
     if (!options.force) await settleTombstones(context, bucket, await this.#options.settings.read(bucket));
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
-    for (const [index, set] of this.#sets.entries()) {
+    const sets = await this.#sets();
+    for (const [index, set] of sets.entries()) {
       // Wait for the cleanup that object deletions do after their response.
       await context.lanes.settled(set.drives, bucket);
       const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
@@ -165,7 +198,7 @@ export class Buckets {
         ({ error }) => error === undefined || isStorageError(error, 'volume-not-found'),
       ).length;
       const refused = outcomes.filter(({ error }) => isStorageError(error, 'volume-not-empty'));
-      if (gone > set.size / 2) {
+      if (gone >= majorityOf(set.size)) {
         for (const { drive } of refused) {
           context.log.warn(
             'a drive still contains files of a deleted bucket; the files are kept, but the bucket is no longer ' +
@@ -180,14 +213,22 @@ export class Buckets {
         continue;
       }
       // A write arrived in the meantime, or there is no quorum: keep the bucket, also in the sets that deleted it.
-      const visited = this.#sets.slice(0, index + 1);
+      const visited = sets.slice(0, index + 1);
       await Promise.all(visited.map((each) => onMostDrives(each, (drive) => drive.makeVolume(bucket))));
       if (refused.length > 0)
         throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
       throw quorumError('write-quorum', 'Removing the bucket', bucket, set, outcomes);
     }
-    for (const set of this.#sets) await onMostDrives(set, (drive) => drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
+    await this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options));
+    await this.#removeSettings(allSets(context.deployment), bucket);
     await this.#options.settings.remove(bucket);
+    await removeUploads(context, bucket).catch((error: unknown) => {
+      if (!isStorageError(error)) throw error;
+      context.log.warn('the multipart uploads of a deleted bucket remain until they expire', {
+        bucket,
+        reason: error.message,
+      });
+    });
   }
 
   async #refuseLocked(bucket: string): Promise<void> {
@@ -200,10 +241,25 @@ export class Buckets {
   }
 }
 
+/**
+ * Throws write-quorum, storage-full.
+ * @param made receives the drives that did not have the directory
+ */
+async function makeDirectories(set: ErasureSet, bucket: string, made: Drive[] = []): Promise<void> {
+  const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
+  for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) made.push(drive);
+  const present = outcomes.filter(({ error }) => error === undefined || isStorageError(error, 'volume-exists')).length;
+  if (present >= majorityOf(set.size)) return noteMissed(set, outcomes, bucket, 'volume-exists');
+  const full = outcomes.filter(({ error }) => isStorageError(error, 'drive-full')).length;
+  const code = set.size - full < majorityOf(set.size) ? 'storage-full' : 'write-quorum';
+  throw quorumError(code, 'Creating the bucket', bucket, set, outcomes);
+}
+
 /** True if no object version is left in the bucket. */
-async function isEmpty({ deployment, leavingPools }: StoreContext, bucket: string): Promise<boolean> {
+async function isEmpty(context: StoreContext, bucket: string): Promise<boolean> {
+  const readFirst = movingPools(await context.leavingPools());
   const first = { prefix: '', delimiter: '', after: '', limit: 1 };
-  const page = await listObjectVersions(deployment, bucket, { ...first, readFirst: movingPools(await leavingPools()) });
+  const page = await listObjectVersions(await poolsToList(context, bucket), bucket, { ...first, readFirst });
   return page.versions.length === 0;
 }
 
@@ -213,8 +269,8 @@ async function isEmpty({ deployment, leavingPools }: StoreContext, bucket: strin
  * offline.
  */
 function judgeBucket(set: ErasureSet, present: number, absent: number): 'present' | 'absent' | 'unknown' {
-  if (present >= set.size / 2 || (present > 0 && absent === 0)) return 'present';
-  return absent >= set.size / 2 ? 'absent' : 'unknown';
+  if (present >= halfOf(set.size) || (present > 0 && absent === 0)) return 'present';
+  return absent >= halfOf(set.size) ? 'absent' : 'unknown';
 }
 
 /**
@@ -224,7 +280,7 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
   const votes = set.drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive))),
   );
-  const outcomes = await gather(votes, Math.floor(set.size / 2) + 1, { ...SHORT_GRACE, isWaitedFor: () => true });
+  const outcomes = await gather(votes, majorityOf(set.size), { ...SHORT_GRACE, isWaitedFor: () => true });
   return outcomes.map((outcome, slot): DriveOutcome<T> => {
     const drive = set.drives[slot];
     if (outcome === undefined)
@@ -250,7 +306,7 @@ async function noteMissed(
 }
 
 function quorumError(
-  code: 'read-quorum' | 'write-quorum',
+  code: 'read-quorum' | 'write-quorum' | 'storage-full',
   what: string,
   bucket: string | undefined,
   set: ErasureSet,

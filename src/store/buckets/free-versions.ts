@@ -1,6 +1,6 @@
 /** The free versions of a bucket that is being deleted. */
 import { allSets } from '../../cluster/index.js';
-import type { StoreContext } from '../context.js';
+import { poolsToList, type StoreContext } from '../context.js';
 import { deleteObject } from '../write/delete.js';
 import { keysOfSet } from '../list/set-keys.js';
 
@@ -10,7 +10,7 @@ import { keysOfSet } from '../list/set-keys.js';
  */
 export async function dropFreeVersions(context: StoreContext, bucket: string, isJournaled: boolean): Promise<void> {
   let dropped = 0;
-  for (const set of allSets(context.deployment)) {
+  for (const set of allSets(await poolsToList(context, bucket))) {
     for await (const { key, versions } of keysOfSet(set, bucket, { prefix: '', from: '' })) {
       for (const { header } of versions) {
         if (!header.isFreeVersion) continue;

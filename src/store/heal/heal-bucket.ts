@@ -2,13 +2,13 @@
 import { StorageError, isStorageError } from '../../base/index.js';
 import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { withLock, type StoreContext } from '../context.js';
+import { inUse, withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
 import { failureReason } from './heal-items.js';
 import { makeMissingFolder, type OnLostBucket } from './lost-buckets.js';
 import type { HealDrive, HealDriveState, HealItem, HealOptions } from './types.js';
 
-type BucketContext = Pick<StoreContext, 'deployment' | 'locker'>;
+type BucketContext = Pick<StoreContext, 'deployment' | 'inUse' | 'locker'>;
 type BucketHealOptions = Pick<HealOptions, 'isDryRun' | 'remove'> & { readonly onLostBucket?: OnLostBucket };
 
 const UNDECIDED = {
@@ -37,13 +37,9 @@ export async function healBucket(
 }
 
 /** Checks the directories, and repairs them unless it is a dry run. */
-async function lookAtBucket(
-  { deployment }: BucketContext,
-  bucket: string,
-  options: BucketHealOptions,
-): Promise<HealItem> {
+async function lookAtBucket(context: BucketContext, bucket: string, options: BucketHealOptions): Promise<HealItem> {
   const looks = await Promise.all(
-    allSets(deployment).map(async (set) => ({
+    allSets(inUse(context)).map(async (set) => ({
       set,
       outcomes: await onEachDrive(set, (drive) => drive.statVolume(bucket)),
     })),

@@ -125,6 +125,7 @@ export class StoreHealing implements Healing {
     }));
     const scanner = (this.#scanner = new Scanner({
       deployment,
+      inUse: context.inUse,
       locker,
       clock,
       log,

@@ -18,14 +18,17 @@ import {
   uploadsFolder,
   type ObjectVersion,
 } from '../../format/index.js';
-import { movingPools, withLock, type StoreContext } from '../context.js';
+import { inUse, movingPools, withLock, type StoreContext } from '../context.js';
+import { inOrder } from '../in-order.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { versionsOfError, type Outcome } from '../quorum.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
-import { findUploadIn, removeUpload, successorName, targetOf, uploadInfoOf } from './upload.js';
+import { findUploadIn, isOfEarlierBucket, isSuccessorName, removeUpload, targetOf, uploadInfoOf } from './upload.js';
 
 /** Uploads looked up at once. */
 const LOOKUPS_MAX = 64;
+/** Keys whose uploads are listed at once. */
+const KEYS_AT_ONCE = 32;
 
 interface FoundUpload {
   readonly set: ErasureSet;
@@ -48,15 +51,13 @@ export async function listUploads(
 ): Promise<UploadListing> {
   const { prefix } = options;
   const all = new Map<string, UploadInfo>();
-  const leaving = await context.leavingPools();
-  for await (const found of allUploads(context)) {
-    const { name, folder, version, set } = found;
-    if (leaving.get(set.poolIndex) === 'emptied') continue;
+  for await (const { name, folder, version } of allUploads(context)) {
     const key = version && keyOf(folder, version, bucket, prefix);
     if (version === undefined || key?.startsWith(prefix) !== true) continue;
+    if (await isOfEarlierBucket(context, bucket, version)) continue;
     // An ID from before 2022 is returned as its client knows it.
     const isOld = uploadStartNs(name) === undefined;
-    const legacyUploadId = successorName(uploadUuid(name)) === name ? uploadUuid(name) : undefined;
+    const legacyUploadId = isSuccessorName(name) ? uploadUuid(name) : undefined;
     const uploadId = isOld ? name : (legacyUploadId ?? encodeUploadId(context.deployment.id, name));
     const info = uploadInfoOf(key, uploadId, version);
     const known = all.get(`${key} ${uploadId}`);
@@ -117,7 +118,7 @@ export async function expireUploads(
   for await (const { set, folder, name, version, isUnreadable } of allUploads(context)) {
     if (isUnreadable) continue;
     // Legacy uploads never expire; their owner must abort them.
-    if (version?.dataDir === LEGACY_DATA_DIR) continue;
+    if (version?.dataDir === LEGACY_DATA_DIR || (version !== undefined && isSuccessorName(name))) continue;
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
     if (startedNs === undefined) continue;
     const startedMs = nsToMs(startedNs);
@@ -138,27 +139,32 @@ export async function expireUploads(
 }
 
 /** Every upload of every set. Pools that uploads are moving out of come first, so that none is missed. */
-async function* allUploads(context: StoreContext): AsyncGenerator<FoundUpload> {
+export async function* allUploads(context: StoreContext): AsyncGenerator<FoundUpload> {
   const moving = movingPools(await context.leavingPools());
   const rank = ({ poolIndex }: ErasureSet): number => (moving.includes(poolIndex) ? 0 : 1);
-  for (const set of allSets(context.deployment).sort((a, b) => rank(a) - rank(b))) yield* uploadsOfSet(context, set);
+  for (const set of allSets(inUse(context)).sort((a, b) => rank(a) - rank(b))) yield* uploadsOfSet(context, set);
 }
 
 /** Throws read-quorum. */
 export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): AsyncGenerator<FoundUpload> {
-  for (const keyName of await foldersIn(context, set, MULTIPART_FOLDER)) {
-    if (!isUploadsFolderName(keyName)) {
-      yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${keyName}/`);
-      continue;
-    }
-    const names = await foldersIn(context, set, `${MULTIPART_FOLDER}/${keyName}`);
-    for (let start = 0; start < names.length; start += LOOKUPS_MAX) {
-      const some = names.slice(start, start + LOOKUPS_MAX);
-      yield* await Promise.all(
-        some.map((name) => lookUp(context, set, `${MULTIPART_FOLDER}/${keyName}/${name}`, name)),
-      );
-    }
-  }
+  const keyNames = await foldersIn(context, set, MULTIPART_FOLDER);
+  for (const bucket of keyNames.filter((name) => !isUploadsFolderName(name)))
+    yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${bucket}/`);
+  const folders = uploadFolders(context, set, keyNames.filter(isUploadsFolderName));
+  yield* inOrder(folders, LOOKUPS_MAX, ({ folder, name }) => lookUp(context, set, folder, name));
+}
+
+async function* uploadFolders(
+  context: StoreContext,
+  set: ErasureSet,
+  keyNames: readonly string[],
+): AsyncGenerator<Pick<FoundUpload, 'folder' | 'name'>> {
+  const list = async (keyName: string): Promise<Pick<FoundUpload, 'folder' | 'name'>[]> => {
+    const parent = `${MULTIPART_FOLDER}/${keyName}`;
+    return (await foldersIn(context, set, parent)).map((name) => ({ folder: `${parent}/${name}`, name }));
+  };
+  for (let start = 0; start < keyNames.length; start += KEYS_AT_ONCE)
+    yield* (await Promise.all(keyNames.slice(start, start + KEYS_AT_ONCE).map(list))).flat();
 }
 
 /** Uploads that releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */

@@ -13,7 +13,15 @@ import { findVersion, type FoundVersion } from '../read/read-version.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import type { Body, PartInfo } from '../types.js';
 import { readParts, type AgreedPart, type PartRange } from './part-metas.js';
-import { beginUpload, successorName, uploadInfoOf, uploadLock, type Upload } from './upload.js';
+import {
+  beginUpload,
+  findUpload,
+  findUploadIn,
+  successorName,
+  uploadInfoOf,
+  uploadLock,
+  type Upload,
+} from './upload.js';
 import { writePart } from './write-part.js';
 
 /** Returns the bucket's versioning state. Releases before 2021 had no versioning, so their uploads do not record it. */
@@ -35,6 +43,9 @@ export async function resumedUpload(
     const found = await findSuccessor(context, upload);
     if (found !== undefined) return found;
     const { ref, set, info } = upload;
+    // It has ended meanwhile, or a decommission has moved it.
+    if ((await findUploadIn(context, upload)) === undefined)
+      return findUpload(context, ref.bucket, ref.key, info.uploadId);
     const version = await beginUpload(
       context,
       { ref, set, folder: successorFolder(upload), dataDir: info.uploadId },
@@ -184,8 +195,10 @@ function findFolder(
 }
 
 /** Named after the old upload, with a start time of 0 because its record has none. */
-function successorFolder({ ref, info }: Upload): string {
-  return `${uploadsFolder(ref.bucket, ref.path)}/${successorName(info.uploadId)}`;
+export function successorFolder({ ref, info, folder }: Upload): string {
+  // A decommission knows only the directory, whose parent is then the hash of the key.
+  const parent = ref.bucket === '' ? folder.slice(0, folder.lastIndexOf('/')) : uploadsFolder(ref.bucket, ref.path);
+  return `${parent}/${successorName(info.uploadId)}`;
 }
 
 async function* asyncOf(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {

@@ -20,6 +20,7 @@ import {
   withShardIndex,
   type ObjectVersion,
 } from '../../format/index.js';
+import { predatesBucket } from '../buckets/earlier-uploads.js';
 import { locate, movingPools, objectRef, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { objectInfo } from '../object-info.js';
@@ -120,6 +121,19 @@ export function successorName(oldUploadId: string): string {
   return uploadName(oldUploadId, 0n);
 }
 
+export function isSuccessorName(name: string): boolean {
+  return successorName(uploadUuid(name)) === name;
+}
+
+/** True for an upload of a deleted bucket that had the same name. Throws read-quorum. */
+export async function isOfEarlierBucket(
+  context: StoreContext,
+  bucket: string,
+  version: ObjectVersion,
+): Promise<boolean> {
+  return targetOf(version) === undefined && predatesBucket(context, bucket, version);
+}
+
 /** The upload, from whichever pool has it. Throws upload-not-found, read-quorum. */
 export async function findUpload(
   context: StoreContext,
@@ -131,7 +145,7 @@ export async function findUpload(
   const name = decodeUploadId(uploadId)?.name;
   const folders = name === undefined ? [] : foldersOf(ref, name);
   const upload = await findInPools(context, ref, folders, uploadId);
-  if (upload === undefined) throw notFound(ref, uploadId);
+  if (upload === undefined || (await isOfEarlierBucket(context, bucket, upload.version))) throw notFound(ref, uploadId);
   return upload;
 }
 
@@ -219,10 +233,12 @@ export function notFound({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, upl
 
 /**
  * The possible directories of an upload. Releases of 2016 and 2017, whose upload IDs are UUIDs, did not hash the key.
+ * After a decommission, only the successor of a pre-2021 upload exists.
  */
 function foldersOf({ bucket, path }: ObjectRef, name: string): string[] {
   const folder = `${uploadsFolder(bucket, path)}/${name}`;
-  return isUuid(name) ? [folder, `${oldUploadsFolder(bucket, path)}/${name}`] : [folder];
+  if (!isUuid(name)) return [folder];
+  return [folder, `${oldUploadsFolder(bucket, path)}/${name}`, `${uploadsFolder(bucket, path)}/${successorName(name)}`];
 }
 
 /** Removes an upload's directory with all its parts. The caller holds its lock. Throws write-quorum. */

@@ -19,12 +19,14 @@ import {
   type PoolState,
 } from '../../format/index.js';
 import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
+import { inUse } from '../context.js';
 import { inOrder } from '../in-order.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../transfer/move-upload.js';
+import { movableFolder } from '../transfer/old-upload.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { capacityOf, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
@@ -162,9 +164,10 @@ function drainUploads(
 ): AsyncIterable<readonly Failure[]> {
   const signal = task?.signal;
   const move = (folder: string): Promise<readonly Failure[]> =>
-    withAttempts(allSets(context.deployment), { attempts, signal }, async () => {
+    withAttempts(allSets(inUse(context)), { attempts, signal }, async () => {
       try {
-        const bytes = await moveUpload(context, { set, folder }, signal);
+        const movable = await movableFolder(context, { set, folder });
+        const bytes = movable === undefined ? undefined : await moveUpload(context, { set, folder: movable }, signal);
         if (bytes !== undefined) task?.done({ bytes });
         if (bytes !== undefined) task?.count('uploads');
         return [];

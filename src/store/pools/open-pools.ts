@@ -24,6 +24,7 @@ export function openPools(
   jobs.register('rebalance', async () => (await loadPoolJobs()).rebalanceJob(context));
   return {
     leaving: () => states.current(),
+    inUse: () => states.inUse(),
     refresh: () => states.refresh(),
     moves: async () => (await loadPoolJobs()).poolMoves(context),
   };

@@ -1,6 +1,6 @@
 /** Everything in an erasure set that a decommission has to move. */
 import { isStorageError } from '../../base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
+import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { isListingCache } from '../heal/system-prefixes.js';
@@ -56,7 +56,7 @@ export async function* keysToMove(
 ): AsyncGenerator<SetKey & { readonly bucket: string }, void> {
   for (const { bucket, prefix = '' } of ranges) {
     const drives = set.drives.flatMap((drive) => (drive?.state === 'online' && !set.isHealing(drive) ? [drive] : []));
-    const options = { prefix, from: '', drives, drivesMin: Math.ceil(set.size / 2), signal };
+    const options = { prefix, from: '', drives, drivesMin: halfOf(set.size), signal };
     for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
   }
 }

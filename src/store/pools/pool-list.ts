@@ -14,7 +14,7 @@ import {
   type PoolState,
   type Rebalance,
 } from '../../format/index.js';
-import { withLock, type StoreContext } from '../context.js';
+import { inUse, withLock, type StoreContext } from '../context.js';
 import { LockTime } from '../lock-time.js';
 import { outcomeOf } from '../outcomes.js';
 import { Latency } from '../read/latency.js';
@@ -84,7 +84,7 @@ export async function readNewestPoolList(context: StoreContext): Promise<PoolSta
 /**
  * Changes the list under a cluster-wide lock. Throws what `change` throws, and the error of a write.
  *
- * @param required `every` for a change that allows data to move or a pool to be removed: each copy must have it
+ * @param required `every` for a change that allows data to move or a pool to be removed: each pool in use must have it
  */
 export function updatePoolList(
   context: StoreContext,
@@ -92,13 +92,14 @@ export function updatePoolList(
   change: (pools: readonly PoolState[]) => readonly PoolState[],
 ): Promise<void> {
   return withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async (lock) => {
+    const { pools } = inUse(context);
     const bytes = encodePoolBin(change(await readNewestPoolList(context)));
     await lock.check();
     const writes = await Promise.all(
       context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytes))),
     );
-    const failure = writes.find((write) => !write.ok);
-    if (failure !== undefined && (required === 'every' || !writes.some(({ ok }) => ok))) throw failure.error;
+    const failure = pools.map(({ index }) => writes[index]).find((write) => write?.ok === false);
+    if (failure?.ok === false && (required === 'every' || !writes.some(({ ok }) => ok))) throw failure.error;
   });
 }
 
@@ -159,5 +160,6 @@ function firstPool(context: StoreContext): StoreContext {
 
 /** A context in which one pool is the whole deployment. */
 function withPool(context: Omit<StoreContext, 'deployment' | 'leavingPools'>, pool: Pool): StoreContext {
-  return { ...context, deployment: { id: '', pools: [pool] }, leavingPools: () => Promise.resolve(new Map()) };
+  const deployment = { id: '', pools: [pool] };
+  return { ...context, deployment, inUse: undefined, leavingPools: () => Promise.resolve(new Map()) };
 }

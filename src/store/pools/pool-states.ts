@@ -3,6 +3,7 @@
  * nothing until every process has confirmed the state or its cached copy has expired.
  */
 import { isStorageError } from '../../base/index.js';
+import type { Deployment } from '../../cluster/index.js';
 import { isDecommissioning, rebalancingPools } from '../../format/index.js';
 import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
 import { readNewestPoolList, readRebalance } from './pool-list.js';
@@ -31,6 +32,13 @@ export class PoolStates {
     if (ageMs >= STATE_AGE_MAX_MS) return this.#loading;
     this.#loading.catch(() => undefined);
     return Promise.resolve(this.#known);
+  }
+
+  /** As last read. A complete decommission is final, so an outdated state only includes a pool too many. */
+  inUse(): Deployment {
+    const { deployment } = this.context();
+    if (this.#known.size === 0) return deployment;
+    return { ...deployment, pools: deployment.pools.filter(({ index }) => this.#known.get(index) !== 'emptied') };
   }
 
   /** Runs a listing, which reads the given pools before the others. */

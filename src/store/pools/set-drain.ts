@@ -1,6 +1,6 @@
 /** The work that decommission and rebalance share: moving the keys of one erasure set to other pools. */
 import { StorageError, isStorageError, pause } from '../../base/index.js';
-import type { ErasureSet } from '../../cluster/index.js';
+import { majorityOf, type ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import { sleep, type FailedItem, type Jobs, type Schedule, type Task } from '../../jobs/index.js';
 import { setsOf, type StoreContext } from '../context.js';
@@ -92,7 +92,7 @@ export async function withAttempts(
     const failures = await move();
     if (failures.length === 0) return failures;
     const offline = sets.find(
-      ({ drives, size }) => drives.filter((drive) => drive?.state === 'online').length <= size / 2,
+      ({ drives, size }) => drives.filter((drive) => drive?.state === 'online').length < majorityOf(size),
     );
     if (offline !== undefined)
       throw new StorageError(

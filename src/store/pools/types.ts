@@ -1,4 +1,5 @@
 /** The API of pool decommission and rebalance. See docs/internals/pools.md. */
+import type { Deployment } from '../../cluster/index.js';
 import type { DecommissionRecord, Rebalance } from '../../format/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import type { LeavingPools } from '../context.js';
@@ -67,6 +68,8 @@ export interface PoolMoves {
 
 export interface Pools {
   readonly leaving: () => Promise<LeavingPools>;
+  /** The deployment without the pools whose decommission is complete. Undefined where there can be none. */
+  readonly inUse?: () => Deployment;
   /** Reloads which pools are leaving, because another process has changed that. */
   readonly refresh: () => Promise<void>;
   /** Loaded on first use. */

@@ -1,7 +1,7 @@
 /** Access to the records of versions for replication, including deleted versions that clients no longer see. */
 import { assert } from '../../base/index.js';
 import type { XlVersionEntry, Version } from '../../format/index.js';
-import { locate, lockName, objectRef, setForMarker, withLock, type StoreContext } from '../context.js';
+import { poolsToList, locate, lockName, objectRef, setForMarker, withLock, type StoreContext } from '../context.js';
 import { listKeys, type KeyPage } from '../list/list.js';
 import { keyVersions } from '../write/key-versions.js';
 import { removeFrom, replaceWithMarker } from '../write/remove-from.js';
@@ -30,7 +30,7 @@ export interface VersionRecords {
 export function versionRecords(context: StoreContext): VersionRecords {
   return {
     ofKey: (bucket, key) => keyVersions(context, objectRef(bucket, key)),
-    list: (bucket, page) => listKeys(context.deployment, bucket, page),
+    list: async (bucket, page) => listKeys(await poolsToList(context, bucket), bucket, page),
     update(bucket, key, versionId, change) {
       const ref = objectRef(bucket, key, versionId);
       return withLock(context, lockName(ref), async (lock) => {

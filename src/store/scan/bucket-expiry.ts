@@ -9,13 +9,15 @@ import {
   dueNow,
   expiryRules,
   keptUntilMs,
+  midnightAfter,
+  DAY_MS,
   type BucketSettings,
   type DatedVersion,
   type Expiry,
 } from '../../bucket/index.js';
 import { decodeVersion, isHidden, nsToMs, type Version, type XlVersionEntry } from '../../format/index.js';
 import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
-import { objectRef, type StoreContext } from '../context.js';
+import { searched, objectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
@@ -79,10 +81,11 @@ class BucketExpiry implements ScanVisitor {
 
   visit({ key, versions, isSame }: SetKey): Promise<void> | undefined {
     this.options.totals.lifecycleVersions += versions.length;
-    const due = this.#due(key, this.#listed(versions));
-    if (due.length === 0) return undefined;
-    // Another pool may have more versions of the key.
-    const isWhole = isSame && this.options.context.deployment.pools.length === 1;
+    const listed = this.#listed(versions);
+    const due = this.#due(key, listed);
+    const isOnlyPool = searched(this.options.context).pools.length === 1;
+    if (due.length === 0 && (isOnlyPool || !this.#mayBeDueAsNoncurrent(key, listed))) return undefined;
+    const isWhole = isSame && isOnlyPool;
     const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#underWay.delete(work));
     this.#underWay.add(work);
     return this.#underWay.size < AT_ONCE ? undefined : Promise.race(this.#underWay);
@@ -113,6 +116,19 @@ class BucketExpiry implements ScanVisitor {
     // The clock may have been set back since the scan began.
     const earliestMs = Math.min(nowMs, context.clock.now());
     return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);
+  }
+
+  /** Another pool can have newer versions of the key. At the earliest, they replaced a version when it was written. */
+  #mayBeDueAsNoncurrent(key: string, versions: readonly ListedVersion[]): boolean {
+    const { nowMs, context } = this.options;
+    const oldestMs = versions.at(-1)?.modTimeMs ?? Infinity;
+    return expiryRules(this.#settings).some(
+      ({ isEnabled, filter, noncurrent }) =>
+        isEnabled &&
+        noncurrent !== undefined &&
+        key.startsWith(filter.prefix ?? '') &&
+        midnightAfter(oldestMs, noncurrent.days ?? 0, context.lifecycleDayMs ?? DAY_MS) < nowMs,
+    );
   }
 
   /** Reads the bucket's settings and the key's versions again. */
@@ -164,11 +180,14 @@ class BucketExpiry implements ScanVisitor {
   async #isStillDue(key: string, nominated: Expiry<ListedVersion>, target: VersionInfo | undefined): Promise<boolean> {
     if (target === undefined || !nominated.version.is(target)) return false;
     const versions = await this.#currentVersions(key);
-    versions.find((version) => version.is(target))?.useRecord(target);
-    const expiry = this.#due(key, versions).find(({ version }) => version.is(target));
+    // Its role comes from all pools: `target.isLatest` is true for the newest version in each of them.
+    const current = versions.find((version) => version.is(target));
+    if (current?.isLatest !== nominated.version.isLatest) return false;
+    current.useRecord(target);
+    const expiry = this.#due(key, versions).find(({ version }) => version === current);
     if (expiry === undefined || (expiry.takes === 'object') !== (nominated.takes === 'object')) return false;
     // Permanently deleting the latest version while an older one remains would make that one current again.
-    return expiry.takes === 'object' || !target.isLatest || versions.length === 1;
+    return expiry.takes === 'object' || !current.isLatest || versions.length === 1;
   }
 }
 
@@ -181,17 +200,16 @@ class ListedVersion implements DatedVersion {
 
   constructor(
     readonly entry: XlVersionEntry,
-    private readonly isLatest: boolean,
+    readonly isLatest: boolean,
     private readonly settings: BucketSettings,
   ) {
     this.modTimeMs = nsToMs(entry.header.modTimeNs);
     this.isDeleteMarker = entry.header.type === 'delete-marker';
   }
 
-  /** True for the same version in the same role, current or noncurrent. */
-  is({ versionId, modTimeNs, isLatest }: VersionInfo): boolean {
+  is({ versionId, modTimeNs }: VersionInfo): boolean {
     const { header } = this.entry;
-    return versionId === header.versionId && modTimeNs === header.modTimeNs && isLatest === this.isLatest;
+    return versionId === header.versionId && modTimeNs === header.modTimeNs;
   }
 
   /** Takes tags and replication state from the record that reads of this version return. */

@@ -285,7 +285,10 @@ export class Scanner {
       isAlone,
       beforeSave: isAlone ? isWorthStoring : undefined,
       isCurrent: async () => isAlone || this.#isStored(cycle),
-      work: (task) => new SetScan(options, task, cycle, this.#activity, this.#statistics, this.#totals).run(),
+      work: async (task) => {
+        if (options.inUse?.().pools.some(({ index }) => index === task.set.poolIndex) === false) return;
+        await new SetScan(options, task, cycle, this.#activity, this.#statistics, this.#totals).run();
+      },
       onEnded: () => {
         this.#woken.abort();
         if (!isAlone) void options.announce();

@@ -5,7 +5,7 @@
 import { SYSTEM_VOLUME, type PlaceOnTier } from '../../format/index.js';
 import { readStored } from '../../jobs/index.js';
 import { storedDocument } from '../../schema/index.js';
-import type { StoreContext } from '../context.js';
+import { searched, type StoreContext } from '../context.js';
 import { TIER_JOURNAL_PREFIX } from '../heal/system-prefixes.js';
 import { listObjects } from '../list/list.js';
 import { systemObjects } from '../system-objects.js';
@@ -66,7 +66,7 @@ export class TierJournal {
   async *paths(): AsyncGenerator<string, void> {
     for (let after: string | undefined = ''; after !== undefined;) {
       const options = { prefix: TIER_JOURNAL_PREFIX, delimiter: '', after, limit: PAGE, mayHoldDeleteMarkers: false };
-      const page = await listObjects(this.context.deployment, SYSTEM_VOLUME, options);
+      const page = await listObjects(searched(this.context), SYSTEM_VOLUME, options);
       for (const { key } of page.objects) yield key;
       after = page.isTruncated ? page.next : undefined;
     }

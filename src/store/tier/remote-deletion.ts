@@ -9,7 +9,7 @@ import {
   type PlaceOnTier,
   type XlVersionEntry,
 } from '../../format/index.js';
-import { lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { poolsToList, lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { outcomeOf } from '../outcomes.js';
 import { versionsOfError } from '../quorum.js';
@@ -118,7 +118,7 @@ export async function journalRemoteObjects(context: StoreContext, bucket: string
     objects = [];
     hasAny = true;
   };
-  for (const set of allSets(context.deployment))
+  for (const set of allSets(await poolsToList(context, bucket)))
     for await (const { key, versions } of keysOfSet(set, bucket, { prefix: '', from: '' }))
       for (const place of versions.flatMap((entry) => placeOf(entry) ?? []))
         if (objects.push({ key, place }) === ENTRY_OBJECTS_MAX) await flush();

@@ -4,14 +4,12 @@
  */
 import { StorageError } from '../../base/index.js';
 import { withCurrentDrives, type ErasureSet } from '../../cluster/index.js';
-import { SYSTEM_VOLUME, findName, uploadUuid, type ObjectVersion } from '../../format/index.js';
-import { objectRef, setWithSpace, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../format/index.js';
+import { inUse, objectRef, setWithSpace, withLock, type ObjectRef, type StoreContext } from '../context.js';
 import { readParts, type AgreedPart } from '../multipart/part-metas.js';
-import { isOldUpload } from '../multipart/resume.js';
 import {
   findUploadIn,
   removeUpload,
-  successorName,
   targetOf,
   uploadInfoOf,
   uploadLock,
@@ -29,7 +27,7 @@ const SAMPLE_KEYS = 64;
 
 /**
  * Returns the bytes that were moved, or undefined if the upload no longer exists. Throws what reads and writes throw,
- * and precondition-failed for an upload that cannot be moved.
+ * and precondition-failed for an upload that cannot be moved. The upload must have the current format (old-upload.ts).
  */
 export function moveUpload(
   context: StoreContext,
@@ -69,8 +67,6 @@ async function findSource(context: StoreContext, set: ErasureSet, folder: string
   const version = await findUploadIn(context, { set, folder, ref: unnamed });
   if (version === undefined) return undefined;
   const name = folder.slice(folder.lastIndexOf('/') + 1);
-  if (isOldUpload({ version }) || successorName(uploadUuid(name)) === name)
-    throw unmovable(folder, 'was begun by a MinIO release before 2021');
   const [, bucket, key] = /^([^/]*)\/(.*)$/s.exec(targetOf(version) ?? '') ?? [];
   const ref = bucket === undefined || key === undefined ? unnamed : objectRef(bucket, key);
   return { ref, set, folder, version, info: uploadInfoOf(ref.key, name, version) };
@@ -105,7 +101,7 @@ function equivalentKey(context: StoreContext, { set, folder }: Upload): string {
 }
 
 /** True if the number of sets in the target's pool divides that of the source's pool. */
-function determinesSet(context: StoreContext, from: ErasureSet, to: ErasureSet): boolean {
+export function determinesSet(context: StoreContext, from: ErasureSet, to: ErasureSet): boolean {
   const pool = context.deployment.pools[to.poolIndex];
   return [...keysOf(context, from)].every((key) => pool?.setIndexOf(key) === to.setIndex);
 }
@@ -137,7 +133,7 @@ async function prepare(context: StoreContext, source: Upload, target: Upload): P
 /** The sets of other pools to which an earlier move could have copied the upload. */
 function candidateSets(context: StoreContext, source: Upload): ErasureSet[] {
   const key = source.ref.bucket === '' ? equivalentKey(context, source) : source.ref.path;
-  return context.deployment.pools.flatMap((pool) =>
+  return inUse(context).pools.flatMap((pool) =>
     pool.index === source.set.poolIndex ? [] : (pool.sets[pool.setIndexOf(key)] ?? []),
   );
 }

@@ -1,10 +1,12 @@
 /** Applies a change without data to all drives of a set: a version removal or a delete marker. */
-import { StorageError } from '../../base/index.js';
+import { StorageError, isStorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { VersionChange } from '../../drive/index.js';
 import { encodeVersion, type DeleteMarker } from '../../format/index.js';
-import type { ObjectRef, StoreContext } from '../context.js';
+import { isEmptiedPool, locate, type ObjectRef, type StoreContext } from '../context.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
+
+const UNCHANGED: TransactionResult = { committed: [], missed: [], changed: false };
 
 /** Removes a version from one set; a no-op if it is absent. Throws write-quorum. */
 export function removeFrom(
@@ -15,7 +17,13 @@ export function removeFrom(
   lock: LockHandle,
   options: Pick<TransactionRequest, 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
-  return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options);
+  return changeOnAll(context, ref, set, lock, () => ({ kind: 'remove', versionId }), options).catch(
+    (error: unknown) => {
+      // No deletion depends on a decommissioned pool.
+      if (!isStorageError(error) || !isEmptiedPool(context, set.poolIndex)) throw error;
+      return UNCHANGED;
+    },
+  );
 }
 
 /** Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum. */
@@ -31,7 +39,7 @@ export function replaceWithMarker(
 }
 
 /** Throws write-quorum, and what a transaction throws. */
-export function changeOnAll(
+export async function changeOnAll(
   context: StoreContext,
   ref: ObjectRef,
   set: ErasureSet,
@@ -55,5 +63,13 @@ export function changeOnAll(
     lock,
     what: `Deleting ${ref.key}`,
   };
-  return runTransaction(context.lanes, request, context.log);
+  try {
+    return await runTransaction(context.lanes, request, context.log);
+  } catch (error) {
+    // Full drives cannot even stage a marker for a key that they lack, although it would then be dropped.
+    if (!isStorageError(error, 'storage-full') || more.isNeeded === undefined) throw error;
+    const found = await locate(context, { ...ref, versionId: undefined }, { inline: false });
+    if (found !== undefined || more.isNeeded([{ changed: true }])) throw error;
+    return UNCHANGED;
+  }
 }

@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SystemClock, silentLog, systemRandom, type StorageError } from '../../../src/base/index.js';
@@ -50,6 +50,54 @@ describe('removing a bucket', () => {
     await store.makeBucket('kept', {});
     await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code });
     for (const path of fresh.paths) expect(existsSync(join(path, 'kept')), path).toBe(true);
+  });
+});
+
+describe('creating a bucket', () => {
+  const LOCKED = { objectLock: true, documents: new Map([['OwnershipControlsXML', Buffer.from('<a/>')]] as const) };
+
+  it.each([
+    ['stage', { fail: 'drive-full' }],
+    ['commit', { loseAnswer: 'drive-timeout' }],
+    ['makeVolume', { fail: 'drive-full' }],
+    ['makeVolume', { loseAnswer: 'drive-timeout' }],
+  ] as const)('leaves none or a complete one where %s ends with %j', async (call, mischief) => {
+    await using fresh = new FreshDeployment(4);
+    const { id } = fresh.deployment;
+    const drives = fresh.drives.map((drive) => new NaughtyDrive(drive));
+    const deployment = { id, pools: [poolOf([drives.slice(0, 2), drives.slice(2)], id)] };
+    for (const drive of drives.slice(call === 'makeVolume' ? 2 : 0)) drive.misbehave(call, mischief);
+    const store = storeOver({ deployment });
+    await expect(store.makeBucket('vault', LOCKED)).rejects.toThrow();
+    await store.idle();
+    for (const drive of drives) drive.behave();
+    const isThere = (await storeOver({ deployment }).listBuckets()).length > 0;
+    const retry = await store.makeBucket('vault', LOCKED).catch((error: StorageError) => error.code);
+    expect(retry).toBe(isThere ? 'bucket-exists' : undefined);
+    const { objectLockEnabled, documents } = await storeOver({ deployment }).bucketSettings('vault');
+    expect([objectLockEnabled, documents.has('OwnershipControlsXML')]).toEqual([true, true]);
+    for (const path of fresh.paths) expect(existsSync(join(path, 'vault')), path).toBe(true);
+    await store.idle();
+  });
+
+  it.each(['complete', 'interrupted'])('inherits nothing after a deletion that was %s', async (deletion) => {
+    await using fresh = new FreshDeployment(4);
+    const store = storeOver(fresh);
+    const begin = async (bucket: string): Promise<string> => {
+      await store.makeBucket(bucket, { versioning: 'enabled' });
+      return (await store.createUpload(bucket, 'key', { metaUser: new Map() })).uploadId;
+    };
+    const [uploadId, otherId] = [await begin('tenant'), await begin('tenant-two')];
+    await store.idle();
+    if (deletion === 'complete') {
+      await store.deleteBucket('tenant', { force: false });
+      expect(readdirSync(join(fresh.paths[0]!, '.minio.sys/multipart'))).toHaveLength(1);
+    } else for (const path of fresh.paths.slice(1)) rmSync(join(path, 'tenant'), { recursive: true });
+    await store.makeBucket('tenant', {});
+    expect((await store.bucketSettings('tenant')).versioning).toBe('unversioned');
+    await expect(store.listParts('tenant', 'key', uploadId)).rejects.toMatchObject({ code: 'upload-not-found' });
+    expect((await store.listParts('tenant-two', 'key', otherId)).parts).toEqual([]);
+    await store.idle();
   });
 });
 

@@ -1,0 +1,45 @@
+/** Removes the multipart uploads of a bucket that no longer exists. See earlier-uploads.ts. */
+import type { ErasureSet } from '../../cluster/index.js';
+import {
+  SYSTEM_VOLUME,
+  decodeVersion,
+  nsToMs,
+  oldUploadsFolder,
+  parseXlMeta,
+  type ObjectVersion,
+} from '../../format/index.js';
+import { withLock, type StoreContext } from '../context.js';
+import { inOrder } from '../in-order.js';
+import { allUploads } from '../multipart/list-uploads.js';
+import { removeUpload, targetOf, uploadLock } from '../multipart/upload.js';
+import { onEachDrive } from '../outcomes.js';
+
+const UPLOADS_AT_ONCE = 16;
+
+/**
+ * Returns the start of the newest upload whose bucket is unknown, if there is one. The caller holds the bucket's lock.
+ * Throws read-quorum, write-quorum.
+ */
+export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
+  let newestMs: number | undefined;
+  const visits = inOrder(allUploads(context), UPLOADS_AT_ONCE, async ({ set, folder, version, isUnreadable }) => {
+    const record = isUnreadable ? await recordOnAnyDrive(set, folder) : version;
+    const target = targetOf(record);
+    if (target?.startsWith(`${bucket}/`) !== true && !folder.startsWith(oldUploadsFolder(bucket, '')))
+      return target === undefined ? record : undefined;
+    const ref = { bucket, key: folder, path: folder };
+    await withLock(context, uploadLock({ folder }), () => removeUpload(context, { set, folder, ref }));
+    return undefined;
+  });
+  for await (const unnamed of visits)
+    if (unnamed !== undefined) newestMs = Math.max(newestMs ?? 0, nsToMs(unnamed.modTimeNs));
+  return newestMs;
+}
+
+/** A record without a read quorum can regain it when drives return. */
+async function recordOnAnyDrive(set: ErasureSet, folder: string): Promise<ObjectVersion | undefined> {
+  const reads = await onEachDrive(set, async (drive) =>
+    parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, folder, { inline: false })).versions.map(decodeVersion),
+  );
+  return reads.flatMap(({ value = [] }) => value).find((version) => version.kind === 'object');
+}
