@@ -1,7 +1,7 @@
 /** Clients of the simulated cluster: each asks any node for this and that, one thing after another, and keeps a record. */
 import { createHash } from 'node:crypto';
 
-import { isStorageError, StorageError } from '../../src/base/index.js';
+import { isStorageError, PART_SIZE_MIN, StorageError } from '../../src/base/index.js';
 import type { Body, JudgeBody, PutOptions, Store } from '../../src/store/index.js';
 import type { Cluster } from './cluster.js';
 import type { Effect, History } from './history.js';
@@ -10,6 +10,9 @@ import type { NodeProcess } from './node.js';
 /** Size of an object: inline, in part files, of several stripes, empty. */
 const SIZES = [0, 11, 3000, 70_000, 300_000, 600_000, 1_300_000] as const;
 const SIZE_WEIGHTS = { 0: 1, 1: 6, 2: 6, 3: 4, 4: 3, 5: 2, 6: 1 };
+const PART_SIZES = [11, 3000, 70_000] as const;
+/** The part numbers of an upload, in the order in which they are sent. */
+const PART_ORDERS = [[1], [1, 1], [1, 1, 2], [1, 2, 1], [1, 2, 1, 2], [1, 1, 2, 3]] as const;
 const ANSWER_LIMIT_MS = 90_000;
 
 export interface Workload {
@@ -17,6 +20,13 @@ export interface Workload {
   readonly untilMs: number;
   readonly keys: readonly string[];
   readonly thinkMs: number;
+  /** Only multipart uploads, with pauses between their parts. */
+  readonly onlyUploads?: boolean;
+}
+
+interface Content {
+  readonly bytes: Uint8Array;
+  readonly etag: string;
 }
 
 export interface BucketUnderTest {
@@ -36,6 +46,8 @@ export class Clients {
   readonly #waiting = new Map<object, { readonly process: NodeProcess; readonly lose: () => void }>();
   /** Version ids that puts were answered with. */
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
+  /** Set while no request may fail. */
+  #situation: string | undefined;
   #running = 0;
   #lastNumber = 0;
 
@@ -57,11 +69,17 @@ export class Clients {
     return this.#running === 0;
   }
 
-  start(workload: Workload): void {
-    for (let number = 0; number < workload.clients; number++) {
-      this.#running++;
-      void this.#run(workload).finally(() => this.#running--);
-    }
+  async run(workload: Workload): Promise<void> {
+    this.#running++;
+    await Promise.all(Array.from({ length: workload.clients }, () => this.#run(workload)));
+    this.#running--;
+  }
+
+  /** Every request that fails during `work` is wrong. */
+  async withoutFailures(situation: string, work: () => Promise<unknown>): Promise<void> {
+    this.#situation = situation;
+    await work();
+    this.#situation = undefined;
   }
 
   /** Makes a request of a process. It goes on in no process's life. */
@@ -97,7 +115,7 @@ export class Clients {
     return new Promise((resolve) => void this.cluster.world.schedule(ms, 'a client wakes', resolve, 'nobody'));
   }
 
-  async #run({ untilMs, keys, thinkMs }: Workload): Promise<void> {
+  async #run({ untilMs, keys, thinkMs, onlyUploads }: Workload): Promise<void> {
     const { world } = this.cluster;
     const { chance } = world;
     while (world.nowMs < untilMs) {
@@ -110,6 +128,10 @@ export class Clients {
       const process = chance.pick(serving);
       const bucket = chance.pick(this.buckets);
       const key = chance.pick(keys);
+      if (onlyUploads === true) {
+        await this.upload(process, bucket, key, thinkMs);
+        continue;
+      }
       const what = chance.weighted({
         put: 30,
         get: 30,
@@ -141,13 +163,13 @@ export class Clients {
           );
           break;
         case 'remove':
-          await this.#remove(process, bucket, key);
+          await this.remove(process, bucket, key);
           break;
         case 'list':
           await this.list(process, bucket, keys);
           break;
         case 'multipart':
-          await this.#multipart(process, bucket, key);
+          await this.upload(process, bucket, key);
           break;
         case 'old':
           await this.#old(process, bucket, key, false);
@@ -226,7 +248,7 @@ export class Clients {
     return true;
   }
 
-  async #remove(process: NodeProcess, bucket: BucketUnderTest, key: string): Promise<void> {
+  async remove(process: NodeProcess, bucket: BucketUnderTest, key: string): Promise<void> {
     const effect: Effect = { kind: 'delete', keepsOlder: bucket.keepsOlder, marker: `!${++this.#lastNumber}` };
     await this.#change(process, bucket, key, effect, async (store) => {
       await store.delete(bucket.name, key, {});
@@ -234,26 +256,52 @@ export class Clients {
     });
   }
 
-  async #multipart(process: NodeProcess, bucket: BucketUnderTest, key: string): Promise<void> {
-    const { bytes, etag } = this.#content();
-    const begun = await this.ask(process, (store) => store.createUpload(bucket.name, key, { metaUser: new Map() }));
-    if (begun === 'lost' || 'error' in begun) return;
-    const { uploadId } = begun.value;
-    const other = (): NodeProcess =>
-      this.cluster.serving.length > 0 ? this.cluster.world.chance.pick(this.cluster.serving) : process;
-    const part = await this.ask(other(), (store) =>
-      store.putPart(bucket.name, key, uploadId, 1, body(bytes), { judge: () => ({ etag }) }),
-    );
-    if (part === 'lost' || 'error' in part) return;
-    const effect: Effect = { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder };
+  /** A multipart upload through any nodes. Some parts are uploaded again, with other bytes of the same size. */
+  async upload(process: NodeProcess, bucket: BucketUnderTest, key: string, pauseMs = 0): Promise<void> {
+    const { chance } = this.cluster.world;
+    const anyNode = (): NodeProcess => (this.cluster.serving.length > 0 ? chance.pick(this.cluster.serving) : process);
+    const step = async <T>(what: string, work: (store: Store) => Promise<T>): Promise<T | undefined> => {
+      const through = anyNode();
+      const reply = await this.ask(through, work);
+      this.#count(what, reply);
+      if (reply !== 'lost' && 'value' in reply) return reply.value;
+      if (reply !== 'lost') this.#judge(what, `${bucket.name}/${key}`, reply.error, through);
+      return undefined;
+    };
+    const begun = await step('create-upload', (store) => store.createUpload(bucket.name, key, { metaUser: new Map() }));
+    if (begun === undefined) return;
+    const { uploadId } = begun;
+    const parts: Content[] = [];
+    const listParts = async (number: number): Promise<void> => {
+      await this.sleep(chance.between(0, 8));
+      const listed = await step('list-parts', (store) => store.listParts(bucket.name, key, uploadId));
+      if (this.#situation !== undefined && listed?.parts.some((part) => part.number === number) === false)
+        this.wrongs.push(`${this.#situation}, part ${number} of ${key} is not listed while it is replaced`);
+    };
+    for (const number of chance.pick(PART_ORDERS)) {
+      const replaced = parts[number - 1];
+      const part = this.#content(replaced?.bytes.length ?? chance.pick(PART_SIZES));
+      // Like compressed parts, these are stored in fewer bytes than the client sent, and so need not have 5 MiB.
+      const judge: JudgeBody = () => ({ etag: part.etag, clientSize: PART_SIZE_MIN });
+      const [stored] = await Promise.all([
+        step('put-part', (store) => store.putPart(bucket.name, key, uploadId, number, body(part.bytes), { judge })),
+        replaced && listParts(number),
+      ]);
+      // After a failed replacement, the client lists the part that was acknowledged.
+      if (stored !== undefined) parts[number - 1] = part;
+      else if (replaced === undefined) return;
+      await this.sleep(chance.between(0, 2 * pauseMs));
+    }
+    const etag = `${md5(Buffer.from(parts.map((part) => part.etag).join(''), 'hex'))}-${parts.length}`;
+    this.contents.set(etag, Buffer.concat(parts.map(({ bytes }) => bytes)));
+    const listed = parts.map((part, index) => ({ number: index + 1, etag: part.etag }));
     const versionId = await this.#change(
-      other(),
+      anyNode(),
       bucket,
       key,
-      effect,
+      { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder },
       async (store) =>
-        (await store.completeUpload(bucket.name, key, uploadId, [{ number: 1, etag }], { judge: () => ({ etag }) }))
-          .versionId,
+        (await store.completeUpload(bucket.name, key, uploadId, listed, { judge: () => ({ etag }) })).versionId,
     );
     if (versionId !== undefined && bucket.keepsOlder) this.#remember(bucket, key, versionId, etag);
   }
@@ -362,6 +410,7 @@ export class Clients {
   #judge(what: string, name: string, error: unknown, process: NodeProcess): void {
     if (error instanceof Error && error.message === 'not serving') return;
     if (
+      this.#situation === undefined &&
       isStorageError(
         error,
         'read-quorum',
@@ -376,7 +425,7 @@ export class Clients {
       return;
     if (what === 'retag' && isStorageError(error, 'object-not-found', 'delete-marker')) return;
     this.wrongs.push(
-      `${what} of ${name} through ${process.life.name} at ${this.cluster.world.nowMs.toFixed(0)} ms failed: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
+      `${this.#situation ?? 'during the faults'}, ${what} of ${name} through ${process.life.name} at ${this.cluster.world.nowMs.toFixed(0)} ms failed: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
     );
   }
 
@@ -418,9 +467,7 @@ export class Clients {
     this.#versions.set(name, [...(this.#versions.get(name) ?? []), { versionId, value }]);
   }
 
-  #content(): { readonly bytes: Uint8Array; readonly etag: string } {
-    const { chance } = this.cluster.world;
-    const size = SIZES[Number(chance.weighted(SIZE_WEIGHTS))]!;
+  #content(size: number = SIZES[Number(this.cluster.world.chance.weighted(SIZE_WEIGHTS))]!): Content {
     const number = ++this.#lastNumber;
     const bytes = new Uint8Array(size);
     let state = (number * 2_654_435_761) >>> 0;

@@ -28,6 +28,8 @@ export class Cluster {
   readonly complaints: string[] = [];
   /** Told when a process ends, for whatever waits for its answers. */
   onEnd: (process: NodeProcess) => void = () => {};
+  /** Why a node last failed to start. */
+  startFailure = '';
   #lifeCount = 0;
 
   constructor(
@@ -81,7 +83,7 @@ export class Cluster {
       `${life.name} starts`,
       () => {
         process.start().catch((error: unknown) => {
-          process.failure = error;
+          this.startFailure = String(error);
           this.world.note(`could not start: ${String(error)}`);
           this.kill(name);
           this.world.schedule(1000, 'start again', () => this.start(name), 'nobody');

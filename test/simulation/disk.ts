@@ -9,6 +9,8 @@ interface Write {
   readonly bytes: Uint8Array;
 }
 
+export const BLOCK_BYTES = 4096;
+
 let lastInode = 1000;
 
 export class Inode {
@@ -42,6 +44,8 @@ export type DiskFault = 'full' | 'read-only' | 'failing' | 'gone';
 export class Disk {
   root = new Inode('folder');
   fault: DiskFault | undefined;
+  /** Set by `fill`. Unlike the fault `full`, it lets a deletion make space. */
+  capacityBlocks: number | undefined;
   /** Calls do not come back. */
   isHung = false;
   /** More time for each call. */
@@ -56,6 +60,16 @@ export class Disk {
     readonly path: string,
     private readonly nowMs: () => number,
   ) {}
+
+  /** Shrinks the disk to what it holds now. */
+  fill(): void {
+    this.capacityBlocks = blocksBelow(this.root);
+  }
+
+  get freeBlocks(): number {
+    if (this.fault === 'full') return 0;
+    return this.capacityBlocks === undefined ? Infinity : Math.max(0, this.capacityBlocks - blocksBelow(this.root));
+  }
 
   /** Records a change of folders that was just made. */
   changed(inodes: readonly Inode[], undo: () => void): void {
@@ -139,6 +153,13 @@ export class Disk {
       else yield [`${path}/${name}`, inode];
     }
   }
+}
+
+/** Only the contents of files take blocks: directories and links fit into their inodes. */
+function blocksBelow({ entries, size }: Inode): number {
+  let blocks = Math.ceil(size / BLOCK_BYTES);
+  for (const inode of entries?.values() ?? []) blocks += blocksBelow(inode);
+  return blocks;
 }
 
 function put(file: Inode, bytes: Uint8Array, position: number): void {

@@ -1,7 +1,10 @@
 /**
  * What befalls a simulated cluster while clients use it. Anything may be away, late or cut off; what destroys acknowledged data (an
  * emptied drive, rotten bits) befalls one drive only, because one more loss is what every acknowledged write can bear.
+ * That holds only if half of the shards are parity. Otherwise a write is acknowledged without a spare shard, so a seed
+ * either destroys data or makes drives miss writes.
  */
+import { defaultParity } from '../../src/cluster/index.js';
 import { damageFile } from './rot.js';
 import type { Cluster } from './cluster.js';
 import type { Decommission } from './decommission.js';
@@ -16,7 +19,6 @@ const KINDS = [
   'isolate',
   'cut',
   'one-way',
-  'slow-network',
   'hang',
   'slow-disk',
   'disk-fault',
@@ -24,7 +26,13 @@ const KINDS = [
   'wipe',
   'rot',
   'stop',
+  'rolling-restart',
+  'rolling-drives',
+  'all-full',
+  // Chosen if all weights are 0.
+  'slow-network',
 ] as const;
+const DESTRUCTIVE: readonly FaultKind[] = ['wipe', 'rot'];
 type FaultKind = (typeof KINDS)[number] | 'decommission';
 
 export class Faults {
@@ -42,11 +50,13 @@ export class Faults {
   ) {
     const { chance } = cluster.world;
     this.victim = chance.pick(cluster.disks);
+    const setSize = cluster.shape.nodes * cluster.shape.drivesPerNode;
+    const destroys = chance.is(0.25);
+    const isAllowed = (kind: FaultKind): boolean =>
+      2 * defaultParity(setSize) === setSize || DESTRUCTIVE.includes(kind) === destroys || kind === 'slow-network';
     // Each seed has its own mixture.
-    this.#weights = Object.fromEntries(KINDS.map((kind) => [kind, chance.is(0.4) ? 0 : chance.fraction()])) as Record<
-      (typeof KINDS)[number],
-      number
-    >;
+    const weights = KINDS.map((kind) => [kind, !isAllowed(kind) || chance.is(0.4) ? 0 : chance.fraction()]);
+    this.#weights = Object.fromEntries(weights) as Record<(typeof KINDS)[number], number>;
   }
 
   start(untilMs: number): void {
@@ -121,14 +131,44 @@ export class Faults {
       case 'stop':
         process?.stop();
         break;
+      case 'rolling-restart': {
+        const restart = ([next, ...rest]: readonly string[]): void => {
+          if (next === undefined) return;
+          cluster.kill(next);
+          later(chance.between(200, 700), () => {
+            cluster.start(next);
+            later(chance.between(100, 400), () => restart(rest));
+          });
+        };
+        restart(cluster.names);
+        break;
+      }
+      case 'rolling-drives': {
+        // One quarter of the drives after another rejects writes, so that each write misses other drives.
+        const { disks } = cluster;
+        const count = Math.floor(disks.length / 4);
+        const fail = (at: number): void => {
+          const some = disks.slice(at, at + count);
+          for (const disk of some) disk.fault = 'full';
+          later(chance.between(200, 600), () => {
+            for (const disk of some) disk.fault = undefined;
+            if (at + count < disks.length) fail(at + count);
+          });
+        };
+        fail(0);
+        break;
+      }
+      case 'all-full':
+        for (const disk of cluster.disks) disk.fill();
+        later(downMs, () => cluster.disks.forEach((disk) => (disk.capacityBlocks = undefined)));
+        break;
       case 'pause':
         if (process === undefined || process.life.isPaused) break;
         world.pause(process.life);
         later(downMs, () => world.resume(process.life));
         break;
       case 'isolate':
-        for (const other of cluster.names)
-          if (other !== name) network.cuts.add(`${name} ${other}`).add(`${other} ${name}`);
+        network.isolate(name, cluster.names);
         later(downMs, () => network.heal());
         break;
       case 'cut':
@@ -194,5 +234,6 @@ export class Faults {
     disk.slowMs = 0;
     disk.fault = undefined;
     disk.fuse = undefined;
+    disk.capacityBlocks = undefined;
   }
 }

@@ -1,7 +1,7 @@
 /** The calls of node:fs that drives make, on simulated disks; whatever concerns other files goes to the real ones. */
 import fs from 'node:fs';
 
-import { Inode, type Disk } from './disk.js';
+import { BLOCK_BYTES, Inode, type Disk } from './disk.js';
 import { MOUNTS, type FileSystems, type OpenFile } from './file-systems.js';
 
 type Call = (...args: never[]) => unknown;
@@ -136,6 +136,8 @@ class SimulatedCalls {
     const file = this.#file(descriptor);
     this.#changing(file.disk, true);
     const at = position ?? file.position;
+    if (Math.ceil((at + length) / BLOCK_BYTES) - Math.ceil(file.inode.size / BLOCK_BYTES) > file.disk.freeBlocks)
+      throw failure('ENOSPC');
     file.disk.write(file.inode, bytes.subarray(offset, offset + length), at);
     if (position === null) file.position = at + length;
     return length;
@@ -265,8 +267,8 @@ class SimulatedCalls {
 
   statfsSync(path: string): unknown {
     const { disk } = this.#place(path);
-    const free = disk.fault === 'full' ? 0 : BLOCKS / 2;
-    return { type: XFS, bsize: 4096, blocks: BLOCKS, bfree: free, bavail: free, files: BLOCKS, ffree: free };
+    const free = Math.min(disk.freeBlocks, BLOCKS / 2);
+    return { type: XFS, bsize: BLOCK_BYTES, blocks: BLOCKS, bfree: free, bavail: free, files: BLOCKS, ffree: free };
   }
 
   readFileSync(path: string, encoding?: string): Uint8Array | string {

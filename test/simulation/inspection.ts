@@ -99,17 +99,20 @@ function inspectObject(
         continue;
       }
       const shard = entryShardIndex(entry) ?? 0;
-      const wanted = encodeInline(content, version.erasure)[shard - 1];
-      const dataDir = entryDataDir(entry) ?? '';
-      const part = `${dataDir}/part.1`;
-      const held = meta.inline.get(versionId) ?? files.get(part) ?? new Uint8Array(0);
-      known.add(part);
-      // A completed upload whose server went away before it had tidied up; it goes with the object.
-      known.add(`${part}.meta`);
-      if (wanted === undefined || Buffer.compare(held, wanted) !== 0)
-        found.push(
-          `${where}: shard ${shard} has ${held.length} bytes that are not those of the object (${wanted?.length})`,
-        );
+      let start = 0;
+      for (const { number, size } of version.parts) {
+        const wanted = encodeInline(content.subarray(start, (start += size)), version.erasure)[shard - 1];
+        const part = `${entryDataDir(entry) ?? ''}/part.${number}`;
+        const held = meta.inline.get(versionId) ?? files.get(part) ?? new Uint8Array(0);
+        known.add(part);
+        // A completed upload whose server went away before it had tidied up; it goes with the object.
+        known.add(`${part}.meta`);
+        if (wanted === undefined || Buffer.compare(held, wanted) !== 0)
+          found.push(
+            `${where}: shard ${shard} of part ${number} has ${held.length} bytes that are not those of the object (${wanted?.length})`,
+          );
+      }
+      if (start !== content.length) found.push(`${where}: its parts have ${start} bytes, not ${content.length}`);
     }
     for (const name of files.keys())
       if (!known.has(name) && !isOrphan(name, disk)) found.push(`${disk.path}${folder}/${name} is of no version`);

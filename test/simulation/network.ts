@@ -53,6 +53,11 @@ export class Network {
     return this.cuts.has(`${from} ${to}`);
   }
 
+  /** Cuts a node off from all others, in both directions. */
+  isolate(name: string, all: readonly string[]): void {
+    for (const other of all) if (other !== name) this.cuts.add(`${name} ${other}`).add(`${other} ${name}`);
+  }
+
   park(from: string, to: string, arrive: () => void): void {
     this.#parked.push({ way: `${from} ${to}`, arrive });
   }

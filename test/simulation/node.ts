@@ -18,11 +18,13 @@ import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/driv
 import { startHousekeeping } from '../../src/server/upkeep/housekeeping.js';
 import { createStore, type Store } from '../../src/store/index.js';
 import type { Cluster } from './cluster.js';
+import { openIdentities, type NodeIdentities } from './identities.js';
 import { SimulatedPeer, SimulatedService } from './network.js';
 import { startThread } from './thread.js';
 import { EPOCH_MS, type Life, type World } from './world.js';
 
 export const PORT = 9000;
+export const LIFECYCLE_DAY_MS = 1000;
 const DRIVE_CHECK_MS = 2000;
 const PEERS_WAIT_MS = 5000;
 
@@ -54,8 +56,7 @@ export class NodeProcess {
   opened: OpenedDeployment | undefined;
   locks: LockGroup | undefined;
   table: LockTable | undefined;
-  /** Why it could not start. */
-  failure: unknown;
+  identities: NodeIdentities | undefined;
   #stopHousekeeping: (() => Promise<void>) | undefined;
   readonly #peers = new Map<string, SimulatedPeer>();
   readonly #own = new Map<string, LocalDrive>();
@@ -128,6 +129,8 @@ export class NodeProcess {
       clock,
       random,
       log,
+      lifecycleDayMs: LIFECYCLE_DAY_MS,
+      ...(layout.pools.length > 1 && { scannerCycleMs: () => 10_000 }),
       ...(!isAlone && {
         announceBucket: (bucket: string) => this.#tell('bucket.changed', bucket),
         announceDrives: () => this.#tell('drives.changed', undefined),
@@ -152,6 +155,8 @@ export class NodeProcess {
     store.healing.start();
     if (layout.pools.length > 1) store.jobs.open();
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
+    const announce = (what: string, payload: unknown): Promise<void> => this.#tell(what, payload);
+    this.identities = await openIdentities({ store, service, isAlone, announce, locker, clock, random, log });
     this.store = store;
     world.note('serves');
   }
@@ -168,6 +173,7 @@ export class NodeProcess {
       () => {
         const close = async (): Promise<void> => {
           await this.#stopHousekeeping?.();
+          await this.identities?.close();
           await store.jobs.close();
           await store.healing.close();
           await store.idle();
@@ -252,7 +258,7 @@ export class NodeProcess {
     });
   }
 
-  async #tell(what: 'bucket.changed' | 'drives.changed', payload: unknown): Promise<void> {
+  async #tell(what: string, payload: unknown): Promise<void> {
     const connected = [...this.#peers.values()].filter(({ state }) => state.kind === 'connected');
     await Promise.allSettled(connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: 1000 })));
   }

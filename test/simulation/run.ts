@@ -1,16 +1,15 @@
 /**
- * Many simulations by hand: `npx tsx test/simulation/run.ts FIRST COUNT`. Says which seeds fail and why, and a summary. With one
- * seed it prints the life's last events too.
+ * Many simulations by hand: `npx tsx test/simulation/run.ts FIRST COUNT [STEP]`. Says which seeds fail and why, and a summary. With one
+ * seed it prints the life's last events too. A step of 10 keeps to one layout.
  */
 import { simulate } from './simulation.js';
 
-const [first = 1, count = 1] = process.argv.slice(2).map(Number);
-const startedMs = Date.now();
+const [first = 1, count = 1, step = 1] = process.argv.slice(2).map(Number);
 const totals = new Map<string, number>();
 const failed: number[] = [];
 let events = 0;
 let virtualMs = 0;
-for (let seed = first; seed < first + count; seed++) {
+for (let seed = first; seed < first + count * step; seed += step) {
   const outcome = await simulate(seed, { linesMax: count === 1 ? 100_000 : 0 });
   if (count === 1) console.log(outcome.lines.join('\n'));
   for (const [name, times] of [
@@ -24,7 +23,7 @@ for (let seed = first; seed < first + count; seed++) {
   failed.push(seed);
   console.log(`seed ${seed}:\n${outcome.findings.join('\n')}\n`);
 }
-const tookS = ((Date.now() - startedMs) / 1000).toFixed(0);
+const tookS = ((process.cpuUsage().user + process.cpuUsage().system) / 1e6).toFixed(0);
 console.log(
   [...totals]
     .sort()
@@ -32,6 +31,6 @@ console.log(
     .join(', '),
 );
 console.log(
-  `${count} seeds, ${failed.length} failed (${failed.join(' ')}); ${events} events in ${(virtualMs / 60_000).toFixed(0)} simulated minutes, ${tookS} s`,
+  `${count} seeds, ${failed.length} failed (${failed.join(' ')}); ${events} events in ${(virtualMs / 60_000).toFixed(0)} simulated minutes, ${tookS} s of CPU time`,
 );
 process.exit(failed.length === 0 ? 0 : 1);

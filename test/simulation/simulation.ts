@@ -1,12 +1,20 @@
 /** One life of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
 import { loadPoolJobs } from '../../src/store/pools/open-pools.js';
 import { Clients, type BucketUnderTest } from './clients.js';
-import { Cluster, type ClusterShape } from './cluster.js';
+import { Cluster } from './cluster.js';
 import { Decommission } from './decommission.js';
 import { Faults } from './faults.js';
 import { inhabit } from './globals.js';
 import { History } from './history.js';
 import { inspect } from './inspection.js';
+import { layoutOf } from './layouts.js';
+import {
+  expireAcrossPools,
+  readDuringChanges,
+  removeEmptiedPool,
+  restartWhileFull,
+  revokeDuringPause,
+} from './scenarios.js';
 import { World } from './world.js';
 
 export interface Outcome {
@@ -22,18 +30,10 @@ export interface Outcome {
   readonly lines: readonly string[];
 }
 
-const SHAPES: readonly ClusterShape[] = [
-  { nodes: 3, drivesPerNode: 2 },
-  { nodes: 4, drivesPerNode: 1 },
-  { nodes: 2, drivesPerNode: 2 },
-  { nodes: 1, drivesPerNode: 4 },
-];
 const BUCKETS: readonly BucketUnderTest[] = [
   { name: 'plain', keepsOlder: false },
   { name: 'versioned', keepsOlder: true },
 ];
-/** Every seed that is a multiple of this has two pools, and decommissions one of them. */
-const DECOMMISSION_EVERY = 10;
 const KEYS = ['a', 'a/b', 'c'] as const;
 const START_LIMIT_MS = 120_000;
 const HEAL_LIMIT_MS = 240_000;
@@ -43,7 +43,7 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   await loadPoolJobs();
   const world = new World(seed, options.linesMax);
   const { chance } = world;
-  const shape = { ...chance.pick(SHAPES), pools: seed % DECOMMISSION_EVERY === 0 ? 2 : 1 };
+  const shape = layoutOf(seed, chance);
   const cluster = new Cluster(world, shape);
   const leave = inhabit(world, cluster.files);
   const stray: string[] = [];
@@ -56,7 +56,7 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   const faults = new Faults(
     cluster,
     chance.between(150, 1500),
-    shape.pools > 1 ? new Decommission(cluster, clients) : undefined,
+    shape.decommissions ? new Decommission(cluster, clients) : undefined,
   );
   try {
     findings.push(...(await live(cluster, clients, faults)));
@@ -91,19 +91,18 @@ async function live(cluster: Cluster, clients: Clients, faults: Faults): Promise
     (error: unknown) => (failure = error),
   );
   if (!(await world.run(() => isReady || failure !== undefined, world.nowMs + 60_000)) || failure !== undefined)
-    return [`the buckets cannot be made: ${String(failure)}`];
+    return [`the first requests do not succeed: ${String(failure)}`];
 
   // Most lives are short: many of them find more than a long one.
   const untilMs = world.nowMs + (chance.is(0.05) ? chance.between(6000, 25_000) : chance.between(1000, 4000));
-  clients.start({ clients: chance.integer(2, 5), untilMs, keys: KEYS, thinkMs: chance.between(20, 400) });
+  void clients.run({ clients: chance.integer(2, 5), untilMs, keys: KEYS, thinkMs: chance.between(20, 400) });
+  void clients.run({ clients: 2, untilMs, keys: KEYS, thinkMs: chance.between(100, 400), onlyUploads: true });
   faults.start(untilMs);
   await world.run(() => world.nowMs >= untilMs, untilMs);
   faults.end();
   if (!(await world.run(() => clients.isIdle, world.nowMs + 200_000))) return ['clients wait for ever'];
   if (!(await world.run(isUp, world.nowMs + START_LIMIT_MS)))
-    return [
-      `a node does not come back: ${[...cluster.processes.values()].map(({ failure: why }) => String(why)).join('; ')}`,
-    ];
+    return [`a node does not come back: ${cluster.startFailure}`];
 
   const problems: string[] = [];
   let isDone = false;
@@ -125,6 +124,7 @@ async function prepare(cluster: Cluster, clients: Clients): Promise<void> {
     );
     if (reply === 'lost' || 'error' in reply) throw reply === 'lost' ? new Error('lost') : reply.error;
   }
+  await readDuringChanges({ clients, keys: KEYS });
 }
 
 /** Until an operator has seen to them, what one of them holds is not in use, and some of it may be on too few others. */
@@ -225,5 +225,14 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
         if (path.endsWith('/xl.meta') && !path.startsWith('/.minio.sys/'))
           found.push(`${disk.path}${path} is still in the decommissioned pool`);
   }
-  return found;
+  return found.length > 0 ? found : lastScenario(clients, faults);
+}
+
+function lastScenario(clients: Clients, { decommission }: Faults): Promise<string[]> {
+  const { shape, world } = clients.cluster;
+  const stage = { clients, keys: KEYS };
+  if (decommission !== undefined) return removeEmptiedPool(stage, decommission.pool);
+  if (shape.pools === 2) return expireAcrossPools(stage);
+  // Two nodes have no quorum without each other.
+  return shape.nodes > 2 && world.chance.is(0.7) ? revokeDuringPause(stage) : restartWhileFull(stage);
 }
