@@ -32,8 +32,8 @@ export function nodeQuotas(node: Peer): QuotaLedgers {
   });
   return {
     find,
-    async open(bucket, quota) {
-      await ask('open', bucket, quota);
+    async open(bucket, ...settings) {
+      await ask('open', bucket, ...settings);
       return find(bucket);
     },
     bucketDeleted: (bucket) => void report('bucketDeleted', bucket),
@@ -54,7 +54,7 @@ export function serveQuotas(service: PeerService, quotas: QuotaLedgers): void {
   const handle = (operation: string, handler: (caller: Caller, ...payload: never[]) => unknown): void =>
     service.handle(`quota.${operation}`, ({ caller, payload }) => handler(caller, ...(payload as never[])));
 
-  handle('open', async (_, bucket: string, quota: number) => void (await quotas.open(bucket, quota)));
+  handle('open', async (_, ...bucket: Parameters<QuotaLedgers['open']>) => void (await quotas.open(...bucket)));
   handle('reserve', (caller, bucket: string, reservation: number, bytes: number, creditBytes: number) => {
     const ledger = quotas.find(bucket);
     if (ledger === undefined) return undefined;

@@ -24,7 +24,7 @@ export interface QuotaLedger {
 /** A node has one ledger for each bucket with a quota. Its request workers use those of the main process. */
 export interface QuotaLedgers {
   /** Throws read-quorum. */
-  open(bucket: string, quota: number): Promise<QuotaLedger>;
+  open(bucket: string, quota: number, createdMs: number): Promise<QuotaLedger>;
   /** The ledger, if it has been opened. */
   find(bucket: string): QuotaLedger | undefined;
   bucketDeleted(bucket: string): void;
@@ -41,14 +41,18 @@ class LocalLedger implements QuotaLedger {
   readonly #uploads = new Map<string, Map<number, number>>();
   #partBytes = 0;
 
-  constructor(private readonly bucket: string) {}
+  constructor(
+    private readonly bucket: string,
+    readonly createdMs: number,
+  ) {}
 
   /** A new count replaces everything that was recorded before it. */
   refresh(quota: number, { buckets, finishedMs }: LastCount): void {
     this.#quota = quota;
     if (finishedMs === this.#countedAtMs) return;
     this.#countedAtMs = finishedMs;
-    this.reset(buckets.get(this.bucket)?.size ?? 0);
+    // An earlier count is that of a deleted bucket with the same name.
+    if (finishedMs >= this.createdMs) this.reset(buckets.get(this.bucket)?.size ?? 0);
   }
 
   reset(storedBytes: number): void {
@@ -114,9 +118,9 @@ export class Quotas implements QuotaLedgers {
   }
 
   /** Undefined for a bucket without a quota. Throws read-quorum. */
-  async ledger(bucket: string, { documents }: BucketSettings): Promise<QuotaLedger | undefined> {
+  async ledger(bucket: string, { documents, createdMs }: BucketSettings): Promise<QuotaLedger | undefined> {
     const quota = quotaBytes(documents.get('QuotaConfigJSON'));
-    if (quota !== 0) return (this.options.node ?? this).open(bucket, quota);
+    if (quota !== 0) return (this.options.node ?? this).open(bucket, quota, createdMs);
     this.#ledgers.delete(bucket);
     return undefined;
   }
@@ -131,9 +135,10 @@ export class Quotas implements QuotaLedgers {
     }
   }
 
-  async open(bucket: string, quota: number): Promise<QuotaLedger> {
+  async open(bucket: string, quota: number, createdMs: number): Promise<QuotaLedger> {
     const count = await this.#count.get();
-    const ledger = this.#ledgers.get(bucket) ?? new LocalLedger(bucket);
+    const known = this.#ledgers.get(bucket);
+    const ledger = known?.createdMs === createdMs ? known : new LocalLedger(bucket, createdMs);
     this.#ledgers.set(bucket, ledger);
     ledger.refresh(quota, count);
     return ledger;

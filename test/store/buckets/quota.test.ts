@@ -100,3 +100,18 @@ it('learns of a deletion by another process from a scan whose count did not chan
   clock.skippedMs = 60_000;
   expect([await put('new', 91), await put('new', 90)]).toEqual([REFUSED, 'ok']);
 });
+
+it('ignores the count of a deleted bucket with the same name', async () => {
+  const { life, store, put } = await open();
+  await life.put('old', content(90));
+  const { cycle } = store.healing.scanner();
+  store.healing.start();
+  await until(() => store.healing.scanner().cycle > cycle + 1);
+  await store.healing.close();
+  const { documents } = await store.bucketSettings(BUCKET);
+  await store.delete(BUCKET, 'old', {});
+  await store.deleteBucket(BUCKET, { force: false });
+  await store.makeBucket(BUCKET, {});
+  await store.updateBucket(BUCKET, documents);
+  expect([await put('new', 101), await put('new', 100)]).toEqual([REFUSED, 'ok']);
+});
