@@ -115,6 +115,7 @@ it('authorizes each change of a user, group or quota by its own action and bucke
       await call('PUT', 'update-group-members', { group: 'staff', members: ['bob'], isRemove: expected === 403 }),
     ).toBe(expected);
   }
+  expect(await call('PUT', 'add-user?accessKey=bob', { secretKey: 'chosen-secret', status: 'disabled' })).toBe(403);
   expect(await call('POST', 'idp/builtin/policy/attach', { policies: ['readonly'], user: 'bob' })).toBe(403);
 
   const keeper = await server.addUser('keeper', on('shop', 'admin:*'));

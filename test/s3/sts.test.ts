@@ -185,11 +185,19 @@ describe('a user of an LDAP directory', () => {
       [login('ada', ''), 'MissingParameter'],
       [{ ...login('ada'), DurationSeconds: '899' }, 'InvalidParameterValue'],
       [{ ...login('ada'), Policy: '{}' }, 'InvalidParameterValue'],
+      [{ ...login('ada'), TokenRevokeType: 'x'.repeat(257) }, 'InvalidParameterValue'],
     ] as const) {
       const { status, xml } = await ask(parameters);
       expect([status, valueOf(xml, 'Code')], xml).toEqual([400, code]);
     }
   });
+});
+
+it('answers SlowDown after repeated wrong LDAP passwords', async () => {
+  const statuses: number[] = [];
+  for (let attempt = 0; attempt < 10 && !statuses.includes(503); attempt++)
+    statuses.push((await ask(login('nobody', 'guess'))).status);
+  expect([...statuses.slice(0, 3), statuses.at(-1)]).toEqual([400, 400, 400, 503]);
 });
 
 it('whoever is refused is in the log with the reason, and without secrets', async () => {

@@ -48,6 +48,8 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.users.has(name), `The user ${name}`);
     grantorOf(authority, request, draft).checkUser(name);
+    if (draft.directory.users.get(name)?.isEnabled === !user.isEnabled && name !== who.accessKey)
+      request.demand([user.isEnabled ? 'EnableUser' : 'DisableUser'], { unlessDenied: true });
     return putUser(draft, name, user);
   });
   return { empty: 200 };

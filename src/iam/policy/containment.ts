@@ -3,6 +3,8 @@ import { matchesWildcard, type StepBudget } from '../../base/index.js';
 import { changesBucket, isBucketAction } from './actions.js';
 import { actionPairs, namesAction, namesResource, needOf } from './aws-rules.js';
 import { keyName, originOfKey } from './condition-keys.js';
+import { LISTING_ACTIONS } from './decide.js';
+import * as minio from './minio-rules.js';
 import type { Policy, Statement } from './policy.js';
 import type { Rules } from './variables.js';
 
@@ -68,6 +70,11 @@ class Proof {
     return namesAction(statement, needOf(action, standIn), this.#budget);
   }
 
+  #namesByMinio(statement: Statement, action: string): boolean {
+    const names = (one: string): boolean => minio.namesAction(statement, one, this.#budget);
+    return names(action) || (LISTING_ACTIONS.includes(action) && names('s3:ListBucket'));
+  }
+
   #isHeld(grant: Statement, held: readonly Statement[]): boolean {
     const conditions = new Set(grant.conditions.map(({ source }) => JSON.stringify(source)));
     const usable = held.filter(
@@ -79,8 +86,11 @@ class Proof {
     return actionPairs().every((pair) => {
       if (this.#budget.steps < 0) return false;
       if (!this.#names(grant, pair)) return true;
-      const holders = usable.filter((one) => this.#names(one, pair));
-      const [action] = pair;
+      const [action, awsAction] = pair;
+      const isNeededByMinio = action === awsAction && this.#namesByMinio(grant, action);
+      const holders = usable.filter(
+        (one) => this.#names(one, pair) && (!isNeededByMinio || this.#namesByMinio(one, action)),
+      );
       if (action.startsWith('s3:'))
         return this.#patternsOf(grant, action).every((pattern) =>
           holders.some((one) => this.#covers(one, pattern, action)),
@@ -124,6 +134,10 @@ class Proof {
       resources.length === 0 ||
       resources.some(({ kind, pattern }) => {
         if (kind === 'kms' || (this.#budget.steps -= 10) < 0) return false;
+        // MinIO matches a bucket with a trailing slash, so `*-prod` grants nothing on it without `*-prod/*`.
+        const missesSlash =
+          isBucketAction(action) && !pattern.includes('/') && /[*?]/.test(pattern) && !pattern.endsWith('*');
+        if (missesSlash && !resources.some((one) => one.pattern === `${pattern}/*`)) return false;
         if (pattern === wanted && (this.comparison.isSameUser || !pattern.includes('${'))) return true;
         // Only a `*` of the held pattern can match a wildcard of the wanted one.
         return !/[?$]/.test(pattern) && widened.some((name) => matchesWildcard(pattern, name, this.#budget));

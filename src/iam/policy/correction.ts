@@ -1,7 +1,8 @@
 /** Rewrites a statement so that it has the same meaning by AWS's rules and by MinIO's. */
 import { ACTION_NAMES } from './actions.js';
 import type { Condition } from './conditions.js';
-import type { Statement } from './policy.js';
+import { parsePolicy, type Statement } from './policy.js';
+import { PolicyError } from './refusal.js';
 import { resourceText } from './resources.js';
 
 type Source = Condition['source'];
@@ -100,6 +101,18 @@ export class Correction {
 
   statements(): readonly object[] | undefined {
     if (this.#outcome !== 'rewritten') return this.#outcome === 'removed' ? [] : undefined;
+    const Statement = this.#rewritten();
+    try {
+      if (this.statement.principals === undefined) parsePolicy({ Statement });
+      return Statement;
+    } catch (error) {
+      // A condition key or resource of the statement may not apply to the actions that are now listed.
+      if (error instanceof PolicyError) return undefined;
+      throw error;
+    }
+  }
+
+  #rewritten(): readonly object[] {
     const { isDeny, principals } = this.statement;
     const Condition: Record<string, object> = {};
     for (const [operator, key, values] of this.#conditions)
@@ -128,9 +141,7 @@ export class Correction {
         ),
       );
     return [
-      ...(this.#isNotAction
-        ? statementOf('NotAction', this.#actions, this.#resources)
-        : byService(this.#actions, this.#resources)),
+      ...statementOf(this.#isNotAction ? 'NotAction' : 'Action', this.#actions, this.#resources),
       ...byService(this.#moreActions, this.#resources),
       ...byService(this.#serverActions, []),
     ];

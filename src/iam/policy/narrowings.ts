@@ -235,7 +235,10 @@ class Analysis {
   }
 
   /** Tries the condition with the key absent, and with values that it does and does not list. */
-  #isStricter({ isDeny, principals }: Statement, { source: [, key, [first]], key: plain, holds }: Condition): boolean {
+  #isStricter(
+    { isDeny, principals, conditions }: Statement,
+    { source: [, key, [first]], key: plain, holds }: Condition,
+  ): boolean {
     const value = String(first).replace(/\$\{[^${}]*\}/g, 'x');
     const isPresent = ALWAYS_PRESENT.test(plain) || (principals === undefined && /:user(?:name|id)$/.test(plain));
     const samples = [
@@ -245,7 +248,15 @@ class Analysis {
     return samples.some((values) => {
       const facts = (name: string): readonly string[] => (name === keyName(key) ? values : anyValue());
       const holdsBy = (rules: Rules): boolean => holds({ rules, facts, budget: this.budget });
-      return holdsBy('aws') === isDeny && holdsBy('minio') !== isDeny;
+      // A Null condition on the same key can keep a Deny from applying where the key is absent.
+      const isGuarded = conditions.some(
+        (other) =>
+          other.holds !== holds &&
+          other.source[0] === 'Null' &&
+          other.source[1] === key &&
+          !other.holds({ rules: 'aws', facts, budget: this.budget }),
+      );
+      return holdsBy('aws') === isDeny && holdsBy('minio') !== isDeny && !(isDeny && isGuarded);
     });
   }
 

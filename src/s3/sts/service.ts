@@ -73,10 +73,12 @@ export function reasonOf(cause: unknown): string | undefined {
 
 function refused(error: unknown): S3Response {
   const known = isStorageError(error, ...PARAMETER_ERRORS) ? new S3Error('InvalidParameterValue') : toS3Error(error);
-  if (known.status >= 500) throw error;
+  const isThrottled = isStorageError(error, 'login-throttled');
+  if (known.status >= 500 && !isThrottled) throw error;
   // Do not reveal whether the key or the signature was wrong.
   const code = known.status === 403 ? 'AccessDenied' : known.code;
-  const message = isStorageError(error, ...PARAMETER_ERRORS, ...PROVIDER_ERRORS) ? error.message : known.message;
+  const isForClient = isThrottled || isStorageError(error, ...PARAMETER_ERRORS, ...PROVIDER_ERRORS);
+  const message = isForClient ? error.message : known.message;
   const document = wrap('Error', element('Type', '') + element('Code', code) + element('Message', message));
   return { status: known.status, headers: XML, body: xmlDocument('ErrorResponse', document, NAMESPACE) };
 }
