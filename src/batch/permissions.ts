@@ -17,9 +17,9 @@ export class Starter {
   ) {}
 
   /** Throws BatchError once the starter could no longer start the job. */
-  async current(): Promise<Delegate> {
+  async current(bucket = ''): Promise<Delegate> {
     const { accessKey } = this.delegation;
-    const delegate = await currentDelegate(this.tools, this.delegation);
+    const delegate = await currentDelegate(this.tools, this.delegation, bucket);
     if (delegate === undefined)
       throw new BatchError('denied', `The access key ${accessKey}, which started the job, is no longer valid.`);
     if (delegate.decide('admin:StartBatchJob') !== 'allowed')
@@ -29,14 +29,15 @@ export class Starter {
 
   /** Refuses a job whose starter lacks the permissions for its prefixes. Throws BatchError. */
   async requireFor(definition: Definition): Promise<void> {
-    const delegate = await this.current();
     const { bucket } = definition;
+    const delegate = await this.current(bucket);
     const pull = definition.type === 'replicate' && definition.direction === 'pull' ? definition : undefined;
     const refuse = (action: string, key: string): never => {
       throw new BatchError('denied', `${this.delegation.accessKey} is not allowed ${action} on ${bucket}/${key}*.`);
     };
     for (const prefix of definition.prefixes) {
-      if (pull === undefined && !delegate.mayListVersions(bucket, prefix)) refuse('s3:ListBucket', prefix);
+      if (pull === undefined && delegate.decide('s3:ListBucketVersions', { bucket, prefix }) !== 'allowed')
+        refuse('s3:ListBucket', prefix);
       const key = (pull?.targetPrefix ?? '') + prefix;
       for (const action of actionsOf(definition)) {
         // A prefix such as `logs` is usually meant for `logs/`. Each object is checked again.
@@ -48,7 +49,7 @@ export class Starter {
 
   /** As for a request that names the version. Throws ItemDenied, BatchError. */
   async require(definition: Definition, key: string, version: Version): Promise<void> {
-    const delegate = await this.current();
+    const delegate = await this.current(definition.bucket);
     const isUnversioned =
       version.versionId === NULL_VERSION_ID &&
       (await this.tools.store.bucketSettings(definition.bucket)).versioning === 'unversioned';

@@ -9,6 +9,10 @@ import { COMMENT, settingNamed } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
 import { normalizedValue, expectedValues } from './value-types.js';
 
+/** The time for an edit grows with the square of each. */
+const LINES_MAX = 1000;
+const VALUES_MAX = 100;
+
 export interface Edit {
   readonly stored: StoredSettings;
   /** The edited targets. */
@@ -58,6 +62,8 @@ function editLines(
   const idle: string[] = [];
   for (const line of text.split(/\r?\n/)) {
     if (line.trim() === '' || line.startsWith('#')) continue;
+    if (places.length === LINES_MAX)
+      throw new UsageError(`the input has more than ${LINES_MAX} lines of settings`, 'send them in several parts');
     const [, name = '', rest = ''] = /^\s*(\S+)\s*(.*)$/s.exec(line) ?? [];
     const place = placeNamed(name);
     const done = edit(after, place, rest.trim());
@@ -80,7 +86,9 @@ function valuesIn(place: Place, text: string): Map<string, string> {
   if (found === null)
     throw new UsageError(`no settings specified for ${nameOf(place)}`, 'add KEY=VALUE after the subsystem name');
   const values = new Map<string, string>();
-  while (found !== null) {
+  for (let count = 1; found !== null; count++) {
+    if (count > VALUES_MAX)
+      throw new UsageError(`${nameOf(place)} has more than ${VALUES_MAX} values in one line`, 'set each key once');
     const [, key = ''] = found;
     const start = begin.lastIndex;
     const unquotedStart = endOfQuotes(text, start);

@@ -13,6 +13,7 @@ import { clientOf } from '../net/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access, requirePermissions, neededFor, type Permission } from './access/access.js';
+import { bucketPolicyFor } from './access/bucket-policies.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { bucketCorsHeaders, corsHeaders, corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { errorResponse } from './response/error-response.js';
@@ -222,22 +223,15 @@ class S3Handler {
     watch: RevocationWatch,
   ): Promise<S3Response> {
     // These handlers decide only after they have parsed the body.
-    if (who === undefined && actionsOf(operation).length === 0) await this.#requireBucketPolicy(request.bucket);
+    if (who === undefined && actionsOf(operation).length === 0) {
+      const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
+      if (policy.statements.length === 0) throw new S3Error('AccessDenied');
+    }
     await requirePermissions(request.permission, neededFor(request, operation));
     const answer = await handlers[operation](this.#context, request);
     const { body } = answer;
     if (typeof body !== 'object' || body instanceof Uint8Array) return answer;
     return { ...answer, body: { length: body.length, stream: watch.guard(body.stream) } };
-  }
-
-  /** Without a bucket policy, an anonymous request is allowed nothing. */
-  async #requireBucketPolicy(bucket: string): Promise<void> {
-    try {
-      if ((await this.#context.store.bucketSettings(bucket)).documents.has('PolicyConfigJSON')) return;
-    } catch (error) {
-      if (!isStorageError(error, 'bucket-not-found')) throw error;
-    }
-    throw new S3Error('AccessDenied');
   }
 
   /** undefined for the root user's own credentials, which cannot be revoked. */

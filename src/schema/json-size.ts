@@ -3,6 +3,7 @@ import { SchemaError } from './error.js';
 
 /** What one call of `parseJson` may get from a request. */
 const VALUES_MAX = 200_000;
+const FIELDS_MAX = 60_000;
 const PART_LENGTH_MAX = 4 * 1024 * 1024;
 /** The parser builds white space and escaped strings character by character. */
 const SPACES_MAX = 64 * 1024;
@@ -10,7 +11,7 @@ const STRING_LENGTH_MAX = 2 * 1024 * 1024;
 /** An object is divided at the first field after this many characters. */
 const PART_LENGTH = 256 * 1024;
 
-const [QUOTE, BACKSLASH, COMMA, NEWLINE, SPACE] = [0x22, 0x5c, 0x2c, 0x0a, 0x20];
+const [QUOTE, BACKSLASH, COMMA, COLON, NEWLINE, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x0a, 0x20];
 /** Of a bracket, `[` or `]`, that is turned into a brace. */
 const [BRACE_BIT, OPEN, CLOSE] = [0x20, 0x7b, 0x7d];
 
@@ -33,7 +34,7 @@ export function jsonParts(text: string): Iterable<JsonPart> {
 }
 
 function* scan(text: string, partLength: number): Generator<JsonPart, void> {
-  let [start, lineOffset, lines, depth, valueCount, spaces] = [0, 0, 0, 0, 0, 0];
+  let [start, lineOffset, lines, depth, valueCount, fieldCount, spaces] = [0, 0, 0, 0, 0, 0, 0];
   const refuse = (problem: string): never => {
     throw new SchemaError(problem, [], lines + 1);
   };
@@ -55,13 +56,15 @@ function* scan(text: string, partLength: number): Generator<JsonPart, void> {
       const limit = at + STRING_LENGTH_MAX;
       for (at++; at < text.length && text.charCodeAt(at) !== QUOTE; at += text.charCodeAt(at) === BACKSLASH ? 2 : 1)
         if (at > limit) refuse(`a string is longer than ${STRING_LENGTH_MAX} characters`);
+    } else if (code === COLON) {
+      if (++fieldCount > FIELDS_MAX) refuse(`a value has more than ${FIELDS_MAX} fields`);
     } else if ((code | BRACE_BIT) === CLOSE) depth--;
     else if (code === COMMA || (code | BRACE_BIT) === OPEN) {
       if (++valueCount > VALUES_MAX) refuse(`a value has more than ${VALUES_MAX} items and fields`);
       if (code !== COMMA) depth++;
       else if (depth === 1 && at - start >= partLength && isFieldAt(text, at + 1)) {
         yield part(at, '}');
-        [start, lineOffset, valueCount] = [at + 1, lines, 0];
+        [start, lineOffset, valueCount, fieldCount] = [at + 1, lines, 0, 0];
       }
     }
   }

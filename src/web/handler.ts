@@ -239,7 +239,7 @@ export class ConsoleHandler {
     this.#sign(message, credentials);
     const { body } = await this.#authenticate(message, response);
     requireLength(message, FORM_LENGTH_MAX);
-    const form = readArchiveForm(await body.readAll(FORM_LENGTH_MAX));
+    const form = await readArchiveForm(await body.readAll(FORM_LENGTH_MAX));
     if (!BUCKET.test(form.bucket)) throw new ConsoleError('CallMalformed');
     const s3: RequestHandler = (request, answer) => {
       this.#sign(request, credentials);

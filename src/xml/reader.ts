@@ -21,6 +21,9 @@ const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not val
 const SLICE_LENGTH = 16 * 1024;
 /** S3's documents have one for a namespace, and two on a grantee. */
 const ATTRIBUTES_MAX = 50_000;
+/** Characters that can cost the parser ten times as much as others. The limit allows 1,000 keys that have nothing else. */
+const COSTLY = '&\r\n\t]-?';
+const COSTLY_MAX = 1_100_000;
 const LESS_THAN = 0x3c;
 
 export interface XmlElement {
@@ -128,6 +131,11 @@ function refuseHuge(bytes: Uint8Array, textLength: number): void {
     if (++count > 2 * ELEMENTS_MAX + 2) throw tooMany();
     start = next;
   }
+  if (bytes.length <= COSTLY_MAX) return;
+  let costly = 0;
+  for (const code of Buffer.from(COSTLY))
+    for (let at = bytes.indexOf(code); at >= 0; at = bytes.indexOf(code, at + 1))
+      if (++costly > COSTLY_MAX) throw malformed(`The document has more than ${COSTLY_MAX} escapes and line breaks.`);
 }
 
 function tooMany(): StorageError {

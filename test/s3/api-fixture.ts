@@ -10,11 +10,10 @@ import { createS3Handler, Traffic } from '../../src/s3/index.js';
 import type { CompressionRules, Kms } from '../../src/content/index.js';
 import type { ObjectStore } from '../../src/store/index.js';
 import { openDriveStore } from './drive-store.js';
+import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './requester.js';
 import { MemoryStore } from '../doubles/memory-store.js';
 
-export const ACCESS_KEY = 'testkey';
-export const SECRET_KEY = 'testsecret/with+signs';
-export const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
+export { ACCESS_KEY, NOW_MS, SECRET_KEY };
 
 export interface DoorFixture<S extends ObjectStore = MemoryStore> {
   readonly port: number;

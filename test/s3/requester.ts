@@ -4,7 +4,10 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import { connect } from 'node:net';
-import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './api-fixture.js';
+
+export const ACCESS_KEY = 'testkey';
+export const SECRET_KEY = 'testsecret/with+signs';
+export const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 
 export const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex');
 export const md5 = (data: string | Uint8Array): string => createHash('md5').update(data).digest('base64');
@@ -102,7 +105,7 @@ export function presign(spec: {
     `X-Amz-Expires=${spec.expires ?? '600'}`,
     `X-Amz-SignedHeaders=${encodeURIComponent(names.join(';'))}`,
     ...(spec.query === undefined ? [] : spec.query.split('&')),
-  ].sort();
+  ].sort((a, b) => (a.split('=')[0]! < b.split('=')[0]! ? -1 : 1));
   const canonical = [
     spec.method,
     spec.path,

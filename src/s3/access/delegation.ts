@@ -2,10 +2,12 @@
 import { isStorageError, type Clock } from '../../base/index.js';
 import type { Authority, Decision, Requester } from '../../iam/index.js';
 import { actForClient, clientOf, type ClientInfo } from '../../net/index.js';
+import type { ObjectStore } from '../../store/index.js';
 import { parseTarget } from '../request/query.js';
 import type { MessageHead } from '../request/request.js';
 import type { Credentials } from '../signature/own-requests.js';
 import { ALGORITHM } from '../signature/sigv4/scope.js';
+import { bucketPolicyFor, decideWithBucketPolicy } from './bucket-policies.js';
 import { AuthorizationContext } from './context.js';
 
 /** Plain JSON without secrets. Policy conditions see the address, transport and headers of the original request. */
@@ -32,7 +34,6 @@ export interface Delegate {
   readonly credentials: Credentials;
   /** `needs-tags`: the decision depends on tags, and none were given. */
   decide(action: string, wanted?: DelegatedAction): Decision | 'needs-tags';
-  mayListVersions(bucket: string, prefix: string): boolean;
 }
 
 export function delegationOf(message: MessageHead, { accessKey, user, userCreatedAt = '' }: Requester): Delegation {
@@ -40,10 +41,21 @@ export function delegationOf(message: MessageHead, { accessKey, user, userCreate
   return { accessKey, user, userCreatedAt, client: clientOf(message), headers: { 'user-agent': userAgent, referer } };
 }
 
-/** Undefined if the credentials have expired, or were disabled or deleted. Throws not-initialized. */
+interface DelegationTools {
+  readonly authority: Authority;
+  readonly clock: Clock;
+  readonly store: Pick<ObjectStore, 'bucketSettings'>;
+}
+
+/**
+ * Undefined if the credentials have expired, or were disabled or deleted. Throws not-initialized and store errors.
+ *
+ * @param policyBucket the bucket that decisions will be about, whose policy may deny them; empty for none
+ */
 export async function currentDelegate(
-  { authority, clock }: { readonly authority: Authority; readonly clock: Clock },
+  { authority, clock, store }: DelegationTools,
   { accessKey, user, userCreatedAt, client, headers }: Delegation,
+  policyBucket: string,
 ): Promise<Delegate | undefined> {
   const found = await findRequester(authority, accessKey).catch((error: unknown) => {
     if (isStorageError(error, 'account-disabled', 'token-invalid')) return undefined;
@@ -55,26 +67,25 @@ export async function currentDelegate(
   const socket = {} as MessageHead['socket'];
   actForClient(socket, client);
   const message = { headers: { ...headers, authorization: ALGORITHM }, rawHeaders: [], socket };
-  const delegate: Delegate = {
+  const policy = await bucketPolicyFor(authority, store, who, policyBucket);
+  return {
     credentials,
-    mayListVersions(bucket, prefix) {
-      const decision = delegate.decide('s3:ListBucketVersions', { bucket, prefix });
-      return (decision === 'open' ? delegate.decide('s3:ListBucket', { bucket, prefix }) : decision) === 'allowed';
-    },
     decide(action, { bucket = '', key = '', versionId, tags, prefix } = {}) {
       if (who.isOwner) return 'allowed';
       const target = parseTarget(prefix === undefined ? '/' : `/?prefix=${encodeURIComponent(prefix)}`);
       const operation = prefix === undefined ? undefined : 'ListObjectVersions';
       const existing = { known: tags, isNeeded: false };
       const decision = new AuthorizationContext({ message, method: 'GET', target }, who, clock, operation).decide(
-        (facts) => authority.decide(who, { action, bucket, key, facts }),
+        (facts) =>
+          bucket === ''
+            ? authority.decide(who, { action, bucket, key, facts })
+            : decideWithBucketPolicy(authority, who, policy, { action, bucket, key, facts }),
         { versionId },
         existing,
       );
       return existing.isNeeded && tags === undefined ? 'needs-tags' : decision;
     },
   };
-  return delegate;
 }
 
 async function findRequester(

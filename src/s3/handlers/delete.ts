@@ -25,7 +25,8 @@ import type { DeleteObjectsParameters, DeleteParameters } from '../parameters/de
 import { requireSigned } from '../parameters/origin.js';
 import { checkKey, trimKey } from '../parameters/values.js';
 import type { RequestBody } from '../request/body.js';
-import { verifyDocument } from '../request/document-body.js';
+import { DOCUMENT_BYTES_MAX, verifyDocument } from '../request/document-body.js';
+import { ownTurn } from '../request/large-documents.js';
 import { deleteEverywhere } from './delete-unarrived.js';
 import { forceDelete } from './force-delete.js';
 import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
@@ -81,6 +82,8 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_DELETES }, work));
+  // Escaping the keys of a large request costs as much as parsing them.
+  if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
   return {
     status: 200,
     headers: { 'Content-Type': 'application/xml' },

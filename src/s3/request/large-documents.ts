@@ -6,8 +6,8 @@ import { S3Error } from '../errors.js';
 /** Smaller documents cost no more than their connections do, and are never refused or delayed. */
 const SMALL_BYTES_MAX = 32 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
-/** After a parser has kept the event loop busy for this long, other requests get as much time before the next one. */
-const REST_MS = 20;
+/** After a turn of at least `min`, other requests get as much time, up to `max`, before the next turn. */
+const REST_MS = { min: 20, max: 250 };
 
 let bufferedBytes = 0;
 const parsers = new Slots(1);
@@ -51,7 +51,8 @@ export function ownTurn(): Promise<void> {
       const startedMs = performance.now();
       begin();
       await setImmediate();
-      if (performance.now() - startedMs >= REST_MS) await sleep(REST_MS);
+      const busyMs = performance.now() - startedMs;
+      if (busyMs >= REST_MS.min) await sleep(Math.min(busyMs, REST_MS.max));
     });
   });
 }

@@ -1,20 +1,24 @@
 /** The form that asks for a zip download. Its keys stay encoded, outside the heap, until each one is needed. */
 import { isAscii } from 'node:buffer';
+import { setImmediate } from 'node:timers/promises';
 import { KEY_BYTES_MAX } from '../../base/index.js';
 import { parseQuery } from '../../s3/index.js';
 import { ConsoleError } from '../errors.js';
 import type { ArchiveOptions } from './archive.js';
 
 const FILES_MAX = 10_000;
+const OTHER_FIELDS_MAX = 10;
+const FIELDS_PER_TURN = 50;
 /** A name and a key of which every byte is escaped. */
 const FIELD_BYTES_MAX = 3 * KEY_BYTES_MAX + 'prefix='.length;
 
 /** Throws CallMalformed, BadRequest. */
-export function readArchiveForm(body: Buffer): ArchiveOptions {
+export async function readArchiveForm(body: Buffer): Promise<ArchiveOptions> {
   if (!isAscii(body)) throw new ConsoleError('CallMalformed');
   const named = new Map<string, string>();
   const keyFields: Buffer[] = [];
   for (let start = 0, count = 1; start < body.length; count++) {
+    if (count % FIELDS_PER_TURN === 0) await setImmediate();
     const found = body.indexOf('&', start);
     const field = body.subarray(start, found < 0 ? body.length : found);
     start += field.length + 1;
@@ -27,16 +31,18 @@ export function readArchiveForm(body: Buffer): ArchiveOptions {
         'CallMalformed',
         `A zip download is limited to ${FILES_MAX} objects. Use \`mts cp -r\` instead.`,
       );
-    if (count - keyFields.length > 10) throw new ConsoleError('CallMalformed');
+    if (count - keyFields.length > OTHER_FIELDS_MAX) throw new ConsoleError('CallMalformed');
   }
   const prefix = named.get('prefix') ?? '';
-  function* keys(): Generator<string, void> {
-    for (const field of keyFields) {
-      const [, key] = decoded(field);
-      if (key.startsWith(prefix)) yield key;
-    }
+  const wanted: Buffer[] = [];
+  for (const [index, field] of keyFields.entries()) {
+    if (index % FIELDS_PER_TURN === 0) await setImmediate();
+    if (decoded(field)[1].startsWith(prefix)) wanted.push(field);
   }
-  if (keys().next().done === true) throw new ConsoleError('CallMalformed');
+  if (wanted.length === 0) throw new ConsoleError('CallMalformed');
+  function* keys(): Generator<string, void> {
+    for (const field of wanted) yield decoded(field)[1];
+  }
   return { bucket: named.get('bucket') ?? '', prefix, keys: keys() };
 }
 
