@@ -8,6 +8,7 @@ import {
   type TargetLine,
   type Totals,
 } from '../../src/client/index.js';
+import { loadUnlistedKeys } from '../../src/doctor/index.js';
 import type { RemotePlace } from '../../src/operations/index.js';
 import { AdminCommand, argument, EXIT, Failure } from '../../src/view/index.js';
 
@@ -83,8 +84,10 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
   async #compareSites(old: RemotePlace, next: RemotePlace): Promise<void> {
     const { compareSites } = await (await loadVerify()).loadSiteComparison();
     const names = [old.s3.alias.name, next.s3.alias.name] as const;
+    const { unlistedKeys: findUnlisted } = await loadUnlistedKeys();
+    const options = { withBytes: this.flags.bytes, signal: this.signal, findUnlisted };
     let isSafe = false;
-    for await (const line of compareSites(old.s3, next.s3, { withBytes: this.flags.bytes, signal: this.signal })) {
+    for await (const line of compareSites(old.s3, next.s3, options)) {
       isSafe = 'result' in line && line.result.losses === 0;
       this.say({ status: 'success', ...line }, describeSiteLine(line, ...names));
       await this.outputReady();
@@ -110,7 +113,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     if (target.key !== '' && target.key !== source.key)
       throw new UsageError('A replica has the keys of its source: give the prefix only with the source.');
     const { compareBuckets, s3Side } = await loadVerify();
-    const options = { prefix: source.key, withBytes, signal: this.signal };
+    const { unlistedKeys: findUnlisted } = await loadUnlistedKeys();
+    const options = { prefix: source.key, withBytes, signal: this.signal, findUnlisted };
     const sides = {
       source: s3Side(source.s3, source.bucket, options),
       target: s3Side(target.s3, target.bucket, options),

@@ -12,3 +12,5 @@ export const loadMigration = async () => ({
   ...(await import('./migration/from-server.js')),
 });
 export const loadSupportBundle = () => import('./support-bundle.js');
+/** The keys that MinIO serves but does not list. */
+export const loadUnlistedKeys = () => import('./migration/unlisted-keys.js');

@@ -1,5 +1,5 @@
 /** Compares two versioned buckets version by version, in the server and on the command line. */
-export { compareBuckets } from './compare.js';
+export { batches, compareBuckets } from './compare.js';
 export {
   differingFacts,
   digestOf,

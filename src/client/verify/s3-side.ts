@@ -24,7 +24,7 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
     },
 
     async *unlistedKeys() {
-      yield* (await import('./unlisted-keys.js')).unlistedKeys(s3, bucket, verifyOptions);
+      yield* verifyOptions.findUnlisted?.(s3, bucket, verifyOptions) ?? [];
     },
 
     async describe(key, versionId, withBytes) {

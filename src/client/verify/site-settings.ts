@@ -1,5 +1,4 @@
 /** The settings of a bucket, each as a list of entries that can be compared between two servers. */
-import { isSiteRule } from '../../bucket/index.js';
 import { Admin } from '../admin/admin.js';
 import { readText } from '../body.js';
 import { isS3Error } from '../errors.js';
@@ -93,7 +92,7 @@ async function lifecycleActions(at: BucketAt, names: readonly string[]): Promise
 /** With the address of the target instead of its ARN, which differs between servers. */
 async function replicationRules(at: BucketAt): Promise<string[]> {
   const root = await rootOf(at, 'replication');
-  const rules = childrenOf(root, 'Rule').filter((rule) => !isSiteRule(textOf(rule, 'ID')));
+  const rules = childrenOf(root, 'Rule').filter((rule) => !textOf(rule, 'ID').startsWith('site-repl-'));
   const targets = rules.length === 0 ? [] : await new ReplicationAdmin(at.s3).targets(at.bucket);
   return rules.map((rule) => {
     const arns = [textOf(child(rule, 'Destination'), 'Bucket'), textOf(root, 'Role')];

@@ -1,3 +1,5 @@
+import type { S3 } from '../s3.js';
+
 export interface ListedVersion {
   readonly versionId: string;
   readonly isDeleteMarker: boolean;
@@ -60,6 +62,8 @@ export interface VerifyOptions {
   readonly prefix: string;
   readonly withBytes: boolean;
   readonly signal: AbortSignal;
+  /** Searches a source for keys that it does not list. */
+  readonly findUnlisted?: (s3: S3, bucket: string, options: VerifyOptions) => AsyncIterable<ListedKey>;
 }
 
 /** A difference between two deployments in anything but a version. */

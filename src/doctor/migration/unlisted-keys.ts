@@ -2,12 +2,9 @@
  * The keys that MinIO serves but does not list: `a/b`, if `a` is an object too. Its resync and scanner miss them as
  * well. They are found by a search of its drives through the admin API.
  */
+import { loadAdmin, loadVerify } from '../../client/index.js';
+import type { Admin, ListedKey, ListedVersion, Marker, S3, VerifyOptions } from '../../client/index.js';
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../format/index.js';
-import { Admin } from '../admin/admin.js';
-import type { S3 } from '../s3.js';
-import type { Marker } from '../s3-types.js';
-import { batches } from './compare.js';
-import type { ListedKey, ListedVersion, VerifyOptions } from './types.js';
 
 /** A larger directory is searched key by key, so that no request keeps the server busy for long. */
 const DIRECTORY_KEYS_MAX = 50_000;
@@ -21,7 +18,8 @@ export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptio
   const { headers, body } = await s3.request({ method: 'HEAD', bucket, signal: options.signal });
   body.resume();
   if (!/^minio/i.test(headers['server']?.toString() ?? '')) return;
-  const admin = new Admin(s3);
+  const admin = new (await loadAdmin()).Admin(s3);
+  const { batches } = await loadVerify();
   for await (const patterns of batches(searchPatterns(s3, bucket, options)))
     for (const found of await Promise.all(patterns.map((pattern) => search(admin, bucket, pattern, options.signal))))
       yield* found.filter(({ key }) => key.startsWith(options.prefix));
