@@ -3,14 +3,22 @@
  * revoked, and so would MinIO, which does not know the records.
  */
 import { StorageError } from '../../base/index.js';
-import { identityAt } from '../accounts/documents.js';
+import type { Directory } from '../accounts/directory.js';
+import { identityAt, type Document } from '../accounts/documents.js';
 import { withoutRecords } from '../accounts/silo-records.js';
 import type { Identities } from '../identities.js';
-import type { Draft } from './draft.js';
+
+/** The part of a change's draft that is needed. */
+interface Documents {
+  readonly directory: Directory;
+  read(path: string): Promise<Document | undefined>;
+  write(path: string, document: Document): Promise<void>;
+  remove(path: string): Promise<void>;
+}
 
 /** Removes what is revoked, and only then the records, so that an interrupted run can be repeated. */
 export async function completeRevocations(
-  draft: Draft,
+  draft: Documents,
   identities: Pick<Identities, 'learn' | 'unreadable'>,
 ): Promise<void> {
   const { revocations, groups } = draft.directory;
