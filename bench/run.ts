@@ -8,6 +8,7 @@ import { run as benchEncrypted } from './encrypted.js';
 import { run as benchEvents } from './events.js';
 import { run as benchHeal, type HealRate } from './heal.js';
 import { run as benchKernel } from './kernel.js';
+import { run as benchLargeBodies } from './large-bodies.js';
 import { run as benchMd5 } from './md5.js';
 import { run as benchPeer } from './peer.js';
 import { run as benchReactions, type ReactionRow } from './reactions.js';
@@ -86,4 +87,5 @@ if (wants('heal')) {
 }
 // Only on request: it needs the services of `npm run test:rest`.
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
+if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);
 if (wants('start-up')) benchStartUp();
