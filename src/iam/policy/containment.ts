@@ -148,7 +148,9 @@ class Proof {
   /** True if no request is subject to both statements. */
   #avoids(grant: Statement, denial: Statement): boolean {
     if (this.#budget.steps < 0) return false;
-    const shared = actionPairs().filter((pair) => this.#names(grant, pair) && this.#names(denial, pair));
+    const isDenied = (pair: Pair): boolean =>
+      this.#names(denial, pair) || minio.namesAction(denial, pair[0], this.#budget);
+    const shared = actionPairs().filter((pair) => this.#names(grant, pair) && isDenied(pair));
     if (shared.length === 0) return true;
     const isScoped = ({ family, resources }: Statement): boolean => family === 's3' && resources.length > 0;
     if (!isScoped(grant) || !isScoped(denial) || shared.some(([action]) => !action.startsWith('s3:'))) return false;
