@@ -24,7 +24,12 @@ export interface DriveInfo {
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
+  /** Set while the drive has the file at `KNOCK_PATH`. */
+  readonly isKnocked?: true;
 }
+
+/** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
+export const KNOCK_PATH = 'mts/knock';
 
 /**
  * Only `online` drives accept calls. `offline`: the drive or its node is unavailable. `faulty`: it returns I/O errors

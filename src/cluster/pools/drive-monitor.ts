@@ -74,13 +74,9 @@ export class DriveMonitor {
   async #look(drive: Drive): Promise<void> {
     // Other nodes check their own drives and report changes.
     const isKnown = !drive.isLocal && isUp(drive);
-    const failure: unknown = isKnown
-      ? undefined
-      : await drive.info().then(
-          () => undefined,
-          (error: unknown) => error,
-        );
-    if (failure === undefined && drive.isLocal) await this.options.claims?.answer(drive);
+    let failure: unknown;
+    const info = isKnown ? undefined : await drive.info().catch((error: unknown) => void (failure = error));
+    if (info?.isKnocked === true && drive.isLocal) await this.options.claims?.answer(drive);
     const isUpNow = failure === undefined && isUp(drive);
     if (isUpNow && this.#down.delete(drive.endpoint))
       this.log.info(`drive ${drive.endpoint} is back online`, { drive: drive.endpoint });

@@ -13,10 +13,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isStorageError, UsageError, type Log } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import type { Drive } from '../drive.js';
+import { KNOCK_PATH, type Drive } from '../drive.js';
 
 const NOTE_PATH = 'mts/served-by.json';
-const KNOCK_PATH = 'mts/knock';
 /** Servers check for the knock file every two seconds. */
 const KNOCK_LIMIT_MS = 5000;
 const KNOCK_PAUSE_MS = 200;

@@ -63,7 +63,7 @@ export class ThreadLink {
   /** Why no call can be made any more. */
   #end: StorageError | undefined;
   #deadlineTimer: NodeJS.Timeout | undefined;
-  readonly #probeTimer: NodeJS.Timeout;
+  #probeTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly worker: DriveThread,
@@ -74,10 +74,6 @@ export class ThreadLink {
     worker.on('message', (batch: ResponseBatch) => this.#receive(batch));
     worker.on('error', (error) => this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`));
     worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has exited`));
-    this.#probeTimer = setInterval(() => {
-      if (this.state !== 'online') this.#probe();
-    }, PROBE_INTERVAL_MS);
-    this.#probeTimer.unref();
   }
 
   get state(): DriveState {
@@ -154,6 +150,7 @@ export class ThreadLink {
 
   #receive(batch: ResponseBatch): void {
     this.#state = batch.state;
+    if (batch.state !== 'online') this.#probeUntilOnline();
     if (!this.#isReady) {
       this.#isReady = true;
       for (const pending of this.#pending.values()) pending.deadlineAtMs = performance.now() + this.deadlineMs;
@@ -233,6 +230,7 @@ export class ThreadLink {
       if (pending.deadlineAtMs > now) break;
       this.#pending.delete(id);
       this.#isHung = true;
+      this.#probeUntilOnline();
       this.#meter.failed('drive-timeout');
       pending.reject(
         this.#error(
@@ -244,6 +242,15 @@ export class ThreadLink {
     }
     if (this.#isHung) this.#probe();
     if (this.#pending.size === 0) this.#whenIdle?.();
+  }
+
+  #probeUntilOnline(): void {
+    if (this.#end !== undefined) return;
+    this.#probeTimer ??= setInterval(() => {
+      if (this.state !== 'online') return this.#probe();
+      clearInterval(this.#probeTimer);
+      this.#probeTimer = undefined;
+    }, PROBE_INTERVAL_MS).unref();
   }
 
   #probe(): void {

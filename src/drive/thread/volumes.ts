@@ -1,11 +1,11 @@
 /** Volumes, and plain files in them, in the drive's thread. */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, renameSync, rmdirSync, statfsSync, statSync, unlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, statfsSync, statSync, unlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { compareKeys, StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import type { DriveInfo, VolumeInfo } from '../drive.js';
+import { KNOCK_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { hasEntry } from './files/entries.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
@@ -44,6 +44,7 @@ export class Volumes {
         deviceId,
         folderInode,
         isRootDevice: deviceId === statSync('/').dev,
+        ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${KNOCK_PATH}`) && { isKnocked: true }),
       };
     });
   }
