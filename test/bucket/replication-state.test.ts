@@ -40,11 +40,12 @@ it('reads the status of old releases from the user metadata, and that of a delet
 
 it('a version awaits only targets that the bucket still replicates to', () => {
   const document = Buffer.from(`<Rule><Destination><Bucket>${A}</Bucket></Destination></Rule>`);
-  const settings = { documents: new Map([['ReplicationConfigXML', document] as const]) };
+  const plain = { createdMs: 1, updatedMs: new Map(), versioning: 'enabled', objectLockEnabled: false } as const;
+  const settings = { ...plain, documents: new Map([['ReplicationConfigXML', document] as const]) };
   const awaits = (status: string): boolean => awaitsReplication(version(sent(status)), settings);
   expect([`${A}=PENDING;`, `${A}=FAILED;${B}=COMPLETED;`, 'FAILED'].map(awaits)).toEqual([true, true, true]);
   expect([`${A}=COMPLETED;${B}=FAILED;`, ''].map(awaits)).toEqual([false, false]);
-  expect(awaitsReplication(version(sent('PENDING')), { documents: new Map() })).toBe(false);
+  expect(awaitsReplication(version(sent('PENDING')), { ...plain, documents: new Map() })).toBe(false);
 });
 
 it.each([EARLY, LATE, '2025-03-01T10:00:10.12Z'])('writes the time %s as Go does', (text) => {

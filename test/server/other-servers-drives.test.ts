@@ -14,9 +14,10 @@ import {
 } from '../../src/format/index.js';
 import { startServer } from '../../src/index.js';
 import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
+import { sealPayload } from '../../src/wire/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { request } from '../s3/requester.js';
-import { ROOT, type Keys } from './access-fixture.js';
+import { AccessServer, ROOT, type Keys } from './access-fixture.js';
 
 const fourDrives = (folder: string): string[] => [1, 2, 3, 4].map((number) => join(folder, `d${number}`));
 
@@ -90,6 +91,20 @@ describe('drives of Silo', () => {
       { timeout: 60_000 },
     );
   });
+});
+
+it("a Deny of Silo's action admin:ChangeMyPassword keeps a user from changing their secret key", async () => {
+  const server = await AccessServer.start();
+  const reads = { Effect: 'Allow', Action: 's3:GetObject', Resource: '*' };
+  const changeSecret = async ({ accessKey, secretKey }: Keys): Promise<number> => {
+    const body = await sealPayload(secretKey, Buffer.from('{"secretKey":"another-secret","status":"enabled"}'));
+    const target = `/minio/admin/v3/add-user?accessKey=${accessKey}`;
+    return (await request(server.port, { method: 'PUT', target, body, accessKey, secretKey, timeMs: Date.now() }))
+      .status;
+  };
+  expect(await changeSecret(await server.addUser('free', reads))).toBe(200);
+  const denial = { Effect: 'Deny', Action: 'admin:ChangeMyPassword' };
+  expect(await changeSecret(await server.addUser('fixed', reads, denial))).toBe(403);
 });
 
 describe('drives of RustFS', () => {

@@ -34,7 +34,8 @@ export async function userInfo({ changes }: AdminContext, request: AdminRequest)
 export async function addUser({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   const { who } = request;
-  request.demand(['CreateUser'], { unlessDenied: name === who.accessKey });
+  const isOwn = name === who.accessKey;
+  request.demand(isOwn ? ['CreateUser', 'ChangeMyPassword'] : ['CreateUser'], { unlessDenied: isOwn });
   if (who.user === name && who.accessKey !== name)
     throw new AdminError(
       'XMinioAdminInvalidArgument',
@@ -48,7 +49,7 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.users.has(name), `The user ${name}`);
     grantorOf(authority, request, draft).checkUser(name);
-    if (draft.directory.users.get(name)?.isEnabled === !user.isEnabled && name !== who.accessKey)
+    if (draft.directory.users.get(name)?.isEnabled === !user.isEnabled && !isOwn)
       request.demand([user.isEnabled ? 'EnableUser' : 'DisableUser'], { unlessDenied: true });
     return putUser(draft, name, user);
   });

@@ -34,7 +34,7 @@ const ADMIN_ACTIONS = named(
   SetBucketQuota SetBucketTarget SetTier SiteReplicationAdd SiteReplicationDisable SiteReplicationInfo
   SiteReplicationOperation SiteReplicationRemove SiteReplicationResync StartBatchJob StorageInfo TopLocksInfo
   UpdatePolicyAssociation UpdateServiceAccount ClusterInfo DriveInfo ForceUnlock GenerateBatchJob InspectData
-  LicenseInfo PoolInfo PoolList SetInfo`,
+  LicenseInfo PoolInfo PoolList SetInfo ChangeMyPassword`,
 );
 const KMS_ACTIONS = named(
   'kms',
