@@ -2,6 +2,7 @@
 import type { Clock } from '../base/index.js';
 import {
   bucketIdentityHeaders,
+  bucketSiteState,
   decidingRules,
   siteArns,
   type BucketSettings,
@@ -95,6 +96,17 @@ export class TargetProxy {
       return [{ versionId: headers['x-amz-version-id']?.toString() ?? 'null', modifiedMs }];
     };
     return (await Promise.all((await this.#targetsFor(settings, request, deletes)).map(copyOn))).flat();
+  }
+
+  /** True only if every peer site has responded that it lacks the version. */
+  async isOnNoSite(settings: BucketSettings, bucket: string, key: string, versionId: string): Promise<boolean> {
+    const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
+    const arns = siteArns(settings);
+    const sites = await this.#targetsFor(settings, request, ({ arn }) => arns.includes(arn));
+    if (sites.length === 0 || sites.length < arns.length || bucketSiteState(bucket, settings).isPartlyLinked)
+      return false;
+    const responses = await Promise.all(sites.map((target) => this.#ask(settings, target, request)));
+    return responses.every((response) => response === 404);
   }
 
   async #targetsFor(

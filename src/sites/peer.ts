@@ -181,6 +181,12 @@ export class PeerClients {
     return peer;
   }
 
+  /** The sender of a message that names none: the only peer that can be MinIO, if there is just one. */
+  soleMinio(peers: readonly Site[]): Site | undefined {
+    const candidates = peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts !== true);
+    return peers.length === 1 ? peers[0] : candidates.length === 1 ? candidates[0] : undefined;
+  }
+
   /** A time in a message from MinIO, by this site's clock. With several MinIO peers, the smallest correction applies. */
   async minioTime(peers: readonly Site[], sentMs: number): Promise<number> {
     const unknown = peers.filter(({ deploymentID }) => !this.#connected.has(deploymentID));

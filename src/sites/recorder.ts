@@ -116,8 +116,11 @@ export class SiteRecorder {
       const replacedMs = (await this.outbox.tombstone(removal))?.atMs ?? 0;
       const atMs = Math.max(this.options.clock.now(), replacedMs + 1);
       const identity = { originMs: atMs, replacedMs, liveMs: atMs, awaited: [], isPartlyLinked: true };
-      await store.makeBucket(name, { ...options, versioning: 'enabled', createdMs: atMs });
-      if (replacedMs > 0) await store.updateBucket(name, siteStateDocuments(identity));
+      const documents = new Map([
+        ...(options.documents ?? []),
+        ...(replacedMs > 0 ? siteStateDocuments(identity) : []),
+      ]);
+      await store.makeBucket(name, { ...options, documents, versioning: 'enabled', createdMs: atMs });
       await this.outbox.queue(state.peers, { kind: 'bucket', name, atMs });
     });
     await this.options.deliver(name);

@@ -10,6 +10,6 @@ const SEEDS = Array.from({ length: scaled(1, 10) }, (_, index) => FIRST_SEED + i
 
 it.each(SEEDS)(
   'two mts sites and MinIO lose nothing, restore nothing deleted and weaken no protection (seed %i)',
-  { timeout: 600_000 },
+  { tags: ['exhaustive'], timeout: 600_000 },
   (seed) => runHistory({ seed, rounds: 2, minio: MINIO }),
 );

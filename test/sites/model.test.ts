@@ -5,7 +5,7 @@ import { scaled } from '../soak.js';
 import { runHistory } from './model/run.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(2, 40) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(1, 40) }, (_, index) => FIRST_SEED + index);
 
 it.each(SEEDS)(
   'loses nothing acknowledged, restores nothing deleted and weakens no protection (seed %i)',

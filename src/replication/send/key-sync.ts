@@ -5,6 +5,7 @@
 import { isStorageError, StorageError, type Clock } from '../../base/index.js';
 import {
   afterDeletion,
+  afterUpdate,
   awaitsDeletion,
   bucketIdentityHeaders,
   changeTimeNs,
@@ -27,7 +28,15 @@ import {
 } from '../../bucket/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { Kms } from '../../content/index.js';
-import { decodeVersion, isPurged, msToNs, nsToMs, type Version, type XlVersionEntry } from '../../format/index.js';
+import {
+  decodeVersion,
+  isPurged,
+  msToNs,
+  nsToMs,
+  type ObjectVersion,
+  type Version,
+  type XlVersionEntry,
+} from '../../format/index.js';
 import { exportVersion, type Store } from '../../store/index.js';
 import { reasonOf } from '../errors.js';
 import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
@@ -36,6 +45,9 @@ import { TransferRefusal, type Destination } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
 import type { TransferCounts } from './transfer-counts.js';
 import { syncPlainCopy, syncReplica, type SyncOutcome } from './version-sync.js';
+
+/** A change that has waited this long may have been overtaken by one on the target. */
+const LATE_MS = 2000;
 
 export interface KeyFailure {
   readonly message: string;
@@ -72,7 +84,7 @@ export interface KeySyncOptions {
   readonly counts: Pick<TransferCounts, 'uploaded'>;
   /** Called for each version that was sent, and for its first failure. Never rejects. */
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
-  /** Called when another target needs a deletion again. */
+  /** Called when another target needs a key again. */
   readonly onPending: (arn: string, key: string) => void;
 }
 
@@ -195,6 +207,12 @@ export class KeySync {
       version,
       object,
       confirm: () => this.#confirm(version),
+      isLate: (changedNs: bigint) =>
+        statusOf(version, arn) === 'FAILED' ||
+        nsToMs(changedNs) <= Math.max(startedMs, this.options.clock.now() - LATE_MS),
+      // The source of a one-way rule stays as it is.
+      adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) =>
+        isSite ? this.#adopt(settings, sent, metaUser) : undefined,
       isFirstAttempt: !mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs,
     };
     if (!this.#isPlain) return syncReplica(task);
@@ -202,6 +220,19 @@ export class KeySync {
     this.#hasAppended ||= outcome.wasSent;
     this.#claimed.add(outcome.versionId ?? '');
     return outcome;
+  }
+
+  /** Changes the version as a client would, so that the other sites get the change too. */
+  async #adopt(settings: BucketSettings, sent: ObjectVersion, metaUser: ObjectVersion['metaUser']): Promise<void> {
+    const { clock, onPending } = this.options;
+    const { key } = this.request;
+    await this.#record(sent, (before) =>
+      before.kind === 'object'
+        ? afterUpdate(settings, key, { before, after: { ...before, metaUser } }, msToNs(clock.now()))
+        : before,
+    );
+    for (const arn of new Set(replicationRules(settings).map((rule) => rule.arn)))
+      if (arn !== this.options.arn) onPending(arn, key);
   }
 
   async #confirm({ versionId, modTimeNs }: Version): Promise<Version> {

@@ -13,11 +13,11 @@ import type { Destination, Outcome } from '../transfer/destination.js';
 import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
 import type { OutgoingObject } from '../transfer/outgoing.js';
 import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
-import { updateOnMinio } from '../transfer/send-metadata-minio.js';
+import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio.js';
 import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
-export interface VersionTask {
+export interface VersionTask extends Pick<MinioUpdate, 'isLate' | 'adopt'> {
   readonly destination: Destination;
   readonly arn: string;
   readonly key: string;
@@ -85,7 +85,7 @@ async function syncProperties(task: VersionTask, object: OutgoingObject, before:
     const current = await task.confirm();
     return current.kind === 'object' ? current : object.version;
   };
-  if (typeof found === 'object') return updateOnMinio({ destination, object, reload }, found);
+  if (typeof found === 'object') return updateOnMinio({ ...task, object, reload }, found);
   if (found === 'sealed') return putProperties(destination, object, version.versionId, unsentChanges(version));
   // Credentials that may only write.
   if (found === 'absent')

@@ -21,7 +21,8 @@ export async function inspectVersion(destination: Destination, key: string, vers
   if (error === undefined || destination.protocol === 'plain') return found;
   // A proxy or an expired token causes the same statuses, but also for a version that does not exist.
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
-  return found;
+  // 400 is also the response to a request that was signed before the client knew the region.
+  return found === 'marker' ? found : (await head(destination, key, versionId)).found;
 }
 
 /** With the error whose status suggests that the version exists. */

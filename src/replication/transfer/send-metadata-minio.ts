@@ -3,9 +3,19 @@
  * restores only what the request dates later than its own record. So ordinary S3 requests set each property by itself.
  */
 import { pause } from '../../base/index.js';
-import { lockOf, tagsOf, unsentChanges, weakensLock, withLock, type ReplicatedProperty } from '../../bucket/index.js';
+import {
+  REPLICATED_PROPERTIES,
+  changeTimeNs,
+  isReplica,
+  lockOf,
+  tagsOf,
+  unsentChanges,
+  weakensLock,
+  withLock,
+  type ReplicatedProperty,
+} from '../../bucket/index.js';
 import { isS3Error, type ObjectHead } from '../../client/index.js';
-import type { ObjectVersion } from '../../format/index.js';
+import { msToNs, type ObjectVersion } from '../../format/index.js';
 import type { Destination } from './destination.js';
 import { inspectVersion } from './inspect.js';
 import type { OutgoingObject } from './outgoing.js';
@@ -15,15 +25,20 @@ import { copyOntoItself, differences, putProperties } from './send-metadata.js';
 const CONFLICT_WAIT_MS = 15_000;
 const CONFLICT_POLL_MS = 500;
 
-interface MinioUpdate {
+export interface MinioUpdate {
   readonly destination: Destination;
   readonly object: OutgoingObject;
   /** The version as it is here now. */
   readonly reload: () => Promise<ObjectVersion>;
+  /** Whether a change here has waited long enough for a client to make a later one there. */
+  readonly isLate: (changedNs: bigint) => boolean;
+  /** Takes over the metadata that has prevailed there. */
+  readonly adopt: (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => Promise<void>;
 }
 
 /** Throws if the replica lacks a change afterwards. */
-export async function updateOnMinio({ destination, object, reload }: MinioUpdate, found: ObjectHead): Promise<void> {
+export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Promise<void> {
+  const { destination, object, reload } = update;
   const { key } = object;
   const inspect = async (): Promise<ObjectHead | undefined> => {
     const now = await inspectVersion(destination, key, object.version.versionId);
@@ -31,7 +46,8 @@ export async function updateOnMinio({ destination, object, reload }: MinioUpdate
   };
   let [head, version]: [ObjectHead | undefined, ObjectVersion] = [found, object.version];
   // MinIO does not show when it changed a property. It sends that time with its own change, and the later one wins here.
-  for (let waitedMs = 0; head && hasUnsent(head) && waitedMs < CONFLICT_WAIT_MS; waitedMs += CONFLICT_POLL_MS) {
+  const waitMs = isReplica(version) ? CONFLICT_WAIT_MS : 0;
+  for (let waitedMs = 0; head && hasUnsent(head) && waitedMs < waitMs; waitedMs += CONFLICT_POLL_MS) {
     if (outdated(version, head).length === 0) return;
     await pause(CONFLICT_POLL_MS, destination.signal);
     destination.signal.throwIfAborted();
@@ -42,18 +58,76 @@ export async function updateOnMinio({ destination, object, reload }: MinioUpdate
   const before = head;
   const changed = outdated(version, head);
   if (changed.length === 0) return;
-  if (hasUnsent(head) && changed.some((property) => weakens(version, before, property)))
+  const contested = changed.filter((property) => isContested(update, version, before, property));
+  if (hasUnsent(head) && changed.some((one) => !contested.includes(one) && weakens(version, before, one)))
     throw new Error('the target has a change of this version that it has not sent yet; its lock stays until then');
+  if (contested.length > 0) return settleByTime(update, { version, head, changed, contested }, inspect);
   try {
     await putProperties(destination, { key, version }, version.versionId, changed, head);
   } catch (error) {
     // The policy that MinIO documents for replication does not allow PutObjectTagging.
     if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
-    await copyOntoItself(destination, { ...object, version: merged(version, head, changed) }, laterThan(head));
+    await copyOntoItself(
+      destination,
+      { ...object, version: merged(version, head, changed) },
+      changeTimes(version, head, []),
+    );
   }
   const after = await inspect();
   const lost = after === undefined ? [] : differences(version, after).filter((property) => changed.includes(property));
   if (lost.length > 0) throw new Error(`the target accepted a change of ${lost.join(' and ')}, but did not apply it`);
+}
+
+/** MinIO does not retry the change of a replica. A legal hold that was set here is applied whatever is later. */
+function isContested(
+  { object, isLate }: MinioUpdate,
+  version: ObjectVersion,
+  head: ObjectHead,
+  property: ReplicatedProperty,
+): boolean {
+  const isComparable =
+    property === 'tags' ? tagsOf(version) !== '' : property === 'legalHold' && weakens(version, head, property);
+  const isUnsent = unsentChanges(version).includes(property);
+  return isComparable && isUnsent && object.encryption === undefined && isLate(changeTimeNs(version, property));
+}
+
+interface Conflict {
+  readonly version: ObjectVersion;
+  readonly head: ObjectHead;
+  readonly changed: readonly ReplicatedProperty[];
+  readonly contested: readonly ReplicatedProperty[];
+}
+
+/** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
+async function settleByTime(
+  { destination, object, adopt }: MinioUpdate,
+  { version, head, changed, contested }: Conflict,
+  inspect: () => Promise<ObjectHead | undefined>,
+): Promise<void> {
+  await copyOntoItself(
+    destination,
+    { ...object, version: merged(version, head, changed) },
+    changeTimes(version, head, contested),
+  );
+  const after = await inspect();
+  if (after === undefined) return;
+  const isApplied = (property: ReplicatedProperty): boolean =>
+    property === 'tags' ? !differences(version, after).includes('tags') : lockOn(after).legalHold === 'OFF';
+  const later = contested.filter((property) => !isApplied(property));
+  const wanted = merged(
+    version,
+    head,
+    changed.filter((property) => !later.includes(property)),
+  );
+  await putProperties(
+    destination,
+    { key: object.key, version: wanted },
+    version.versionId,
+    differences(wanted, after),
+    after,
+  );
+  const kept = REPLICATED_PROPERTIES.filter((property) => !later.includes(property));
+  if (later.length > 0) await adopt(version, merged(version, head, kept).metaUser);
 }
 
 const hasUnsent = ({ headers }: ObjectHead): boolean =>
@@ -87,11 +161,19 @@ function merged(version: ObjectVersion, head: ObjectHead, changed: readonly Repl
     legalHold: (changed.includes('legalHold') ? own : remote).legalHold,
   });
   const tags = changed.includes('tags') ? tagsOf(version) : String(head.headers['x-amz-tagging'] ?? '');
-  return { ...version, metaUser: metaUser.set('X-Amz-Tagging', tags) };
+  return { ...version, metaUser: tags === '' ? metaUser : metaUser.set('X-Amz-Tagging', tags) };
 }
 
-/** Later than every time that the target has recorded, whatever its clock shows. */
-function laterThan({ headers }: ObjectHead): number {
-  const [nowMs, targetMs] = [Date.now(), Date.parse(headers.date ?? '') || 0];
-  return targetMs > nowMs ? targetMs + 1000 + (nowMs % 1000) : nowMs;
+/** By the target's clock: the true times of the contested properties, and for the others one later than all it has. */
+function changeTimes(
+  version: ObjectVersion,
+  { headers }: ObjectHead,
+  contested: readonly ReplicatedProperty[],
+): (property: ReplicatedProperty) => bigint {
+  const nowMs = Date.now();
+  const targetMs = Date.parse(headers.date ?? '') || nowMs;
+  // The header has whole seconds.
+  const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
+  return (property) =>
+    (contested.includes(property) ? changeTimeNs(version, property) : msToNs(nowMs)) + msToNs(aheadMs);
 }

@@ -2,6 +2,7 @@
 import {
   legalHoldDocument,
   lockOf,
+  REPLICATED_PROPERTIES,
   retentionDocument,
   retentionTime,
   taggingDocument,
@@ -10,7 +11,7 @@ import {
   type ReplicatedProperty,
 } from '../../bucket/index.js';
 import { encodeStrict, md5Header, type ObjectHead } from '../../client/index.js';
-import { msToNs, nsToRfc3339, type ObjectVersion } from '../../format/index.js';
+import { nsToRfc3339, type ObjectVersion } from '../../format/index.js';
 import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
 import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
 import { inspectVersion } from './inspect.js';
@@ -35,11 +36,11 @@ export function differences(version: ObjectVersion, { headers }: ObjectHead): Re
   return (Object.keys(differs) as ReplicatedProperty[]).filter((property) => differs[property]);
 }
 
-/** Updates a replica in place; for each property the later change wins there. @param changedMs dates all properties */
+/** Updates a replica in place; for each property the later change wins there. @param timeOf replaces their times */
 export async function copyOntoItself(
   destination: Destination,
   object: OutgoingObject,
-  changedMs?: number,
+  timeOf?: (property: ReplicatedProperty) => bigint,
 ): Promise<void> {
   const { version } = object;
   const { versionId } = version;
@@ -59,8 +60,8 @@ export async function copyOntoItself(
     'x-amz-tagging': tagsOf(version),
     'x-amz-tagging-directive': 'REPLACE',
   };
-  if (changedMs !== undefined)
-    for (const name of Object.values(TIME_HEADERS)) headers[name] = nsToRfc3339(msToNs(changedMs));
+  if (timeOf !== undefined)
+    for (const one of REPLICATED_PROPERTIES) headers[TIME_HEADERS[one]] = nsToRfc3339(timeOf(one));
   await exchange(destination, object.key, { method: 'PUT', query: { versionId }, headers });
 }
 

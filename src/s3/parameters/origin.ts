@@ -19,6 +19,7 @@
 import { BUCKET_IDENTITY_HEADER, bucketSiteState, keyVersioning, replaces } from '../../bucket/index.js';
 import type { BucketIdentity, BucketSettings, ReplicaUpdate, ReplicatedProperty } from '../../bucket/index.js';
 import { isUuid, NULL_VERSION_ID, rfc3339ToNs } from '../../format/index.js';
+import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { Origin } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -53,6 +54,8 @@ export interface OriginClaim {
   readonly sealed: SealedReplica | undefined;
   /** The sender's bucket, where the sender is an mts site. */
   readonly source: SourceBucket | undefined;
+  /** Signed with the service account of site replication. */
+  readonly isFromSite: boolean;
   /** With the `Authorization` header, not with a presigned URL or a form. */
   readonly isSigned: boolean;
 }
@@ -112,6 +115,7 @@ export function originClaim(request: RawRequest): OriginClaim | undefined {
     changeTimesNs,
     sealed: sealedReplica(request),
     source: sourceBucket(request),
+    isFromSite: request.message.headers.authorization?.includes(` Credential=${SITE_ACCESS_KEY}/`) === true,
     isSigned: request.message.headers.authorization !== undefined,
   };
 }

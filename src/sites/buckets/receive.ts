@@ -4,6 +4,7 @@ import {
   bucketLifecycle,
   bucketQuota,
   bucketSiteState,
+  siteStateDocuments,
   replaces,
   type BucketIdentity,
   parseLifecycle,
@@ -19,7 +20,7 @@ import { SiteError } from '../errors.js';
 import type { BucketItem } from '../messages.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
 import { ownSetting } from './compare.js';
-import { changeSiteState, findBucket } from './identity.js';
+import { findBucket } from './identity.js';
 import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
 import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType } from './settings.js';
@@ -54,8 +55,15 @@ export async function receiveBucket(
     const originMs = Math.min(sent.originMs || liveMs, liveMs);
     const replacedMs = Math.min(sent.replacedMs ?? (deletedMs < originMs ? deletedMs : 0), originMs - 1);
     try {
-      await store.makeBucket(name, { versioning: 'enabled', objectLock, createdMs: originMs });
-      await changeSiteState(context, name, () => ({ replacedMs, liveMs }));
+      const ids = awaited ?? peers.map(({ deploymentID }) => deploymentID);
+      const documents = siteStateDocuments({
+        originMs,
+        replacedMs,
+        liveMs,
+        awaited: ids,
+        isPartlyLinked: replacedMs > 0,
+      });
+      await store.makeBucket(name, { versioning: 'enabled', objectLock, createdMs: originMs, documents });
       isNew = true;
     } catch (error) {
       if (!isStorageError(error, 'bucket-exists')) throw error;

@@ -98,6 +98,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   const { site, client, isMts } = peer;
   // Both are read before the peer's listing, which therefore covers everything in them.
   const knownBefore = await known.of(site);
+  const others = isMts ? [] : state.peers.filter(({ deploymentID }) => deploymentID !== site.deploymentID);
+  const received = await Promise.all(others.map((other) => known.of(other)));
   const startedMs = clock.now();
   const own = [...ownIdentities(await changes.directory(), changes.root, startedMs)];
   const pending = await outbox.pendingTest(site, 'identities');
@@ -110,6 +112,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
     const wasKnown = knownBefore.has(keyOf(identity));
     if (!isMts && remote !== undefined && !wasKnown) known.note(site, identity, true);
     if (remote?.content === content || pending(identity)) continue;
+    // The site that it came from sends it to MinIO, and knows whether MinIO has had it and removed it.
+    if (remote === undefined && !wasKnown && received.some((keys) => keys.has(keyOf(identity)))) continue;
     try {
       // A change on a clock that was behind is dated by its tombstone.
       const ownMs = Math.max(atMs, (await outbox.tombstone(identity))?.atMs ?? 0);

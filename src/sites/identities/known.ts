@@ -1,6 +1,7 @@
 /**
  * The identities that each MinIO peer is known to have had. MinIO keeps no record of a removal that it could not deliver,
- * so an identity that is on this list and missing on the peer was removed there.
+ * so an identity that is on this list and missing on the peer was removed there. The list of an mts peer has the
+ * identities that came from it.
  */
 import { pause, type Log } from '../../base/index.js';
 import { storedDocument } from '../../schema/index.js';

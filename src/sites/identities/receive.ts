@@ -85,7 +85,7 @@ interface Sender {
  * every change that was made without knowing of it.
  */
 export async function applyIdentity(
-  { changes, outbox, known }: SiteContext,
+  { changes, outbox, known, clients }: SiteContext,
   { peers }: SiteState,
   { kind, name, apply, isRemoval = false }: IdentityChange,
   sentMs: number,
@@ -107,8 +107,8 @@ export async function applyIdentity(
     const atMs = sentMs || draft.nowMs;
     await apply({ ...draft, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
-    // MinIO does not name itself in a message. With one peer there is no doubt.
-    if (peers.length === 1 || !isPresent) for (const peer of peers) known.note(peer, subject, isPresent);
+    const holder = source ?? clients.soleMinio(peers);
+    for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
     if (isPresent || (before === undefined && !isUnseenRemoval)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
     await outbox.locked(subject, async () => {

@@ -195,6 +195,8 @@ class History {
       return peer.name;
     },
     grant: async (site) => {
+      // MinIO sends a key to a site that missed it only by chance, in one of its later healing rounds.
+      if (!site.isMts && this.members.some(({ isOnline }) => !isOnline)) return undefined;
       const key = keyOf(`key-${this.#counter++}`);
       await site.iam.accessKeys.create({ ...key, targetUser: 'anna' });
       this.#keys.set(key.accessKey, true);
