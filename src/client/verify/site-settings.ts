@@ -38,6 +38,7 @@ export const BUCKET_SETTINGS: readonly BucketSetting[] = [
   { name: 'tags', read: async (at) => entries(childrenOf(child(await rootOf(at, 'tagging'), 'TagSet'), 'Tag')) },
   { name: 'quota', read: quotaOf },
   { name: 'lifecycle expiration', read: (at) => lifecycleActions(at, EXPIRATIONS) },
+  { name: 'lifecycle expiration', isLocal: true, read: (at) => lifecycleActions(at, EXPIRATIONS, true) },
   { name: 'CORS', read: (at) => entriesOf(at, 'cors', ['ID']) },
   { name: 'public access block', read: (at) => entriesOf(at, 'publicAccessBlock') },
   { name: 'lifecycle transition', isLocal: true, read: (at) => lifecycleActions(at, TRANSITIONS) },
@@ -80,12 +81,17 @@ async function quotaOf({ s3, bucket }: BucketAt): Promise<string[]> {
   return size || quota ? [`${size || quota} bytes`] : [];
 }
 
-/** Each action with the conditions of its rule, because site replication splits rules. */
-async function lifecycleActions(at: BucketAt, names: readonly string[]): Promise<string[]> {
+/**
+ * Each action with the conditions of its rule, because site replication splits rules.
+ * @param ofMarkers selects the removal of expired delete markers, which MinIO does not replicate on its own
+ */
+async function lifecycleActions(at: BucketAt, names: readonly string[], ofMarkers = false): Promise<string[]> {
   return childrenOf(await rootOf(at, 'lifecycle'), 'Rule').flatMap(({ children }) => {
     const conditions = children.filter(({ name }) => ['Status', 'Filter', 'Prefix'].includes(name));
     const actions = children.filter((action) => names.includes(action.name) && canonicalXml([action]) !== '');
-    return actions.map((action) => canonicalXml([action, ...conditions]));
+    return actions
+      .filter((action) => (textOf(action, 'ExpiredObjectDeleteMarker').trim() === 'true') === ofMarkers)
+      .map((action) => canonicalXml([action, ...conditions]));
   });
 }
 

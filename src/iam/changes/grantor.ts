@@ -121,7 +121,7 @@ export class Grantor {
   #checkPermissions(subject: string, permissions: Permissions, user: string | undefined): void {
     const comparison = { isSameUser: user === this.who.user, rules: this.authority.policyRules };
     if (!isWithin(permissions, this.#permissions, comparison))
-      refuse(`${subject} could have permissions that ${this.who.accessKey} does not have`);
+      refuse(`${subject} could have permissions that ${this.who.accessKey} does not have`, 'give it a narrower policy');
   }
 
   #checkLifetime(subject: string, expiresMs = Infinity): void {
@@ -129,6 +129,7 @@ export class Grantor {
     if (Math.floor(expiresMs / 1000) * 1000 > this.#endsMs)
       refuse(
         `${subject} would outlive ${this.who.accessKey}, which expires at ${new Date(this.#endsMs).toISOString()}`,
+        'give it an earlier expiration',
       );
   }
 
@@ -178,6 +179,7 @@ function attachmentsOf(
   return [name, all.get(name)?.policies ?? []];
 }
 
-function refuse(problem: string): never {
-  throw new StorageError('escalation-refused', `${problem}; that requires admin:AttachUserOrGroupPolicy`);
+function refuse(problem: string, remedy?: string): never {
+  const advice = `${remedy === undefined ? '' : `${remedy}, or `}use credentials with admin:AttachUserOrGroupPolicy`;
+  throw new StorageError('escalation-refused', `${problem}; ${advice}`);
 }

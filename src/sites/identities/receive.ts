@@ -69,7 +69,13 @@ export async function receiveIdentity(
   } catch (error) {
     // MinIO never repeats a change, and ends its first synchronization at the first refusal.
     if (!(error instanceof ForeignIdentity) || from !== '' || !isSiteKey) throw error;
-    context.log.warn('an identity from another site is not replicated', { reason: error.message });
+    context.log.warn(
+      'an identity change from MinIO was skipped; `mts replicate verify` shows if healing made up for it',
+      {
+        type: item.type,
+        reason: error.message,
+      },
+    );
   }
 }
 
