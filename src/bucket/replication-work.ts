@@ -9,6 +9,7 @@ import {
   purgeStatusOf,
   receivedTimeNs,
   REPLICATED_PROPERTIES,
+  replicationStatus,
   sentTimeNs,
   statusOf,
   tombstoneOf,
@@ -160,8 +161,9 @@ export function owedSinceMs(settings: BucketSettings, key: string, version: Vers
   const rulesMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
   const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
   // Replicas and lifecycle's delete markers have no status either, but are sent only if they predate the rules.
-  const isLocalObject = version.kind === 'object' && !isReplica(version);
-  return isLocalObject || (arrivedMs <= rulesMs && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
+  // A client's marker has a status for another target, and may be dated ahead to hide a version from a faster clock.
+  const isByClient = !isReplica(version) && (version.kind === 'object' || replicationStatus(version) !== undefined);
+  return isByClient || (arrivedMs <= rulesMs && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
 }
 
 /** True if a rule for existing objects covers the version. */
