@@ -161,7 +161,7 @@ describe('policies', () => {
       [
         "29: 1 denied; it does not grant uploads with tags",
         "162: 1 denied; it does not grant s3:ListBucketVersions; it does not grant s3:DeleteBucket, s3:DeleteBucketCors, s3:DeleteBucketPolicy and 10 more on the bucket docs",
-        "175: 1 denied; it does not grant admin:AddUserToGroup, admin:AttachUserOrGroupPolicy, admin:BandwidthMonitor and 91 more for the whole server; it does not grant s3:ListAllMyBuckets",
+        "175: 1 denied; it does not grant admin:AddUserToGroup, admin:AttachUserOrGroupPolicy, admin:BandwidthMonitor and 92 more for the whole server; it does not grant s3:ListAllMyBuckets",
         "266: 5 denied; the Deny takes effect for s3:HeadBucket",
       ]
     `);
