@@ -13,6 +13,7 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { IS_SOAK } from '../soak.js';
 import { driveStates } from './drive-states.js';
 import { LoopDrive } from './loop-drive.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
@@ -191,7 +192,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     },
   );
 
-  it.each(['1', '2'])(
+  it.each(IS_SOAK ? ['1', '2'] : ['2'])(
     'by hanging: writes succeed without it, and are healed when it resumes (request workers: %s)',
     { tags: ['long'] },
     async (MTS_REQUEST_WORKERS) => {

@@ -25,11 +25,12 @@ import { PostgresServer } from '../events/services/postgres-server.js';
 import { RabbitMq } from '../events/services/rabbitmq.js';
 import { RedisServer } from '../events/services/redis-server.js';
 import { WebAddress } from '../events/services/web-address.js';
+import { scaled } from '../soak.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
 const BUCKET = 'watched';
 const KEYS = Array.from({ length: 50 }, (_, index) => `late/${index}`);
-const CHANGES = 20;
+const CHANGES = scaled(6, 20);
 const AWAY_MS = 30_000;
 /** Eight services take their time to start, beside other tests above all. */
 const MS_MAX = 600_000;

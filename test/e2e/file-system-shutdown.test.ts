@@ -15,12 +15,13 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
+import { scaled } from '../soak.js';
 import { LoopDrive } from './loop-drive.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
 const BUCKETS = ['plain', 'versioned'] as const;
 const CLIENTS_PER_BUCKET = 3;
-const SHUTDOWNS = 3;
+const SHUTDOWNS = scaled(2, 5);
 const REQUESTS_PER_SHUTDOWN = 120;
 const ABSENT = 'absent';
 

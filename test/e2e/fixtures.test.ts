@@ -1,7 +1,7 @@
 // @module-tag long
 import { ListPartsCommand, type S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
-import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { emptyDrive, flipBits, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
 import { isHealed, until } from './drive-states.js';
@@ -65,22 +65,26 @@ for (const { name, first = [], next = [] } of SHAPES)
     });
 
     if (first.length === 0) return;
-    it(`come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`, async () => {
-      using folder = temporaryFolder(name);
-      const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
-      const times = writeTimes(fixture);
-      for (const number of first) emptyDrive(fixture.drives[number - 1]!);
-      {
+    it(
+      `come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`,
+      ofFixture(name),
+      async () => {
+        using folder = temporaryFolder(name);
+        const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
+        const times = writeTimes(fixture);
+        for (const number of first) emptyDrive(fixture.drives[number - 1]!);
+        {
+          await using served = await serve(fixture);
+          await expectUploads(served.s3, fixture);
+          await until(
+            () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
+            60_000,
+            'the drives are healed',
+          );
+        }
+        for (const number of next) emptyDrive(fixture.drives[number - 1]!);
         await using served = await serve(fixture);
-        await expectUploads(served.s3, fixture);
-        await until(
-          () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
-          60_000,
-          'the drives are healed',
-        );
-      }
-      for (const number of next) emptyDrive(fixture.drives[number - 1]!);
-      await using served = await serve(fixture);
-      await expectEverything(served.s3, fixture, times);
-    });
+        await expectEverything(served.s3, fixture, times);
+      },
+    );
   });
