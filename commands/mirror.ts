@@ -75,7 +75,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     await this.#checkSource(source, from);
     const options = await this.#options();
     const context = await this.context(this.flags);
-    const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, retryCountMax: 20 } } : context;
+    const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
     await this.#makeBuckets(source, target, options);
     if (this.flags.watch) await this.#watch(source, target, options, retrying);
     else await this.#mirror(source, target, options, retrying);

@@ -17,6 +17,7 @@ export * from './limits.js';
 export * from './log.js';
 export * from './most-frequent.js';
 export * from './pause.js';
+export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';
 export * from './shared-places.js';

@@ -1,5 +1,5 @@
 /** One task of a running batch job: its walk, retries and counts. */
-import { isStorageError, pause } from '../base/index.js';
+import { isRejectionStatus, isStorageError, pause } from '../base/index.js';
 import { clientSize } from '../content/index.js';
 import { encodeObjectPath } from '../format/index.js';
 import type { Task } from '../jobs/index.js';
@@ -108,6 +108,6 @@ function isPermanent(error: unknown): boolean {
     error instanceof ItemDenied ||
     name === 'TransferRefusal' ||
     isStorageError(error, 'object-locked', 'key-wrong', 'kms-key-missing', 'kms-key-unknown', 'object-on-tier') ||
-    (status < 500 && status !== 408 && status !== 429)
+    isRejectionStatus(status)
   );
 }

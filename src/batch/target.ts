@@ -1,5 +1,5 @@
 /** The target bucket of a replicate job, on another server or on this one, and the versions that it has. */
-import { isStorageError, matchesWildcard } from '../base/index.js';
+import { isRejectionStatus, isStorageError, matchesWildcard } from '../base/index.js';
 import { keyVersioning, lockOf, tagsOf, type VersionLock } from '../bucket/index.js';
 import { isS3Error, loadVerify, type Facts, type S3 } from '../client/index.js';
 import { clientEtag, clientSize, encryptionKind } from '../content/index.js';
@@ -49,7 +49,7 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
       try {
         const head = await s3.head(bucket, key, { versionId, headers: INSPECTION_HEADERS, signal });
         const tags = await tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {
-          if (!isS3Error(error) || (error.status >= 500 && error.status !== 501)) throw error;
+          if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
           return '';
         });
         return {

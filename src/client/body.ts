@@ -4,15 +4,32 @@ import type { Readable } from 'node:stream';
 /** Larger than any S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
 const DOCUMENT_BYTES_MAX = 32 * 1024 * 1024;
 
+/** Reads a stream to its end. If it is longer than `limitBytes`, destroys it and resolves to undefined. */
+export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | undefined> {
+  // Listeners cost a fraction of an async iterator.
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let size = 0;
+    const onClose = (): void => {
+      if (body.readableEnded) resolve(Buffer.alloc(0));
+      else reject(body.errored ?? Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
+    };
+    if (body.destroyed) return onClose();
+    body.on('data', (chunk: Buffer) => {
+      size += chunk.length;
+      if (size <= limitBytes) return void chunks.push(chunk);
+      resolve(undefined);
+      body.destroy();
+    });
+    body.on('end', () => resolve(Buffer.concat(chunks, size)));
+    body.on('error', reject).on('close', onClose).resume();
+  });
+}
+
 /** Reads a stream to its end as UTF-8. Throws when it is longer than any S3 document. */
 export async function readText(body: Readable): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > DOCUMENT_BYTES_MAX)
-      throw new Error(`the response exceeds ${DOCUMENT_BYTES_MAX} bytes and is not a valid S3 document`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
+  const bytes = await readBytes(body, DOCUMENT_BYTES_MAX);
+  if (bytes === undefined)
+    throw new Error(`the response exceeds ${DOCUMENT_BYTES_MAX} bytes and is not a valid S3 document`);
+  return bytes.toString('utf8');
 }

@@ -3,12 +3,13 @@
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
 export { ALIAS_NAME, checkAliasName, parseAlias, parseAliasUrl, parseEndpoint, type Alias } from './alias.js';
-export { readText } from './body.js';
+export { readBytes, readText } from './body.js';
 export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
 export { md5Header, S3 } from './s3.js';
 export { RateLimit } from './rate-limit.js';
+export { isTransient, RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
 export type { S3Body, S3ClientResponse, S3Options, S3Request } from './s3-connection.js';
 export { isAscending } from './s3-listings.js';
 export type * from './s3-types.js';

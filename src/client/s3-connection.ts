@@ -2,10 +2,9 @@
  * The connection to an alias's server: routes, signs and retries requests.
  * The operations themselves are in s3.ts.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { UsageError } from '../base/index.js';
+import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
 import { chunkBytesOf, chunkedSizeBytes, ChunkSigner } from './chunk-signer.js';
@@ -19,6 +18,7 @@ import {
   requiresTls,
 } from './errors.js';
 import { proxyFor } from './proxy.js';
+import { RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
 import {
   canonicalQuery,
   EMPTY_SHA256,
@@ -37,16 +37,16 @@ import { Transport, type ConnectionOptions, type HttpResponse, type HttpTarget }
 import { readText } from './body.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
-/** Attempts of one request, the first included. */
-const ATTEMPTS_MAX = 5;
-/** Delay before the second attempt. It doubles with each further one, plus up to 100% jitter. */
-const BACKOFF_FIRST_MS = 100;
+/** A request fails at once if the server cannot be reached. A transfer waits for it. */
+const REQUEST_RETRY: RetryPolicy = {
+  ...RETRY_DEFAULT,
+  isRetried: (error) => !(error instanceof ConnectionError && isUnreachableCode(error.code)),
+};
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
 /** Health checks need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
-const RETRIED_STATUS = new Set([408, 429, 500, 502, 503, 504]);
-const RETRIED_NETWORK = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'HPE_INVALID_CONSTANT']);
+const THROTTLING_STATUS = new Set([429, 503]);
 /** Hosts that use virtual-hosted-style requests if the alias's `path` is `auto`. */
 const VIRTUAL_HOSTS = /(^|\.)(amazonaws\.com(\.cn)?|storage\.googleapis\.com|aliyuncs\.com)$/;
 
@@ -96,6 +96,8 @@ export interface S3Options extends ConnectionOptions {
 export class S3Connection {
   readonly alias: Alias;
   readonly transport: Transport;
+  /** The responses so far that asked for fewer requests, including those that were retried. */
+  throttledCount = 0;
   readonly #endpoint: URL;
   readonly #encryption: Encryption | undefined;
   readonly #regions = new Map<string, string>();
@@ -184,29 +186,23 @@ export class S3Connection {
   }
 
   async #repeat<T>(request: S3Request, once: (mayBeDone: boolean) => Promise<T>): Promise<T> {
-    const attempts = request.attempts ?? ATTEMPTS_MAX;
+    const policy = request.attempts === undefined ? REQUEST_RETRY : { ...REQUEST_RETRY, attempts: request.attempts };
     let reroutes = 0;
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await once(attempt > 1);
-      } catch (error) {
-        if (
-          reroutes < REROUTES_MAX &&
-          (this.#learnRoute(request, error) || (await this.#askForRegion(request, error)))
-        ) {
-          reroutes += 1;
-          attempt -= 1;
-        } else if (attempt >= attempts || !isRetryable(error) || request.signal?.aborted === true) {
-          throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
-        } else {
-          const waitMs = BACKOFF_FIRST_MS * 2 ** (attempt - 1);
-          await sleep(
-            waitMs + Math.random() * waitMs,
-            undefined,
-            request.signal === undefined ? {} : { signal: request.signal },
-          );
+    const attempt = async (isRepeated: boolean): Promise<T> => {
+      for (; ; reroutes += 1) {
+        try {
+          return await once(isRepeated);
+        } catch (error) {
+          if (error instanceof S3Error && THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
+          if (reroutes === REROUTES_MAX) throw error;
+          if (!this.#learnRoute(request, error) && !(await this.#askForRegion(request, error))) throw error;
         }
       }
+    };
+    try {
+      return await withRetry(attempt, request.signal, policy);
+    } catch (error) {
+      throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
     }
   }
 
@@ -265,8 +261,7 @@ export class S3Connection {
 
   /** A server that requires TLS closes plain HTTP connections without a response. */
   async #wantsTls(error: unknown): Promise<boolean> {
-    const isCutOff =
-      error instanceof ConnectionError && ['ECONNRESET', 'EPIPE', 'HPE_INVALID_CONSTANT'].includes(error.code);
+    const isCutOff = error instanceof ConnectionError && isInterruptedCode(error.code);
     if (!isCutOff || this.#endpoint.protocol !== 'http:' || proxyFor(this.#endpoint) !== undefined) return false;
     return this.transport.speaksTls(this.#endpoint);
   }
@@ -391,9 +386,4 @@ async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Erro
   const body = request.method === 'HEAD' ? '' : await readText(answer.body);
   const { status, statusText, headers } = answer;
   return errorFromResponse({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
-}
-
-function isRetryable(error: unknown): boolean {
-  if (error instanceof S3Error) return RETRIED_STATUS.has(error.status);
-  return error instanceof ConnectionError && RETRIED_NETWORK.has(error.code);
 }

@@ -48,7 +48,7 @@ export class S3Listings extends S3Connection {
   /** ListObjectsV2, one page. Falls back to V1 markers for servers that support only ListObjects. */
   async listObjects(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<ObjectEntry>> {
     const { marker } = options;
-    const own = { 'list-type': '2', 'start-after': options.startAfter, 'fetch-owner': 'true' };
+    const own = { 'list-type': '2', 'start-after': options.startAfter };
     const root = await this.#list({ method: 'GET', bucket, query: own }, options, 'ListBucketResult');
     const decode = keyDecoder(root);
     const rows = childrenOf(root, 'Contents').map((row) => objectEntry(row, decode));

@@ -2,7 +2,7 @@
  * Signatures of requests: AWS Signature Version 4 (headers, presigned URLs, POST policies, chunked bodies) and Version 2
  * for servers and aliases that still require it. Pure functions of the request, the credentials and a time.
  */
-import { createHash, createHmac } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 
 export interface Credentials {
   readonly accessKey: string;
@@ -14,11 +14,17 @@ export const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca49
 export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
 export const STREAMING_PAYLOAD = 'STREAMING-AWS4-HMAC-SHA256-PAYLOAD';
 
-export const sha256Hex = (data: Uint8Array | string): string => createHash('sha256').update(data).digest('hex');
+export const sha256Hex = (data: Uint8Array | string): string => hash('sha256', data);
 export const hmac = (key: Uint8Array | string, text: string): Buffer => createHmac('sha256', key).update(text).digest();
 
+let lastDate = { seconds: NaN, text: '' };
+
 /** `20261123T130454Z` */
-export const amzDate = (date: Date): string => date.toISOString().replace(/[-:]|\.\d{3}/g, '');
+export function amzDate(date: Date): string {
+  const seconds = Math.floor(date.getTime() / 1000);
+  if (seconds !== lastDate.seconds) lastDate = { seconds, text: date.toISOString().replace(/[-:]|\.\d{3}/g, '') };
+  return lastDate.text;
+}
 
 /** Percent-encodes everything but RFC 3986's unreserved characters; with `keepSlash` also keeps `/`. */
 export function encodeStrict(text: string, keepSlash = false): string {
@@ -58,10 +64,17 @@ export interface SigningContext {
 const scopeOf = (context: SigningContext): string =>
   `${amzDate(context.date).slice(0, 8)}/${context.region}/s3/aws4_request`;
 
+const signingKeys = new WeakMap<Credentials, { readonly origin: string; readonly key: Buffer }>();
+
 /** The key of the day, region and service. */
-export function signingKey(context: SigningContext): Buffer {
-  const day = hmac(`AWS4${context.credentials.secretKey}`, amzDate(context.date).slice(0, 8));
-  return hmac(hmac(hmac(day, context.region), 's3'), 'aws4_request');
+export function signingKey({ credentials, date, region }: SigningContext): Buffer {
+  const day = amzDate(date).slice(0, 8);
+  const origin = `${day}/${region}/${credentials.secretKey}`;
+  const known = signingKeys.get(credentials);
+  if (known?.origin === origin) return known.key;
+  const key = hmac(hmac(hmac(hmac(`AWS4${credentials.secretKey}`, day), region), 's3'), 'aws4_request');
+  signingKeys.set(credentials, { origin, key });
+  return key;
 }
 
 function signatureV4(

@@ -25,6 +25,7 @@ const STANDARD_ROOTS: ReadonlyMap<string, string> = new Map([
 
 /** The root element under its standard name, or undefined if `source` is empty, malformed or nested too deeply. */
 export function parseResponse(source: string): XmlElement | undefined {
+  if (source === '') return undefined;
   try {
     const root = parseXmlText(source, RESPONSE_LIMITS);
     const name = STANDARD_ROOTS.get(root.name);

@@ -2,7 +2,7 @@
  * Sends the queue of one target: at least once, and in order for each object. An outage is retried indefinitely with
  * backoff. An event that the target keeps rejecting moves to the dead-letter store.
  */
-import { pause, withLimit, type Clock, type Log } from '../base/index.js';
+import { backoffMs, pause, withLimit, type Clock, type Log } from '../base/index.js';
 import type { DeadLetterStore } from './dead-letter-store.js';
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 import { Lanes, type Lane } from './lanes.js';
@@ -11,8 +11,7 @@ import { limited, reasonOf, RejectedError, type Receiver } from './receiver.js';
 const CONCURRENCY = 16;
 /** Leaves slots for new events even if every retry runs into its timeout. */
 const RETRY_CONCURRENCY = 12;
-const BACKOFF_MS = 250;
-const BACKOFF_MS_MAX = 3000;
+const BACKOFF = { firstMs: 250, maxMs: 3000 };
 /** The interval between retry rounds while the target is online. */
 const RETRY_MS = 500;
 /** A probe that takes longer no longer holds back the next event: the receiver may hang on this event alone. */
@@ -67,7 +66,7 @@ export class Delivery<E extends QueueRecord> {
   #connection: Connection<E> | undefined;
   #retryTimer: NodeJS.Timeout | undefined;
   #retrying = 0;
-  #backoffMs = BACKOFF_MS;
+  #failures = 0;
   #mustPause = false;
   /** After a connection failure, events are sent one at a time until one is accepted. This isolates a bad event. */
   #isProbing = false;
@@ -221,7 +220,7 @@ export class Delivery<E extends QueueRecord> {
     }
     this.#sent++;
     this.#acceptedAt = Math.max(this.#acceptedAt, attempt);
-    this.#backoffMs = BACKOFF_MS;
+    this.#failures = 0;
     if (connection === this.#connection) this.#isProbing = false;
     this.#setOnline();
     return true;
@@ -285,9 +284,8 @@ export class Delivery<E extends QueueRecord> {
   }
 
   #backOff(): number {
-    const ms = this.#backoffMs;
-    this.#backoffMs = Math.min(2 * ms, BACKOFF_MS_MAX);
-    return ms;
+    this.#failures += 1;
+    return backoffMs(this.#failures, BACKOFF);
   }
 
   #discard(queued: QueuedEvent<E>): Promise<void> {

@@ -1,5 +1,5 @@
 /** Delivers the outbox. For each peer and lane, one node of the deployment sends at a time. */
-import { isStorageError, withLimit } from '../base/index.js';
+import { backoffMs, isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
@@ -15,7 +15,7 @@ import type { Site, SiteState } from './state.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
-const RETRY_MAX_MS = 60_000;
+const BACKOFF = { firstMs: RETRY_MS / 2, maxMs: 60_000 };
 /** How long a client's change waits for a peer before it is acknowledged anyway. */
 const WAIT_MS = 5000;
 /** The same for a peer that has not responded at all. */
@@ -175,7 +175,7 @@ export class Delivery {
         if (!isS3Error(error)) await clients.connect(site);
         const reason = entry === undefined ? reasonOf(error) : `${describe(entry)}: ${reasonOf(error)}`;
         const attempts = (refusal?.attempts ?? 0) + 1;
-        const retryMs = clock.monotonicMs() + Math.min(RETRY_MS * 2 ** (attempts - 2), RETRY_MAX_MS);
+        const retryMs = clock.monotonicMs() + backoffMs(attempts, BACKOFF);
         if (attempts === 2) log.warn(`site ${site.name} refused a change; retrying`, { reason });
         channel.refusals.set(path, { tag, attempts, retryMs, reason });
       }

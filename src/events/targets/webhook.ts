@@ -2,6 +2,7 @@
 import { unescape } from 'node:querystring';
 import type { Dispatcher } from 'undici';
 
+import { isInterruptedCode } from '../../base/index.js';
 import { openAgent } from '../../net/index.js';
 import { reasonOf, RejectedError, type Receiver } from '../receiver.js';
 import { messageOf } from '../record.js';
@@ -104,7 +105,7 @@ function probe(dispatcher: Dispatcher, { origin }: URL): Promise<void> {
 }
 
 /** The receiver hung or closed the connection after the request was sent. */
-const NO_RESPONSE: readonly unknown[] = ['UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'];
+const isUnanswered = (code: unknown): boolean => code === 'UND_ERR_HEADERS_TIMEOUT' || isInterruptedCode(code);
 
 /** The cause may be the endpoint or this event. */
 const ambiguous = (message: string): Error => new RejectedError(message, { isAmbiguous: true });
@@ -127,7 +128,7 @@ function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, stri
       })
       .catch((error: unknown) => {
         const { code, name } = error as NodeJS.ErrnoException;
-        if (NO_RESPONSE.includes(code)) throw ambiguous(`the endpoint did not respond (${reasonOf(error)})`);
+        if (isUnanswered(code)) throw ambiguous(`the endpoint did not respond (${reasonOf(error)})`);
         if (name !== 'HTTPParserError' && code !== 'UND_ERR_HEADERS_OVERFLOW') throw error;
         throw ambiguous(`the endpoint sent an invalid response (${reasonOf(error)})`);
       });

@@ -1,6 +1,6 @@
 /** Login rate limit: after a few failures, each further one doubles the wait before the next attempt. */
 import { createHash } from 'node:crypto';
-import { StorageError } from '../../base/index.js';
+import { backoffMs, StorageError } from '../../base/index.js';
 
 interface Failures {
   readonly count: number;
@@ -9,7 +9,7 @@ interface Failures {
   readonly untilMs: number;
 }
 
-const WAIT_MS = { first: 1000, max: 60_000 };
+const BACKOFF = { firstMs: 1000, maxMs: 60_000 };
 /** Failures allowed before the delay starts. Users mistype, but not from many addresses at once. */
 const FREE = { fromAddress: 3, forUser: 30 };
 const FORGOTTEN_MS = 30 * 60_000;
@@ -38,7 +38,7 @@ export class LoginAttempts {
     for (const [name, free] of limitsOf(user, address)) {
       const before = this.#failures.get(name);
       const count = before !== undefined && nowMs - before.lastMs < FORGOTTEN_MS ? before.count + 1 : 1;
-      const untilMs = count < free ? 0 : nowMs + Math.min(WAIT_MS.max, WAIT_MS.first * 2 ** (count - free));
+      const untilMs = count < free ? 0 : nowMs + backoffMs(count - free + 1, BACKOFF);
       this.#failures.delete(name);
       this.#failures.set(name, { count, lastMs: nowMs, untilMs });
     }

@@ -1,5 +1,5 @@
 /** Another node, over two connections that reconnect whenever they break. */
-import { pause, type Random } from '../../base/index.js';
+import { backoffMs, pause, withJitter, type Random } from '../../base/index.js';
 import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
@@ -186,12 +186,13 @@ class LaneLink {
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    let waitMs = this.timeouts.retryMs;
+    const backoff = { firstMs: this.timeouts.retryMs, maxMs: this.timeouts.retryLongestMs };
+    let failures = 1;
     while (!signal.aborted) {
       const isServed = await this.#connectOnce(signal);
       if (signal.aborted) return;
-      waitMs = isServed ? this.timeouts.retryMs : Math.min(waitMs * 2, this.timeouts.retryLongestMs);
-      await pause(waitMs * (0.5 + this.options.random.fraction() / 2), signal);
+      failures = isServed ? 1 : failures + 1;
+      await pause(withJitter(backoffMs(failures, backoff), this.options.random.fraction()), signal);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Follows a heal on a server: yields its items as they arrive and returns its final status. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '../../base/index.js';
 import type { Admin, HealResultItem, HealSettings } from '../../client/index.js';
 
 const POLL_MS = 1000;
@@ -35,8 +36,8 @@ async function* follow(
   token: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly HealResultItem[], HealEnd> {
-  for (let waitMs = POLL_FIRST_MS; ; waitMs = Math.min(waitMs * 2, POLL_MS)) {
-    await sleep(waitMs, undefined, signal === undefined ? {} : { signal });
+  for (let polls = 1; ; polls += 1) {
+    await sleep(backoffMs(polls, { firstMs: POLL_FIRST_MS, maxMs: POLL_MS }), undefined, { signal });
     const { Summary: summary, Items: items, Detail: detail = '' } = await admin.pollHeal(path, token, signal);
     yield items ?? [];
     // The final response includes all items since the previous poll.

@@ -1,12 +1,12 @@
 /** Requests the restore of objects from their tiers, and waits for the copies. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '../../base/index.js';
 import { isS3Error, md5Header } from '../../client/index.js';
 import type { RemotePlace } from '../transfer/place.js';
 
 /** Restores that are requested before the oldest is waited for. */
 const OUTSTANDING_MAX = 1000;
-const POLL_FIRST_MS = 100;
-const POLL_MAX_MS = 5000;
+const POLLING = { firstMs: 100, maxMs: 5000 };
 
 type Version = RemotePlace & { readonly versionId: string | undefined };
 
@@ -62,10 +62,10 @@ async function requestRestore(
 }
 
 async function untilRestored({ s3, bucket, key, versionId }: Version, signal: AbortSignal): Promise<void> {
-  for (let pauseMs = POLL_FIRST_MS; ; pauseMs = Math.min(pauseMs * 2, POLL_MAX_MS)) {
+  for (let polls = 1; ; polls += 1) {
     const state = (await s3.head(bucket, key, { versionId, signal })).headers['x-amz-restore'];
     if (state === undefined) throw new Error("The restore failed or the object was replaced; see the server's log.");
     if (!/ongoing-request="?true/.test(String(state))) return;
-    await sleep(pauseMs, undefined, { signal });
+    await sleep(backoffMs(polls, POLLING), undefined, { signal });
   }
 }

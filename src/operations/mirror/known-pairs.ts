@@ -2,7 +2,7 @@
  * Caches the pairs that earlier runs copied or found equal, so that their files are not read again. Each entry is an
  * 8-byte digest of the source and target states, stored in `<config directory>/mirrors/`.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { sourceName, type Place } from '../transfer/place.js';
@@ -16,10 +16,7 @@ export class KnownPairs {
   /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
   static async open(folder: string | undefined, source: Place, target: Place): Promise<KnownPairs> {
     if (folder === undefined) return new KnownPairs(undefined);
-    const name = createHash('sha256')
-      .update(`${sourceName(source)}\0${sourceName(target)}`)
-      .digest('hex')
-      .slice(0, 32);
+    const name = hash('sha256', `${sourceName(source)}\0${sourceName(target)}`).slice(0, 32);
     const known = new KnownPairs(join(folder, 'mirrors', name));
     const bytes = await readFile(known.path ?? '').catch(() => Buffer.alloc(0));
     for (let at = 0; at + 8 <= bytes.length; at += 8) known.#before.add(bytes.readBigUInt64LE(at));
@@ -56,7 +53,7 @@ export class KnownPairs {
 
 const digestOf = (...parts: readonly string[]): bigint =>
   // Zero marks an empty slot in the set.
-  createHash('sha256').update(parts.join('\0')).digest().readBigUInt64LE() || 1n;
+  hash('sha256', parts.join('\0'), 'buffer').readBigUInt64LE() || 1n;
 
 /**
  * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of

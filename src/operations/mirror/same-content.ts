@@ -2,13 +2,13 @@
  * Compares the content of source and target entries. Modification times are never compared, because clocks differ.
  * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from one matches the other's.
  */
-import { createHash } from 'node:crypto';
-import { stat } from 'node:fs/promises';
+import { createHash, hash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { compositeEtag } from '../../client/index.js';
 import { FileChanged, fileSource, objectSource, type ByteSource } from '../transfer/byte-source.js';
-import { choosePartSize, planParts } from '../transfer/parts.js';
+import { choosePartSize, planParts, SMALL_BYTES_MAX } from '../transfer/parts.js';
 import { placeInside, type Place, type RemotePlace } from '../transfer/place.js';
+import { stat } from '../transfer/quick-files.js';
 import type { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
 
@@ -76,10 +76,9 @@ export class ContentComparison {
   /** Computes the ETag for the given part size; 0 means a single part. */
   async #etagOf(place: Place, entry: MirrorEntry, partSizeBytes = 0): Promise<string> {
     const source =
-      place.kind === 'remote'
-        ? objectSource(place, entry)
-        : fileSource(resolve(place.text), await stat(place.text, { bigint: true }));
+      place.kind === 'remote' ? objectSource(place, entry) : fileSource(resolve(place.text), await stat(place.text));
     if (source.sizeBytes !== entry.sizeBytes) return '';
+    if (partSizeBytes === 0 && source.sizeBytes <= SMALL_BYTES_MAX) return hash('md5', await source.read(this.signal));
     if (partSizeBytes === 0) return this.#md5Of(source, 0, source.sizeBytes - 1);
     const md5s: string[] = [];
     for (const part of planParts(source.sizeBytes, partSizeBytes))
@@ -89,9 +88,9 @@ export class ContentComparison {
   }
 
   async #md5Of(source: ByteSource, first: number, last: number): Promise<string> {
-    const hash = createHash('md5');
-    for await (const chunk of await source.open({ first, last }, this.signal)) hash.update(chunk);
-    return hash.digest('hex');
+    const md5 = createHash('md5');
+    for await (const chunk of await source.open({ first, last }, this.signal)) md5.update(chunk);
+    return md5.digest('hex');
   }
 }
 

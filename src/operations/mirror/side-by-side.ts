@@ -1,4 +1,5 @@
 /** Two listings in key order, merged by name. */
+import { compareKeys } from '../../base/index.js';
 import { isFolder, type MirrorEntry } from './listing.js';
 
 /** The source and target entries for one name. */
@@ -20,7 +21,7 @@ export async function* sideBySide(
     await Promise.all([left.advance(), right.advance()]);
     while (left.head !== undefined || right.head !== undefined) {
       const [a, b] = [left.head, right.head];
-      const order = a === undefined ? 1 : b === undefined ? -1 : byteOrder(a.name, b.name);
+      const order = a === undefined ? 1 : b === undefined ? -1 : compareKeys(a.name, b.name);
       const isShown = order === 0 || !(order < 0 ? isImpliedDirectory(a, b) : isImpliedDirectory(b, a));
       if (isShown) {
         yield {
@@ -60,7 +61,7 @@ class Side {
     if (before?.obstacle !== undefined && before.name.endsWith('/')) this.#obstacle = before;
     const next = await this.#entries.next();
     this.head = next.done === true ? undefined : next.value;
-    if (before === undefined || this.head === undefined || byteOrder(before.name, this.head.name) < 0) return;
+    if (before === undefined || this.head === undefined || compareKeys(before.name, this.head.name) < 0) return;
     throw new Error(
       `The ${this.name} listing is not sorted by name (\`${this.head.name}\` came after \`${before.name}\`), ` +
         'so missing entries cannot be determined.',
@@ -74,8 +75,4 @@ class Side {
   async close(): Promise<void> {
     await this.#entries.return?.(undefined);
   }
-}
-
-function byteOrder(a: string, b: string): number {
-  return a === b ? 0 : Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

@@ -44,7 +44,10 @@ export class BodyDigest {
 }
 
 /** The digest of all chunks, in hex. A chunk's memory may be reused once the next one is requested. */
-export async function digestOf(name: DigestName, chunks: AsyncIterable<Uint8Array>): Promise<string> {
+export async function digestOf(
+  name: DigestName,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<string> {
   const digest = createDigest([name], { threaded: false });
   for await (const chunk of chunks) await digest.update(chunk);
   return finishHex(digest);

@@ -2,10 +2,12 @@
  * The source of a transfer: a local file or an object. Both support range reads and change detection.
  */
 import { createReadStream, type BigIntStats } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import type { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
-import { isS3Error, type ObjectHead, type S3 } from '../../client/index.js';
+import { isS3Error, readBytes, type ObjectHead, type S3 } from '../../client/index.js';
 import type { ByteRange } from './parts.js';
+import { readStart, stat } from './quick-files.js';
+import { ShortBody } from './short-body.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
 
 export interface ByteSource {
@@ -16,6 +18,8 @@ export interface ByteSource {
   readonly sizeBytes: number;
   readonly isLocal: boolean;
   open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+  /** All of a small source. */
+  read(signal: AbortSignal): Promise<Buffer>;
   /** The digests that are stored with the content, cheapest first. Costs a request unless all of it was opened before. */
   digests(signal: AbortSignal): Promise<readonly StoredDigest[]>;
   /** Rejects if the source has changed since the transfer began. */
@@ -80,13 +84,21 @@ class FileSource implements ByteSource {
     if (held !== undefined) yield held;
   }
 
+  async read(): Promise<Buffer> {
+    const bytes = await readStart(this.path, this.sizeBytes);
+    if (bytes.length < this.sizeBytes) throw new FileChanged(this.path);
+    this.#read.set(0, { last: bytes.length - 1, crc: crc32(bytes) });
+    await this.confirmUnchanged();
+    return bytes;
+  }
+
   digests(): Promise<readonly StoredDigest[]> {
     return Promise.resolve([]);
   }
 
   /** A file that was only appended to, such as a log, counts as unchanged if the ranges already read still match. */
   async confirmUnchanged(): Promise<void> {
-    const now = await stat(this.path, { bigint: true });
+    const now = await stat(this.path);
     if (stateOf(now) === this.stamp) return;
     let position = 0;
     for (let range = this.#read.get(0); range !== undefined; range = this.#read.get(position)) {
@@ -155,15 +167,24 @@ export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSour
     digests = storedDigests(facts.etag, answer.headers);
     return answer;
   };
+  const openWhole = async (signal: AbortSignal): Promise<Readable> =>
+    (await withChecksums((all) => s3.get(bucket, key, { versionId, headers: all, signal }))).body;
   return {
     identity: `${s3.plainUrl(bucket, key)}${versionId === undefined ? '' : `?versionId=${versionId}`}`,
     stamp: facts.etag,
     sizeBytes: facts.sizeBytes,
     isLocal: false,
     open: async (range, signal) => {
-      if (range.first === 0 && range.last === facts.sizeBytes - 1)
-        return (await withChecksums((all) => s3.get(bucket, key, { versionId, headers: all, signal }))).body;
+      if (range.first === 0 && range.last === facts.sizeBytes - 1) return openWhole(signal);
       return (await s3.get(bucket, key, { versionId, headers, signal, range })).body;
+    },
+    read: async (signal) => {
+      const bytes = await readBytes(await openWhole(signal), facts.sizeBytes);
+      if (bytes === undefined)
+        throw new ShortBody(`The source returned more than the expected ${facts.sizeBytes} bytes.`);
+      if (bytes.length < facts.sizeBytes)
+        throw new ShortBody(`The source ended after ${bytes.length} of ${facts.sizeBytes} bytes.`);
+      return bytes;
     },
     digests: async (signal) => {
       if (digests === undefined)

@@ -1,9 +1,8 @@
 /**
  * The checksum that `--checksum` adds to uploads. The server verifies it and stores it with the object.
  */
-import { createHash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
 import { UsageError } from '../../base/index.js';
+import { digestOf } from './body-digest.js';
 
 export type ChecksumName = 'CRC64NVME' | 'CRC32' | 'CRC32C' | 'SHA1' | 'SHA256' | 'MD5';
 
@@ -21,41 +20,7 @@ export interface Checksum {
   readonly uploadHeaders: Readonly<Record<string, string>>;
   readonly completeHeaders: Readonly<Record<string, string>>;
   /** Reads `source` to its end. */
-  compute(source: AsyncIterable<Uint8Array>): Promise<ComputedChecksum>;
-}
-
-/** CRC-32C (Castagnoli) and CRC-64/NVME, reflected. */
-const CRC32C_POLYNOMIAL = 0x82f63b78;
-const CRC64NVME_POLYNOMIAL = '9a6c9329ac4bc9b5';
-
-interface Hash {
-  update(chunk: Uint8Array): void;
-  digest(): Uint8Array;
-}
-
-async function openHash(name: ChecksumName): Promise<Hash> {
-  if (name === 'SHA1' || name === 'SHA256' || name === 'MD5') {
-    const hash = createHash(name);
-    return { update: (chunk) => void hash.update(chunk), digest: () => hash.digest() };
-  }
-  if (name === 'CRC32') {
-    let value = 0;
-    return {
-      update: (chunk) => {
-        // zlib returns 0 for an empty chunk without backing memory, regardless of the previous value.
-        if (chunk.length > 0) value = crc32(chunk, value);
-      },
-      digest: () => {
-        const bytes = Buffer.alloc(4);
-        bytes.writeUInt32BE(value);
-        return bytes;
-      },
-    };
-  }
-  const { createCRC32, createCRC64 } = await import('hash-wasm');
-  const hash = name === 'CRC32C' ? await createCRC32(CRC32C_POLYNOMIAL) : await createCRC64(CRC64NVME_POLYNOMIAL);
-  hash.init();
-  return { update: (chunk) => void hash.update(chunk), digest: () => hash.digest('binary') };
+  compute(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<ComputedChecksum>;
 }
 
 const NAMES: readonly ChecksumName[] = ['CRC64NVME', 'MD5', 'CRC32', 'CRC32C', 'SHA1', 'SHA256'];
@@ -77,9 +42,8 @@ export function parseChecksum(text: string | undefined): Checksum | undefined {
     uploadHeaders: isKept ? { 'x-amz-checksum-algorithm': name, 'x-amz-checksum-type': type } : {},
     completeHeaders: isKept ? { 'x-amz-checksum-type': type } : {},
     compute: async (source) => {
-      const hash = await openHash(name);
-      for await (const chunk of source) hash.update(chunk);
-      const value = Buffer.from(hash.digest()).toString('base64');
+      const hex = await digestOf(name.toLowerCase() as Lowercase<ChecksumName>, source);
+      const value = Buffer.from(hex, 'hex').toString('base64');
       return isKept
         ? { headers: { [`x-amz-checksum-${name.toLowerCase()}`]: value }, element: { [`Checksum${name}`]: value } }
         : { headers: { 'content-md5': value }, element: {} };

@@ -2,18 +2,16 @@
  * The local target of a download. A file is written under a temporary name in the same directory and renamed when
  * complete. A device, pipe or open descriptor is written directly, as cp(1) does.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { constants, type Stats } from 'node:fs';
 import {
   chmod,
   chown,
   copyFile,
   lstat,
-  mkdir,
   open,
   readlink,
   realpath,
-  rename,
   rm,
   stat,
   statfs,
@@ -23,6 +21,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { refuseCaseCollision } from './case-collisions.js';
+import { absent, lstatIfPresent, mkdirAll, rename } from './quick-files.js';
 
 export type LocalTarget =
   | {
@@ -46,7 +45,8 @@ export const isPartial = (name: string): boolean => PARTIAL_NAME.test(name);
 /** Determines the type of `path` and creates its parent directories. */
 export async function openTarget(path: string): Promise<LocalTarget> {
   if (ownStream(path) !== undefined) return { kind: 'stream', path };
-  await mkdir(dirname(path), { recursive: true });
+  await mkdirAll(dirname(path));
+  if ((await lstatIfPresent(path)) === undefined) return { kind: 'file', path, present: undefined };
   const present = await stat(path).catch(absent);
   if (present === undefined) return { kind: 'file', path: await danglingEnd(path), present };
   if (present.isDirectory()) {
@@ -65,11 +65,6 @@ export function ownStream(path: string): Writable | undefined {
   return name === undefined ? undefined : name === 'stdout' || name === '1' ? process.stdout : process.stderr;
 }
 
-function absent(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-  throw error;
-}
-
 /** Follows a dangling symbolic link, so that the link is kept and its target is created. */
 async function danglingEnd(path: string): Promise<string> {
   let end = path;
@@ -85,23 +80,20 @@ async function danglingEnd(path: string): Promise<string> {
  * makes it private to one process; without it, a later run can find the file.
  */
 export function partialPath(path: string, owner?: number): string {
-  const digest = createHash('sha256').update(basename(path)).digest('hex').slice(0, 16);
+  const digest = hash('sha256', basename(path)).slice(0, 16);
   return join(dirname(path), `.${digest}${owner === undefined ? '' : `.${owner}`}.part.mts`);
 }
 
 /**
- * Syncs a complete file and renames it into place, so readers never see a partial file. Preserves the owner and mode of
+ * Renames a complete and synced file into place, so readers never see a partial file. Preserves the owner and mode of
  * the file it replaces; `finish` may override them.
  */
 export async function publish(
-  file: FileHandle,
   partial: string,
   target: LocalTarget & { readonly kind: 'file' },
   finish: (path: string) => Promise<void>,
 ): Promise<void> {
   refuseCaseCollision(partial, target.path);
-  await file.datasync();
-  await file.close();
   const { path, present } = target;
   if (present !== undefined && !(await copyOwnerAndMode(partial, present))) {
     // Another user owns the file: overwrite it in place, because a rename would change the owner.

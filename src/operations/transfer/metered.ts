@@ -1,6 +1,6 @@
 /** Counts and rate-limits the bytes moving between a file and a socket. */
 import type { RateLimit } from './rate-limit.js';
-import { ShortBody } from './retry.js';
+import { ShortBody } from './short-body.js';
 
 interface MeterOptions {
   readonly sizeBytes: number;

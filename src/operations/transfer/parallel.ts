@@ -8,29 +8,36 @@
  */
 export async function forEachParallel<T>(
   items: AsyncIterable<T> | Iterable<T>,
-  limit: number,
+  limit: number | (() => number),
   task: (item: T) => Promise<void>,
 ): Promise<void> {
-  const running = new Set<Promise<void>>();
-  let failure: { readonly error: unknown } | undefined;
-  const failed = (): boolean => failure !== undefined;
+  const limitNow = typeof limit === 'number' ? () => limit : limit;
+  const state: { running: number; failure?: { readonly error: unknown } } = { running: 0 };
+  const hasFailed = (): boolean => state.failure !== undefined;
+  let wake = (): void => {};
+  const nextEnd = (): Promise<void> => new Promise((resume) => (wake = resume));
+  const run = async (item: T): Promise<void> => {
+    state.running += 1;
+    try {
+      await task(item);
+    } catch (error) {
+      state.failure ??= { error };
+    }
+    state.running -= 1;
+    wake();
+  };
   try {
     for await (const item of items) {
-      if (failed()) break;
-      const run: Promise<void> = task(item)
-        .catch((error: unknown) => {
-          failure ??= { error };
-        })
-        .finally(() => running.delete(run));
-      running.add(run);
-      if (running.size >= limit) await Promise.race(running);
-      if (failed()) break;
+      if (hasFailed()) break;
+      void run(item);
+      while (state.running >= limitNow() && !hasFailed()) await nextEnd();
+      if (hasFailed()) break;
     }
   } catch (error) {
-    failure ??= { error };
+    state.failure ??= { error };
   }
-  await Promise.all(running);
-  if (failure) throw failure.error;
+  while (state.running > 0) await nextEnd();
+  if (state.failure) throw state.failure.error;
 }
 
 /** Yields the result of `task` for each item, in input order, with at most `limit` tasks running. */

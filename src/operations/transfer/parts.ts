@@ -5,6 +5,8 @@ import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
 
 /** Uploads above this size are multipart, in parts of this size; what mc does, so that ETags come out the same. */
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
+/** Objects up to this size are transferred in memory, without streams. */
+export const SMALL_BYTES_MAX = 128 * 1024;
 /** Parts of one object that are transferred concurrently. */
 export const PART_PARALLEL_DEFAULT = 4;
 /** S3: the largest object. */

@@ -7,11 +7,10 @@ import { open, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
-import type { CompletedPart } from '../../client/index.js';
+import { withRetry, type CompletedPart } from '../../client/index.js';
 import type { ObjectPlace } from './byte-source.js';
 import { openStream, openTarget, partialPath, publish, writeFully } from './local-target.js';
 import { forEachParallel } from './parallel.js';
-import { withRetry } from './retry.js';
 import type { TransferContext } from './send.js';
 
 /** The part size grows at this interval, so that 10,000 parts reach 5 TiB while short inputs use little memory. */
@@ -150,7 +149,9 @@ export async function pipeToFile(input: Readable, path: string, context: Transfe
   const file = await open(partial, 'w');
   try {
     await drainInto((chunk) => writeFully(file, chunk));
-    await publish(file, partial, target, () => Promise.resolve());
+    await file.datasync();
+    await file.close();
+    await publish(partial, target, () => Promise.resolve());
     return total;
   } catch (error) {
     await file.close();

@@ -3,17 +3,19 @@
  * object's cheapest digest. Large objects are fetched in concurrent ranges, and a later run can resume them.
  */
 import { open, rm, stat, type FileHandle } from 'node:fs/promises';
+import { isTransient, withRetry } from '../../client/index.js';
 import { combineCrcs, createDigest, type CrcName, type DigestName } from '../../hash/index.js';
 import { BodyDigest, digestOf, finishHex, openDigest } from './body-digest.js';
 import type { ByteSource } from './byte-source.js';
 import { openDirect, openStream, openTarget, partialPath, publish, type LocalTarget } from './local-target.js';
 import { Meter } from './metered.js';
 import { forEachParallel } from './parallel.js';
-import { partSize, planParts, type ByteRange, type PartRange } from './parts.js';
-import { isTransient, ShortBody, withRetry } from './retry.js';
+import { partSize, planParts, SMALL_BYTES_MAX, type ByteRange, type PartRange } from './parts.js';
+import { writeSynced } from './quick-files.js';
 import { RangeWriter } from './range-writer.js';
 import type { TransferContext } from './send.js';
 import type { Session, SessionKey } from './sessions.js';
+import { ShortBody } from './short-body.js';
 import { describeDigest, type StoredDigest } from './stored-digests.js';
 
 /** Ranges larger than this are cut, though a composite ETag can then not be verified part by part. */
@@ -37,6 +39,8 @@ export async function receiveObject(
   const rangeSizeBytes = chooseRangeSize(uploadPartSizeBytes, context);
   if (target.kind === 'stream') {
     await context.slots.run(() => receiveStream(source, path, context));
+  } else if (source.sizeBytes <= SMALL_BYTES_MAX && context.downloadLimit === undefined) {
+    await receiveSmall(source, target, context, finish);
   } else if (source.sizeBytes <= rangeSizeBytes || context.isMultipartDisabled) {
     await receiveWhole(source, target, context, finish);
   } else {
@@ -96,6 +100,30 @@ const meterOf = (range: ByteRange, context: TransferContext): Meter =>
     signal: context.signal,
   });
 
+async function receiveSmall(
+  source: ByteSource,
+  target: FileTarget,
+  context: TransferContext,
+  finish: (temporaryPath: string) => Promise<void>,
+): Promise<void> {
+  const attempt = async (): Promise<Buffer> => {
+    const bytes = await source.read(context.signal);
+    const stored = await wholeDigest(source, context);
+    if (stored !== undefined) await verifyWhole(source, stored, await digestOf(stored.name, [bytes]), context);
+    return bytes;
+  };
+  const bytes = await withRetry(attempt, context.signal, context.retry);
+  const temporaryPath = partialPath(target.path, process.pid);
+  try {
+    await writeSynced(temporaryPath, bytes);
+    await publish(temporaryPath, target, finish);
+  } catch (error) {
+    await rm(temporaryPath, { force: true });
+    throw error;
+  }
+  context.onBytes(bytes.length);
+}
+
 async function receiveWhole(
   source: ByteSource,
   target: FileTarget,
@@ -116,7 +144,9 @@ async function receiveWhole(
             const digest = stored ? openDigest(stored.name, source.sizeBytes) : createDigest([], { threaded: false });
             const hex = await receiveRange(body, range, new RangeWriter(file, 0, digest, direct), context);
             if (stored !== undefined) await verifyWhole(source, stored, hex, context);
-            await publish(file, temporaryPath, target, finish);
+            await file.datasync();
+            await file.close();
+            await publish(temporaryPath, target, finish);
           } finally {
             await Promise.all([file.close(), direct?.close()]);
           }
@@ -216,7 +246,9 @@ class RangedReceive {
       );
       await this.#verify(file);
       await this.#writingBack;
-      await publish(file, temporaryPath, target, finish);
+      await file.datasync();
+      await file.close();
+      await publish(temporaryPath, target, finish);
       session?.remove();
     } catch (error) {
       await file.close();

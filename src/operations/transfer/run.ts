@@ -2,19 +2,20 @@
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
 import { join } from 'node:path';
+import { RETRY_DEFAULT } from '../../client/index.js';
+import { Concurrency } from './concurrency.js';
 import type { CopyItem } from './copy-plan.js';
 import { moveItem } from './move.js';
 import { Slots } from '../../base/index.js';
 import { forEachParallel, readAhead } from './parallel.js';
-import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize } from './parts.js';
-import { RETRY_DEFAULT } from './retry.js';
+import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize, SMALL_BYTES_MAX } from './parts.js';
 import type { TransferContext } from './send.js';
 import { SessionStore } from './sessions.js';
 import { transferItem, type TransferOptions } from './transfer.js';
 
-/** Concurrent files and objects, unless `--max-workers` is set. */
-const ITEM_PARALLEL_DEFAULT = 8;
-/** Concurrent requests with bodies, across all objects. Bounds memory and sockets. */
+/** Concurrent objects that are not small, unless `--max-workers` is set. */
+const LARGE_PARALLEL_DEFAULT = 8;
+/** Concurrent requests with large bodies, across all objects. Bounds memory and sockets. */
 const SLOT_COUNT = 16;
 /** Items planned ahead of the work, so that totals are known early. */
 const PLAN_AHEAD_MAX = 10_000;
@@ -72,7 +73,7 @@ export async function runTransfers(
     totals.itemCount += 1;
     totals.sizeBytes += item.sizeBytes;
   });
-  await forEachParallel(planned, options.itemParallel || ITEM_PARALLEL_DEFAULT, async (item) => {
+  const transfer = async (item: CopyItem): Promise<void> => {
     context.signal.throwIfAborted();
     if (item.refusal === undefined) listener.onStart(item, totals);
     try {
@@ -85,8 +86,31 @@ export async function runTransfers(
       totals.failedCount += 1;
       listener.onFailed(item, error);
     }
-  });
+  };
+  await (options.itemParallel
+    ? forEachParallel(planned, options.itemParallel, transfer)
+    : adaptively(planned, transfer));
   return totals;
+}
+
+const throttledCountOf = ({ source, target }: CopyItem): number =>
+  (source.kind === 'remote' ? source.s3.throttledCount : 0) + (target.kind === 'remote' ? target.s3.throttledCount : 0);
+
+async function adaptively(items: AsyncIterable<CopyItem>, transfer: (item: CopyItem) => Promise<void>): Promise<void> {
+  const concurrency = new Concurrency();
+  const large = new Slots(LARGE_PARALLEL_DEFAULT);
+  await forEachParallel(
+    items,
+    () => concurrency.limit,
+    async (item) => {
+      if (item.sizeBytes > SMALL_BYTES_MAX) return large.run(() => transfer(item));
+      const [startMs, throttledCount] = [performance.now(), throttledCountOf(item)];
+      await transfer(item);
+      // A directory or a refused item needs no request.
+      if (item.refusal === undefined && !item.target.text.endsWith('/'))
+        concurrency.record(performance.now() - startMs, throttledCountOf(item) > throttledCount);
+    },
+  );
 }
 
 /** The context of a command's transfers: part size and count from the environment as mc reads them. */

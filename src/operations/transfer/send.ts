@@ -1,14 +1,17 @@
 /**
  * Uploads an object from a file or another server, as a single PUT or as a parallel, resumable multipart upload.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { PUT_SIZE_MAX, UsageError, type Slots } from '../../base/index.js';
 import {
   compositeEtag,
   isS3Error,
+  isTransient,
   md5OfEtag,
+  withRetry,
   type CompletedPart,
+  type RetryPolicy,
   type S3,
   type S3Body,
   type Written,
@@ -18,9 +21,16 @@ import type { Checksum } from './checksum.js';
 import { BodyDigest } from './body-digest.js';
 import { Meter } from './metered.js';
 import { forEachParallel } from './parallel.js';
-import { choosePartSize, OBJECT_SIZE_MAX, partSize, planParts, type ByteRange, type PartRange } from './parts.js';
+import {
+  choosePartSize,
+  OBJECT_SIZE_MAX,
+  partSize,
+  planParts,
+  SMALL_BYTES_MAX,
+  type ByteRange,
+  type PartRange,
+} from './parts.js';
 import type { RateLimit } from './rate-limit.js';
-import { isTransient, withRetry, type RetryPolicy } from './retry.js';
 import type { Session, SessionStore } from './sessions.js';
 
 /** What all transfers of one command share. */
@@ -41,7 +51,7 @@ export interface TransferContext {
 }
 
 const SEND_BUFFER_BYTES = 1024 * 1024;
-const EMPTY_MD5 = createHash('md5').digest('hex');
+const EMPTY_MD5 = hash('md5', '');
 
 /**
  * Stores all of `source` as `target` with the given headers and resolves to the ETag. Verifies the length, and the MD5
@@ -57,10 +67,31 @@ export async function sendObject(
   if (source.sizeBytes > OBJECT_SIZE_MAX) {
     throw new UsageError(`${source.identity} exceeds the maximum S3 object size of 5 TiB.`);
   }
+  if (source.sizeBytes <= SMALL_BYTES_MAX && context.uploadLimit === undefined)
+    return sendSmall(source, target, headers, context);
   if (source.sizeBytes <= context.partSizeBytes || context.isMultipartDisabled) {
     return context.slots.run(() => sendWhole(source, target, headers, context));
   }
   return new MultipartSend(source, target, headers, context).run();
+}
+
+async function sendSmall(
+  source: ByteSource,
+  { s3, bucket, key }: ObjectPlace,
+  headers: Readonly<Record<string, string>>,
+  { checksum, onBytes, retry, signal }: TransferContext,
+): Promise<string> {
+  const attempt = async (): Promise<string> => {
+    const bytes = source.sizeBytes === 0 ? Buffer.alloc(0) : await source.read(signal);
+    const md5 = hash('md5', bytes);
+    const all = { ...headers, ...(await checksum?.compute([bytes]))?.headers };
+    const send = (proof: Readonly<Record<string, string>>): Promise<Written> =>
+      s3.put(bucket, key, bytes, { headers: { ...all, ...proof }, signal });
+    const { etag } = await verified(s3, await send({}), md5, send);
+    onBytes(bytes.length);
+    return etag;
+  };
+  return withRetry(attempt, signal, retry);
 }
 
 async function sendWhole(
@@ -95,6 +126,21 @@ async function sendWhole(
 /** Servers that accepted a Content-MD5 but returned a different ETag. Their ETags cannot verify uploads. */
 const SERVERS_WITH_OTHER_ETAGS = new WeakSet<S3>();
 
+/** Compares the ETag of an upload with the MD5 of what was sent. Resolves to the result of the upload that counts. */
+async function verified(
+  s3: S3,
+  written: Written,
+  md5: string,
+  send: (proof: Readonly<Record<string, string>>) => Promise<Written>,
+): Promise<Written> {
+  const stored = md5OfEtag(written.etag, written.headers);
+  if (stored === undefined || stored === md5 || SERVERS_WITH_OTHER_ETAGS.has(s3)) return written;
+  // Either corrupted in transit or the ETag is not an MD5. Resend with Content-MD5, so the server rejects a mismatch.
+  const checked = await send({ 'content-md5': Buffer.from(md5, 'hex').toString('base64') });
+  if (checked.etag !== md5) SERVERS_WITH_OTHER_ETAGS.add(s3);
+  return checked;
+}
+
 /**
  * Sends a range as a request body and verifies that the stored data has the same MD5. Resolves to that MD5. The S3
  * client may open the body several times; each open resets the count and the hash.
@@ -126,12 +172,7 @@ async function attemptSend(
       sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open, isFast: limits.length === 0 && source.isLocal };
     const written = await send(body, {});
     const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
-    const stored = md5OfEtag(written.etag, written.headers);
-    if (stored === undefined || stored === md5 || SERVERS_WITH_OTHER_ETAGS.has(s3)) return { md5, written };
-    // Either corrupted in transit or the ETag is not an MD5. Resend with Content-MD5, so the server rejects a mismatch.
-    const checked = await send(body, { 'content-md5': Buffer.from(md5, 'hex').toString('base64') });
-    if (checked.etag !== md5) SERVERS_WITH_OTHER_ETAGS.add(s3);
-    return { md5, written: checked };
+    return { md5, written: await verified(s3, written, md5, (proof) => send(body, proof)) };
   } catch (error) {
     sent?.meter.undo();
     throw error;

@@ -2,12 +2,11 @@
  * Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that.
  */
 import { PUT_SIZE_MAX } from '../../base/index.js';
-import type { CompletedPart } from '../../client/index.js';
+import { withRetry, type CompletedPart } from '../../client/index.js';
 import type { ObjectDetails, ObjectPlace } from './byte-source.js';
 import { encodeTags, metadataOf, tagCountOf } from './metadata.js';
 import { forEachParallel } from './parallel.js';
 import { choosePartSize, planParts } from './parts.js';
-import { withRetry } from './retry.js';
 import type { TransferContext } from './send.js';
 
 /** Overrides for the copy. By default it inherits the source's metadata and tags. */

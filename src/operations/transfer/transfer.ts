@@ -1,7 +1,7 @@
 /**
  * Executes one planned copy: upload, download, server to server, server-side, or file to file.
  */
-import { mkdir, stat, utimes } from 'node:fs/promises';
+import { mkdir, utimes } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { contentTypeOf, UsageError } from '../../base/index.js';
 import { isS3Error, type ObjectHead } from '../../client/index.js';
@@ -16,6 +16,7 @@ import {
   tagCountOf,
 } from './metadata.js';
 import type { RemotePlace } from './place.js';
+import { stat } from './quick-files.js';
 import { receiveObject } from './receive.js';
 import { sendObject, type TransferContext } from './send.js';
 import { copyOnServer, type CopyChanges } from './server-copy.js';
@@ -58,7 +59,7 @@ export async function transferItem(
   return stateAt(target.text);
 }
 
-const stateAt = async (path: string): Promise<string> => stateOf(await stat(path, { bigint: true }));
+const stateAt = async (path: string): Promise<string> => stateOf(await stat(path));
 
 function objectAt(place: RemotePlace): ObjectPlace {
   if (place.bucket === '' || place.key === '') {
@@ -87,7 +88,7 @@ async function upload(
 ): Promise<string> {
   const absolute = resolve(path);
   for (let attempt = 1; ; attempt += 1) {
-    const stats = await stat(absolute, { bigint: true });
+    const stats = await stat(absolute);
     if (stats.isDirectory()) return markFolder(objectAt(target), context);
     const preserved = options.isPreserving ? { [ATTRIBUTES_HEADER]: fileAttributes(stats) } : {};
     const headers = writeHeaders(options, { 'content-type': contentTypeOf(absolute), ...preserved });
@@ -169,8 +170,8 @@ async function relay(
 
 async function copyFile(from: string, to: string, options: TransferOptions, context: TransferContext): Promise<void> {
   const [source, path] = [resolve(from), resolve(to)];
-  const stats = await stat(source, { bigint: true });
-  const present = await stat(path, { bigint: true }).catch(() => undefined);
+  const stats = await stat(source);
+  const present = await stat(path).catch(() => undefined);
   if (present?.ino === stats.ino && present.dev === stats.dev) {
     context.onBytes(Number(stats.size));
     return;

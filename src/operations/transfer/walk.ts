@@ -2,13 +2,14 @@
  * Lists a directory or prefix recursively and in order, one page or directory at a time.
  */
 import type { BigIntStats } from 'node:fs';
-import { lstat, opendir, stat } from 'node:fs/promises';
+import { lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UsageError } from '../../base/index.js';
+import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
 import { isAscending, type ObjectEntry, type S3, type VersionEntry } from '../../client/index.js';
 import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
+import { lstatOf } from './quick-files.js';
 
 /** An entry under a local directory. Names are relative and slash-separated; directory names end with a slash. */
 export type WalkEntry = WalkedFile | WalkedFolder | Obstacle;
@@ -48,7 +49,7 @@ export class NoFile extends Error {
  */
 export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''): AsyncGenerator<WalkEntry> {
   const entries: { readonly name: string; readonly isFolder: boolean }[] = [];
-  for await (const entry of await opendir(folder)) {
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
     if (isPartial(entry.name)) continue;
     const isFolder = entry.isDirectory();
     const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, entry.name)).catch(absent))?.isDirectory();
@@ -59,7 +60,7 @@ export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''
     const { mtimeMs } = await stat(folder);
     yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
   }
-  entries.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
+  entries.sort((a, b) => compareKeys(a.name, b.name));
   for (const { name, isFolder } of entries) {
     signal.throwIfAborted();
     const path = join(folder, name);
@@ -91,7 +92,7 @@ export async function firstNonDirectory(folder: string, name: string): Promise<W
 }
 
 async function lookAt(path: string, name: string): Promise<WalkEntry> {
-  const link = await lstat(path.replace(/\/$/, ''), { bigint: true });
+  const link = await lstatOf(path.replace(/\/$/, ''));
   const isLink = link.isSymbolicLink();
   const stats = isLink ? await stat(path, { bigint: true }).catch(absent) : link;
   if (stats?.isFile() === true) {

@@ -2,6 +2,7 @@
  * The keys that one target lacks, in memory and bounded. It only says where to look: the versions on the drives say
  * what is to be sent. Keys beyond the bound are counted, and found again by listing the bucket.
  */
+import { backoffMs } from '../../base/index.js';
 import type { Amount } from '../status.js';
 import type { KeyResult } from './key-sync.js';
 
@@ -16,8 +17,7 @@ const RECOUNTED_MAX = 200;
 const LARGE_BYTES = 32 * 1024 * 1024;
 /** Large objects never take all transfers. */
 const LARGE_ACTIVE_MAX = 8;
-const RETRY_FIRST_MS = 500;
-const RETRY_MAX_MS = 60_000;
+const BACKOFF = { firstMs: 500, maxMs: 60_000 };
 
 export interface Owed extends Amount {
   readonly sinceMs: number;
@@ -159,7 +159,7 @@ export class Backlog {
     next.add(owed);
     next.mayBeSent = true;
     next.failures = entry.failures + (failure === undefined ? 0 : 1);
-    next.retryMs = nowMs + Math.min(RETRY_FIRST_MS * 2 ** entry.failures, RETRY_MAX_MS);
+    next.retryMs = nowMs + backoffMs(entry.failures + 1, BACKOFF);
     if (waiting !== undefined) return;
     next.isRepeated = failure === undefined;
     if ((failure !== undefined || entry.isRepeated) && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);

@@ -2,7 +2,7 @@
  * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
  * while anything is sent; a version that changed meanwhile stays pending.
  */
-import { isStorageError, StorageError, type Clock } from '../../base/index.js';
+import { isRejectionStatus, isStorageError, StorageError, type Clock } from '../../base/index.js';
 import {
   afterDeletion,
   afterUpdate,
@@ -300,7 +300,7 @@ function isUnchanged(sent: Version, current: Version): boolean {
 
 function failureOf(error: unknown): KeyFailure {
   if (isS3Error(error)) {
-    const isRejection = (error.status < 500 && error.status !== 408 && error.status !== 429) || error.status === 501;
+    const isRejection = isRejectionStatus(error.status);
     return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection, isDenied: error.status === 403 };
   }
   const isUnreadable = isStorageError(

@@ -2,7 +2,7 @@
  * Keeps the wanted number of request workers serving: starts them, replaces one that exits or stops responding, and
  * retires them when they are no longer wanted and their last connection has closed.
  */
-import { pause, withLimit, type Log } from '../../base/index.js';
+import { backoffMs, pause, withLimit, type Log } from '../../base/index.js';
 import { reasonOf } from '../../jobs/index.js';
 import type { WorkerStatus } from './messages.js';
 import type { WorkerLink } from './worker-link.js';
@@ -16,8 +16,7 @@ const STUCK_HEARTBEATS = 12;
 /** The same for a worker that is starting. */
 const START_HEARTBEATS = 60;
 /** A worker in a crash loop must not monopolize the CPU. The pause doubles with each start that fails. */
-const RESTART_PAUSE_MS = 200;
-const RESTART_PAUSE_MAX_MS = 30_000;
+const RESTART_BACKOFF = { firstMs: 200, maxMs: 30_000 };
 /** How long the first workers wait for the others, so that they do not get all the connections. */
 const TOGETHER_MS = 30_000;
 /** The time that a worker has to exit after its last request. */
@@ -151,15 +150,15 @@ export class Supervisor<Link extends SupervisedLink> {
 
   async #keepRunning(number: number, onStarted: () => void): Promise<void> {
     const { log } = this.options;
-    let pauseMs = RESTART_PAUSE_MS;
+    let failures = 1;
     let isRestart = false;
     while (this.#isWanted) {
       const worker = await this.#launch(number);
       onStarted();
       if (worker?.state === 'ready') {
         if (isRestart) log.info(`request worker ${number} is serving again`, { worker: number });
-        pauseMs = RESTART_PAUSE_MS;
-      } else pauseMs = Math.min(pauseMs * 2, RESTART_PAUSE_MAX_MS);
+        failures = 1;
+      } else failures += 1;
       const how = await worker?.link.ended;
       this.#workers.delete(number);
       this.#publish();
@@ -168,7 +167,7 @@ export class Supervisor<Link extends SupervisedLink> {
         const next = this.#isWanted ? ' and is being restarted; the other workers continue' : '';
         log.error(`request worker ${number} exited (${how})${next}`, { worker: number });
       }
-      await pause(pauseMs, this.#closing.signal);
+      await pause(backoffMs(failures, RESTART_BACKOFF), this.#closing.signal);
     }
     this.#running.delete(number);
     onStarted();

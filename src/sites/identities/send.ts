@@ -1,4 +1,5 @@
 /** Sends the current state of one identity to one peer. */
+import { isRejectionStatus } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import {
   accountOf,
@@ -104,7 +105,7 @@ async function sendUser(sending: Sending): Promise<void> {
 /** The groups of a user on a MinIO peer for which a later change is pending here. */
 async function outdatedGroups({ context, peer: { client, site, clock }, entry }: Sending): Promise<string[]> {
   const user = await client.call('GET', 'user-info', { query: { accessKey: entry.name } }).catch((error: unknown) => {
-    if (!isS3Error(error) || error.status >= 500) throw error;
+    if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
     return '{}';
   });
   const names: string[] = [];

@@ -1,10 +1,9 @@
 /** Backs off from a tier that fails, so that its outage costs one request per pause instead of one per object. */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { backoffMs, isRejectionStatus, isStorageError, StorageError } from '../../base/index.js';
 import type { StoreContext } from '../context.js';
 import type { TierTarget } from '../types.js';
 
-const PAUSE_FIRST_MS = 1000;
-const PAUSE_MAX_MS = 30_000;
+const BACKOFF = { firstMs: 1000, maxMs: 30_000 };
 /** For an object that fails while the tier serves other requests. */
 const ATTEMPTS_MAX = 3;
 
@@ -19,7 +18,7 @@ export class TierPaused extends StorageError {
 }
 
 export class TierHealth {
-  readonly #failing = new Map<string, { pauseMs: number; retryMs: number }>();
+  readonly #failing = new Map<string, { failures: number; retryMs: number }>();
 
   constructor(private readonly context: StoreContext) {}
 
@@ -39,8 +38,8 @@ export class TierHealth {
     const before = this.#failing.get(name);
     if (before !== undefined) {
       if (clock.monotonicMs() < before.retryMs) throw new TierPaused(tier);
-      before.pauseMs = Math.min(before.pauseMs * 2, PAUSE_MAX_MS);
-      before.retryMs = clock.monotonicMs() + before.pauseMs;
+      before.failures += 1;
+      before.retryMs = clock.monotonicMs() + backoffMs(before.failures, BACKOFF);
     }
     try {
       const target = await tiers.target(tier);
@@ -50,7 +49,7 @@ export class TierHealth {
       return result;
     } catch (error) {
       if (isStorageError(error, 'tier-away') && !this.#failing.has(name)) {
-        this.#failing.set(name, { pauseMs: PAUSE_FIRST_MS, retryMs: clock.monotonicMs() + PAUSE_FIRST_MS });
+        this.#failing.set(name, { failures: 1, retryMs: clock.monotonicMs() + BACKOFF.firstMs });
         const { message: reason } = error.cause instanceof Error ? error.cause : error;
         log.warn('a request to a tier failed; retrying until it is available', { tier, operation, reason });
       }
@@ -82,7 +81,7 @@ async function attempted<T>(
       if (!isStorageError(error, 'tier-away')) throw error;
       const { status = 500, message } = (error.cause ?? error) as Error & { readonly status?: number };
       // A full tier can be listed but not written, and a refused read says nothing about its other objects.
-      const isRefusedRead = operation === 'restore' && status < 500 && status !== 408 && status !== 429;
+      const isRefusedRead = operation === 'restore' && isRejectionStatus(status);
       await (isRefusedRead ? target.ping(signal) : target.probe(signal)).catch((failure: unknown) => {
         throw signal.aborted ? failure : error;
       });

@@ -47,7 +47,10 @@ export const bulkFlags = {
     char: 'a',
     description: 'store file mode, owner and timestamps with objects, and restore them on download',
   }),
-  'max-workers': Flags.integer({ min: 0, description: 'number of objects to transfer concurrently [default: 8]' }),
+  'max-workers': Flags.integer({
+    min: 0,
+    description: 'number of objects to transfer concurrently [default: 8 large ones, or up to 128 small ones]',
+  }),
 };
 
 export const copyFlags = {

@@ -55,7 +55,7 @@ async function download(options: Download): Promise<number> {
   await withServer([reply], async (s3) => {
     const context = {
       ...transferContext(join(root, 'config'), new AbortController().signal, { isMultipartDisabled: !isRanged }),
-      retry: { retryCountMax: 1, delayMs: 1, delayMsMax: 1 },
+      retry: { attempts: 2, firstMs: 1, maxMs: 1 },
       onBytes: () => {},
     };
     const source = objectSource({ s3, bucket: 'bucket', key: 'key' }, { sizeBytes: DATA.length, etag });

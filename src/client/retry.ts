@@ -1,0 +1,56 @@
+/** The retry policy of S3 requests and of the transfers that consist of them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs, isTransientCode, isTransientStatus, withJitter, type Backoff } from '../base/index.js';
+
+export interface RetryPolicy extends Backoff {
+  /** Including the first. */
+  readonly attempts: number;
+  /** Limits the transient errors that are retried. */
+  readonly isRetried?: (error: unknown) => boolean;
+}
+
+export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10_000 };
+
+const CAUSES_MAX = 5;
+
+/** The attempts that preceded an error. A transfer counts those of its requests, so that retries do not multiply. */
+const attemptsBefore = new WeakMap<Error, number>();
+
+/** The error and its causes. */
+function chainOf(error: unknown): Error[] {
+  const chain: Error[] = [];
+  for (let level = error; level instanceof Error && chain.length < CAUSES_MAX; level = level.cause) chain.push(level);
+  return chain;
+}
+
+/** True if the same request may succeed a little later. */
+export function isTransient(error: unknown): boolean {
+  const chain: readonly (Error & { readonly code?: unknown; readonly status?: unknown })[] = chainOf(error);
+  return (
+    chain.every(({ name }) => name !== 'AbortError') &&
+    chain.some(({ code, status }) => isTransientCode(code) || isTransientStatus(status))
+  );
+}
+
+/** Calls `attempt` until it succeeds, fails permanently or has used all attempts. Throws the last error. */
+export async function withRetry<T>(
+  attempt: (isRepeated: boolean) => Promise<T>,
+  signal: AbortSignal | undefined,
+  policy: RetryPolicy = RETRY_DEFAULT,
+): Promise<T> {
+  for (let failures = 0; ;) {
+    try {
+      signal?.throwIfAborted();
+      return await attempt(failures > 0);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (!(error instanceof Error) || !isTransient(error)) throw error;
+      failures += Math.max(1, ...chainOf(error).map((level) => attemptsBefore.get(level) ?? 0));
+      if (failures >= policy.attempts || policy.isRetried?.(error) === false) {
+        attemptsBefore.set(error, failures);
+        throw error;
+      }
+      await sleep(withJitter(backoffMs(failures, policy), Math.random()), undefined, { signal });
+    }
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * The number of small objects in flight. A distant server needs many requests at once, and a near one is only slowed by
+ * them. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
+ */
+
+const START = 16;
+/** With SMALL_BYTES_MAX, bounds the memory of small objects. */
+const MAX = 128;
+
+export class Concurrency {
+  #limit = START;
+  #shortestMs = Infinity;
+  #isThrottled = false;
+  /** A round ends after as many completions as the limit. */
+  #round = { count: 0, totalMs: 0, wasThrottled: false };
+
+  get limit(): number {
+    return this.#limit;
+  }
+
+  /** `wasThrottled` says that the server asked for fewer requests meanwhile. */
+  record(durationMs: number, wasThrottled: boolean): void {
+    const round = this.#round;
+    this.#shortestMs = Math.min(this.#shortestMs, durationMs);
+    if (wasThrottled && !round.wasThrottled) {
+      this.#limit = Math.ceil(this.#limit / 2);
+      round.wasThrottled = this.#isThrottled = true;
+    }
+    round.totalMs += durationMs;
+    if (++round.count < this.#limit * (round.wasThrottled ? 2 : 1)) return;
+    this.#round = { count: 0, totalMs: 0, wasThrottled: false };
+    if (round.wasThrottled) return;
+    const wanted = Math.round((2 * this.#limit * this.#shortestMs * round.count) / round.totalMs) || 0;
+    // Approach a limit of the server slowly.
+    this.#limit = Math.min(Math.max(wanted, START), this.#isThrottled ? this.#limit + 1 : MAX, MAX);
+  }
+}
