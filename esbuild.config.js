@@ -2,16 +2,21 @@
  * Bundles the command line in dist/: each command, and the request worker, becomes one file that loads only what it
  * needs, in chunks that it shares with others. The framework is in them; other packages stay where npm puts them.
  * `require('mts')` runs dist/src as it was compiled; there each thread's entry point is bundled into one file, which
- * starts in half the time.
+ * starts in half the time. The everyday commands also get one self-contained script each, which bin/bundles.js loads.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
 import ts from 'typescript';
+import { writeCaches } from './bin/bundles.js';
 
 const root = import.meta.dirname;
 const commands = readdirSync('commands', { recursive: true }).filter((file) => file.endsWith('.ts'));
+
+/** Commands that scripts call many times. Each adds about 1 MB to an installation. */
+const EVERYDAY = ['cat', 'cp', 'du', 'find', 'get', 'ls', 'mb', 'mirror', 'mv', 'pipe', 'put', 'rm', 'stat'];
 
 /**
  * Importing a built-in module reads all its exports, and some of those getters load much of Node. With `require`, a
@@ -49,7 +54,10 @@ const ownModules = {
     onLoad({ filter: /\/(?:src|commands)\/.*\.tsx?$/ }, async ({ path }) => {
       const url = `$moduleUrl("dist/${relative(root, path).replace(/\.tsx?$/, '.js')}")`;
       const text = shareHiddenClasses(await readFile(path, 'utf8'), path);
-      const contents = requireBuiltins(text).replaceAll('import.meta.url', url);
+      // The XML parser is loaded on first use, in a way that a bundler does not see.
+      const contents = requireBuiltins(text)
+        .replaceAll('import.meta.url', url)
+        .replace("load('saxes')", "require('saxes')");
       return { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' };
     });
   },
@@ -96,6 +104,37 @@ const lazyFramework = {
   },
 };
 
+/** The packages that an everyday command nearly always loads. */
+const EVERYDAY_PACKAGES = /^(?:@oclif\/core|cli-table3|hash-wasm|saxes)(?:\/|$)/;
+
+/** Generates each bundle's entry point, leaves out unused modules, and loads other packages with `require`. */
+const selfContained = {
+  name: 'self-contained',
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^command:/ }, ({ path }) => ({ path: path.slice('command:'.length), namespace: 'command' }));
+    onLoad({ filter: /./, namespace: 'command' }, ({ path }) => ({
+      resolveDir: root,
+      contents: `import Command from './commands/${path}.js';
+        import { runBundled } from './src/view/bundle-main.js';
+        $run = (argv) => runBundled($root, '${path}', Command, argv);`,
+    }));
+    onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
+      const file = join(resolveDir, path).replace(/\.js$/, '.ts');
+      return file.startsWith(join(root, 'src/')) ? { path: file, sideEffects: false } : undefined;
+    });
+    onResolve({ filter: /^[^./]/ }, ({ path, importer, kind }) => {
+      const isBundled = EVERYDAY_PACKAGES.test(path) || (importer.includes('/node_modules/') && path !== 'typescript');
+      if (isBundled && !isBuiltin(path)) return undefined;
+      return kind === 'import-statement'
+        ? { path, namespace: 'required', sideEffects: false }
+        : { path, external: true };
+    });
+    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = require('${path}');`,
+    }));
+  },
+};
+
 const common = {
   outdir: 'dist',
   outbase: '.',
@@ -134,10 +173,28 @@ const threads = await build({
   plugins: [ownModules],
 });
 
+const everyday = await build({
+  ...common,
+  entryPoints: Object.fromEntries(EVERYDAY.map((name) => [`bundles/${name}`, `command:${name}`])),
+  // A function instead of a module, because only scripts have a code cache in Node.js 20.
+  banner: {
+    js: `(async function (require, $import, $root) {'use strict'; let $run;
+const $moduleUrl = (file) => require('node:url').pathToFileURL(require('node:path').join($root, file)).href;`,
+  },
+  footer: { js: 'return $run;})' },
+  write: false,
+  plugins: [selfContained, ownModules, lazyFramework],
+});
+await rm('dist/bundles', { recursive: true, force: true });
+mkdirSync('dist/bundles');
+for (const { path, text } of everyday.outputFiles)
+  writeFileSync(path, text.replace(/(?<![\w$.])import\(/g, '$$import('));
+writeCaches();
+
 /** The licences of bundled packages must be distributed with their code. */
-const inputs = Object.keys({ ...commandLine.metafile.inputs, ...threads.metafile.inputs }).flatMap(
-  (path) => path.match(/^node_modules\/(?:@[^/]+\/)?[^/]+/) ?? [],
-);
+const inputs = [commandLine, threads, everyday]
+  .flatMap(({ metafile }) => Object.keys(metafile.inputs))
+  .flatMap((path) => path.match(/^node_modules\/(?:@[^/]+\/)?[^/]+/) ?? []);
 const licences = [...new Set(inputs)].sort().flatMap((folder) =>
   readdirSync(folder)
     .filter((file) => /^licen[cs]e/i.test(file))

@@ -1,5 +1,6 @@
 'use strict';
-// npm runs this after an install. In a project, it links `minio` next to `mts`, for `npx minio`. As a `bin` of the
+// npm runs this after an install.
+// In a project, it links `minio` next to `mts`, for `npx minio`. As a `bin` of the
 // package, `minio` would also be installed globally and replace a real MinIO.
 const { existsSync, realpathSync, symlinkSync } = require('node:fs');
 const { join, relative } = require('node:path');
@@ -12,3 +13,6 @@ for (const commands of [join(__dirname, '../../.bin'), join(project, 'node_modul
     symlinkSync(relative(realpathSync(commands), join(__dirname, 'minio.js')), join(commands, 'minio'));
   }
 }
+
+// Code caches depend on the version of Node.js, so the package has none. In a checkout, the build follows and writes them.
+if (existsSync(join(__dirname, '../dist/bundles'))) require('./bundles.js').writeCaches();

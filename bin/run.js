@@ -41,7 +41,12 @@ if (process.argv.length === 3 && ['--version', '-v', '-version'].includes(proces
     `mts version ${require('../package.json').version} (node ${process.version}, ${process.platform}-${process.arch})\n`,
   );
 } else {
-  import('../dist/src/view/main.js').then(({ main }) =>
-    main(require('node:path').join(__dirname, '..'), process.argv.slice(2)),
-  );
+  void run(process.argv.slice(2));
+}
+
+async function run(argv) {
+  const runBundled = await require('./bundles.js').load(argv.find((text) => !text.startsWith('-')) ?? '');
+  if (await runBundled?.(argv)) return;
+  const { main } = await import('../dist/src/view/main.js');
+  await main(require('node:path').join(__dirname, '..'), argv);
 }
