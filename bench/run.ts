@@ -3,6 +3,7 @@
  * the same run. Figures vary with the machine, so compare the ratios. MTS_BENCH_SECONDS sets how long each load runs
  * (5).
  */
+import { run as benchCli } from './cli.js';
 import { run as benchDecommission } from './decommission.js';
 import { run as benchEncrypted } from './encrypted.js';
 import { run as benchEvents } from './events.js';
@@ -89,3 +90,4 @@ if (wants('heal')) {
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);
 if (wants('start-up')) benchStartUp();
+if (wants('cli')) await benchCli();
