@@ -340,7 +340,7 @@ it(
   },
 );
 
-it('a rebalance survives a kill of mts, and MinIO reads its result', { timeout: 400_000 }, async () => {
+it('a rebalance survives a kill of mts, and MinIO reads its result', { timeout: 400_000, tags: ['soak'] }, async () => {
   await using site = new Site(await reservePort());
   const { s3, old, fresh } = site;
   await site.serve('mts', [old]);

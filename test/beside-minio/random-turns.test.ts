@@ -18,6 +18,7 @@ import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../
 import type { Fixture, FixtureVersion } from '../fixtures/fixture.js';
 import { clientOf, writeTimes } from '../fixtures/served.js';
 import { randomOf } from '../offline/rescue-harness.js';
+import { IS_SOAK } from '../soak.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 import { put, type Written } from './writing.js';
 
@@ -105,46 +106,46 @@ async function heal(server: ServerProcess, { manifest, drives }: Fixture): Promi
   }, patience);
 }
 
-it.concurrent.each([
-  { seed: 1, driveCount: 4 },
-  { seed: 2, driveCount: 6 },
-])('seed $seed, $driveCount drives: each server reads and heals what the other left', async ({ seed, driveCount }) => {
-  using folder = temporaryFolder('random-turns');
-  const random = randomOf(seed);
-  const workload = new Workload(random);
-  const layout = [`d{1...${driveCount}}`];
-  const deployment: Fixture = {
-    manifest: {
-      layout,
-      env: {},
-      drives: driveCount,
-      credentials: { accessKey: ACCESS_KEY, secretKey: SECRET_KEY },
-      writtenBy: '',
-      buckets: workload.written,
-    },
-    layout: layout.map((argument) => join(folder.toString(), argument)),
-    drives: Array.from({ length: driveCount }, (_, i) => join(folder.toString(), `d${i + 1}`)),
-  };
-  for (let turn = 0; turn < TURNS; turn++) {
-    const lost = deployment.drives[random(driveCount)]!;
-    // Each server gets one new drive; in the other turns a drive keeps its identity and loses its objects.
-    if (turn === 2 || turn === 3) {
-      rmSync(lost, { recursive: true });
-      mkdirSync(lost);
-    } else if (turn > 0) {
-      for (const bucket of Object.keys(workload.written))
-        for (const name of readdirSync(join(lost, bucket))) rmSync(join(lost, bucket, name), { recursive: true });
-    }
-    await using server = await (turn % 2 === 0 ? startMinio : startMts)(deployment);
-    const s3 = clientOf(server.url, deployment);
-    if (turn === 0) await workload.createBuckets(s3);
-    else {
+it.concurrent.each([...(IS_SOAK ? [{ seed: 1, driveCount: 4 }] : []), { seed: 2, driveCount: 6 }])(
+  'seed $seed, $driveCount drives: each server reads and heals what the other left',
+  async ({ seed, driveCount }) => {
+    using folder = temporaryFolder('random-turns');
+    const random = randomOf(seed);
+    const workload = new Workload(random);
+    const layout = [`d{1...${driveCount}}`];
+    const deployment: Fixture = {
+      manifest: {
+        layout,
+        env: {},
+        drives: driveCount,
+        credentials: { accessKey: ACCESS_KEY, secretKey: SECRET_KEY },
+        writtenBy: '',
+        buckets: workload.written,
+      },
+      layout: layout.map((argument) => join(folder.toString(), argument)),
+      drives: Array.from({ length: driveCount }, (_, i) => join(folder.toString(), `d${i + 1}`)),
+    };
+    for (let turn = 0; turn < TURNS; turn++) {
+      const lost = deployment.drives[random(driveCount)]!;
+      // Each server gets one new drive; in the other turns a drive keeps its identity and loses its objects.
+      if (turn === 2 || turn === 3) {
+        rmSync(lost, { recursive: true });
+        mkdirSync(lost);
+      } else if (turn > 0) {
+        for (const bucket of Object.keys(workload.written))
+          for (const name of readdirSync(join(lost, bucket))) rmSync(join(lost, bucket, name), { recursive: true });
+      }
+      await using server = await (turn % 2 === 0 ? startMinio : startMts)(deployment);
+      const s3 = clientOf(server.url, deployment);
+      if (turn === 0) await workload.createBuckets(s3);
+      else {
+        await expectServed(server, deployment, writeTimes(deployment));
+        await heal(server, deployment);
+      }
+      for (let i = 0; i < OPERATIONS; i++) await workload.step(s3);
+      s3.destroy();
       await expectServed(server, deployment, writeTimes(deployment));
-      await heal(server, deployment);
+      expect(await server.end()).toBe(0);
     }
-    for (let i = 0; i < OPERATIONS; i++) await workload.step(s3);
-    s3.destroy();
-    await expectServed(server, deployment, writeTimes(deployment));
-    expect(await server.end()).toBe(0);
-  }
-});
+  },
+);

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import { Configuration, readShown } from '../../src/client/configuration/index.js';
 import { S3 } from '../../src/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
+import { IS_SOAK } from '../soak.js';
 import { startMinio, startMts } from './servers.js';
 
 async function withSettings(server: ServerProcess, work: (settings: Configuration) => Promise<void>): Promise<void> {
@@ -29,7 +30,7 @@ async function values(settings: Configuration, place: string): Promise<Record<st
 }
 
 it.each([
-  ['in the clear', {}],
+  ...(IS_SOAK ? [['in the clear', {}] as const] : []),
   ['sealed', { MINIO_KMS_SECRET_KEY: `key:${randomBytes(32).toString('base64')}` }],
 ])('%s', async (_, env) => {
   using folder = temporaryFolder('settings');

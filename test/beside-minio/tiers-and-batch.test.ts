@@ -172,7 +172,7 @@ it('transitions and restores across a kill, and leaves no orphan on the tier', {
   expect(hot.output).not.toContain(SECRET_KEY);
 });
 
-it('finishes each type of batch job across a kill', { timeout: 240_000 }, async () => {
+it('finishes each type of batch job across a kill', { timeout: 240_000, tags: ['soak'] }, async () => {
   await Promise.all([
     ...['pushed', 'pulled', 'rotated', 'expired'].map((bucket) => versionedBucket(s3, bucket)),
     ...['pushed', 'pulled'].map((bucket) => versionedBucket(remote, bucket)),

@@ -253,7 +253,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     await expectStored(s3, load.stored);
   });
 
-  it('by having no inodes left: reads and writes go on', { tags: ['long'] }, async () => {
+  it('by having no inodes left: reads and writes go on', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
     await load.goesOn(20);
     const path = mounts.paths[0]!;

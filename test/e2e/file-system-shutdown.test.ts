@@ -15,7 +15,7 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
-import { scaled } from '../soak.js';
+import { IS_SOAK, scaled } from '../soak.js';
 import { LoopDrive } from './loop-drive.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
@@ -94,7 +94,7 @@ class Client {
   }
 }
 
-it.runIf(process.getuid?.() === 0).each(['xfs', 'ext4'] as const)(
+it.runIf(process.getuid?.() === 0).each(IS_SOAK ? (['xfs', 'ext4'] as const) : (['xfs'] as const))(
   'keeps every acknowledged change when four %s drives shut down under load',
   async (type) => {
     const folder = temporaryFolder('shutdown');

@@ -38,7 +38,7 @@ const lasting = (drive: string): Map<string, Buffer> =>
   );
 
 describe('a server that is killed again and again', () => {
-  it('fills an emptied drive all the same, byte for byte', async () => {
+  it('fills an emptied drive all the same, byte for byte', { tags: ['soak'] }, async () => {
     using root = temporaryFolder('healing');
     const drives = drivesIn(String(root));
     await using server = await ServerProcess.start(drives, { MINIO_CI_CD: '1' });

@@ -40,17 +40,21 @@ describe('drives that all lost their format.json', () => {
     expect(JSON.parse(again.stdout)).toMatchObject({ isWritten: false, isNewDeployment: false });
   });
 
-  it('start with the command that it says, also where a server would make other sets of so many drives', async () => {
-    using into = temporaryFolder('rescue-format');
-    const found = disarray(unpackFixture('2020-sets', String(into)).drives, 23);
-    const { stdout } = runMts('rescue', 'format', '--yes', ...found);
-    const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
-    await using server = await ServerProcess.start(
-      drives.split(' '),
-      Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
-    );
-    expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
-  });
+  it(
+    'start with the command that it says, also where a server would make other sets of so many drives',
+    { tags: ['soak'] },
+    async () => {
+      using into = temporaryFolder('rescue-format');
+      const found = disarray(unpackFixture('2020-sets', String(into)).drives, 23);
+      const { stdout } = runMts('rescue', 'format', '--yes', ...found);
+      const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
+      await using server = await ServerProcess.start(
+        drives.split(' '),
+        Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
+      );
+      expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
+    },
+  );
 
   for (const { name, pools } of [
     { name: '2025-xl4', pools: 1 },
@@ -64,13 +68,17 @@ describe('drives that all lost their format.json', () => {
     { name: '2020-sets', pools: 1 },
     { name: 'life-xl6', pools: 1 },
   ])
-    it(`${name}: start a server again after rescue format, which serves every object`, ofFixture(name), async () => {
-      using into = temporaryFolder('rescue-format');
-      const fixture = unpackFixture(name, String(into));
-      const times = writeTimes(fixture);
-      const layout = restoreFormats(disarray(fixture.drives, 23), String(into));
-      expect(layout).toHaveLength(pools);
-      await using served = await serve({ ...fixture, layout });
-      await expectEverything(served.s3, fixture, times);
-    });
+    it(
+      `${name}: start a server again after rescue format, which serves every object`,
+      { ...ofFixture(name), ...(name === '2018-xl8-sets' && { tags: ['soak'] }) },
+      async () => {
+        using into = temporaryFolder('rescue-format');
+        const fixture = unpackFixture(name, String(into));
+        const times = writeTimes(fixture);
+        const layout = restoreFormats(disarray(fixture.drives, 23), String(into));
+        expect(layout).toHaveLength(pools);
+        await using served = await serve({ ...fixture, layout });
+        await expectEverything(served.s3, fixture, times);
+      },
+    );
 });

@@ -98,7 +98,7 @@ it(
   },
 );
 
-it('another node sends the backlog when the sending node is lost', { tags: ['long'], timeout: 240_000 }, async () => {
+it('another node sends the backlog when the sending node is lost', { tags: ['soak'], timeout: 240_000 }, async () => {
   using folder = temporaryFolder('lost-sender');
   const ports = [await reservePort(), await reservePort(), await reservePort()];
   const drives = ports.flatMap((port) =>

@@ -50,7 +50,7 @@ const WAYS = [
   { name: 'with a mouse', hands: mouse, screen: {}, tags: [] },
   { name: 'on a phone', hands: mouse, screen: { viewport: PHONE }, tags: ['soak'] },
   { name: 'by the keys alone', hands: keys, screen: {}, tags: ['soak'] },
-  { name: 'by the keys alone, on a phone', hands: keys, screen: { viewport: PHONE }, tags: ['long'] },
+  { name: 'by the keys alone, on a phone', hands: keys, screen: { viewport: PHONE }, tags: ['soak'] },
 ];
 
 describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {

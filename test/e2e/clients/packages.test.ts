@@ -68,7 +68,7 @@ describe('packages for applications, over http and over TLS with buckets as host
     await expectSessions('go', ['run', './minio-go'], join(import.meta.dirname, 'go'));
   });
 
-  it.runIf(has('go'))('the AWS SDK for Go', { tags: ['long'], timeout: 600_000 }, async () => {
+  it.runIf(has('go'))('the AWS SDK for Go', { tags: ['soak'], timeout: 600_000 }, async () => {
     await expectSessions('go', ['run', './aws-sdk'], join(import.meta.dirname, 'go'));
   });
 

@@ -194,7 +194,7 @@ describe('three nodes behind nginx', () => {
 
   it(
     'downloads: the SDK sees no failure while another node is killed and comes back, and every byte is right',
-    { timeout: LIMIT_MS },
+    { timeout: LIMIT_MS, tags: ['soak'] },
     async () => {
       const folder = join(cluster.root, 'downloaded');
       mkdirSync(folder);

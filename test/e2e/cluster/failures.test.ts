@@ -335,32 +335,37 @@ describe('a cluster of four machines with one drive each', { tags: ['long'] }, (
     expect(await keys(node(2))).toContain('k3');
   });
 
-  it('K6: a bulk delete that is cut short by a kill removes some of its keys, each for everybody or for nobody', async () => {
-    const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
-    for (let at = 0; at < names.length; at += 16)
-      await Promise.all(names.slice(at, at + 16).map((name, index) => put(node((index % 4) + 1), name, name)));
-    const left = async (one: TestNode): Promise<string[]> => (await keys(one)).filter((key) => key.startsWith('bulk-'));
-    const deletion = outcomeOf(removeAll(node(2), names));
-    await until(
-      'it has begun',
-      () =>
-        readdirSync(join(node(1).drive(1), 'test1')).filter((name) => name.startsWith('bulk-')).length < names.length,
-      10_000,
-    );
-    await node(2).kill();
-    await deletion;
-    const remaining = await left(node(1));
-    expect(await left(node(3))).toEqual(remaining);
-    for (const [index, name] of names.entries()) {
-      const read = await outcomeOf(text(node(index % 2 === 0 ? 3 : 4), name));
-      expect(read.value ?? read.status, name).toBe(remaining.includes(name) ? name : 404);
-    }
-    await node(2).start();
-    expect(await left(node(2))).toEqual(remaining);
-    // What is done again is done to its end.
-    expect((await removeAll(node(4), names)).Errors ?? []).toEqual([]);
-    for (const one of cluster.nodes) expect(await left(one)).toEqual([]);
-  });
+  it(
+    'K6: a bulk delete that is cut short by a kill removes some of its keys, each for everybody or for nobody',
+    { tags: ['soak'] },
+    async () => {
+      const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
+      for (let at = 0; at < names.length; at += 16)
+        await Promise.all(names.slice(at, at + 16).map((name, index) => put(node((index % 4) + 1), name, name)));
+      const left = async (one: TestNode): Promise<string[]> =>
+        (await keys(one)).filter((key) => key.startsWith('bulk-'));
+      const deletion = outcomeOf(removeAll(node(2), names));
+      await until(
+        'it has begun',
+        () =>
+          readdirSync(join(node(1).drive(1), 'test1')).filter((name) => name.startsWith('bulk-')).length < names.length,
+        10_000,
+      );
+      await node(2).kill();
+      await deletion;
+      const remaining = await left(node(1));
+      expect(await left(node(3))).toEqual(remaining);
+      for (const [index, name] of names.entries()) {
+        const read = await outcomeOf(text(node(index % 2 === 0 ? 3 : 4), name));
+        expect(read.value ?? read.status, name).toBe(remaining.includes(name) ? name : 404);
+      }
+      await node(2).start();
+      expect(await left(node(2))).toEqual(remaining);
+      // What is done again is done to its end.
+      expect((await removeAll(node(4), names)).Errors ?? []).toEqual([]);
+      for (const one of cluster.nodes) expect(await left(one)).toEqual([]);
+    },
+  );
 
   it('K7: an upload whose completion is cut short by a kill is either whole or can be completed by another node', async () => {
     for (const delayMs of [0, 5, 25]) {

@@ -15,6 +15,7 @@ import {
 import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf, writesPartFile } from '../server-process.js';
+import { IS_SOAK } from '../../soak.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 import { makeBucket, unfinishedPut } from './s3.js';
 
@@ -33,7 +34,7 @@ function clientOf({ url }: TestNode): S3Client {
   });
 }
 
-for (const isTls of [false, true]) {
+for (const isTls of IS_SOAK ? [false, true] : [true]) {
   it(`two nodes with two request workers each show one another's writes${isTls ? ' over TLS' : ''}`, async () => {
     await using cluster = await TestCluster.start({
       nodes: 2,
