@@ -1,7 +1,7 @@
 /** Creates the target buckets before copying, when a whole server is mirrored or restored from a directory. */
 import { opendir } from 'node:fs/promises';
 import type { Place, RemotePlace } from '../transfer/place.js';
-import { compilePattern, matchesAny } from './patterns.js';
+import { compilePattern, matchesAny } from '../transfer/name-filter.js';
 import type { MirrorOptions } from './plan.js';
 
 interface MirroredBucket {

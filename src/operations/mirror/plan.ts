@@ -10,7 +10,7 @@ import { mapInOrder } from '../transfer/parallel.js';
 import { placeInside, placeName, type Place } from '../transfer/place.js';
 import { NoFile } from '../transfer/walk.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
-import { compilePattern, matchesAny } from './patterns.js';
+import { compilePattern, matchesAny } from '../transfer/name-filter.js';
 import type { ContentComparison } from './same-content.js';
 import { sideBySide, type Pair } from './side-by-side.js';
 

@@ -1,6 +1,7 @@
 /**
  * Lists a directory or prefix recursively and in order, one page or directory at a time.
  */
+import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { pages } from '../objects/list.js';
 import { isAscending, type ObjectEntry, type S3, type VersionEntry } from '../../client/index.js';
 import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
+import type { NameFilter } from './name-filter.js';
 import { lstatOf } from './quick-files.js';
 
 /** An entry under a local directory. Names are relative and slash-separated; directory names end with a slash. */
@@ -44,40 +46,78 @@ export class NoFile extends Error {
   override readonly name = 'NoFile';
 }
 
+/** A file or directory whose name is not UTF-8. No object key can correspond to it. */
+export class InvalidName extends Error {
+  override readonly name = 'InvalidName';
+}
+
+/** Only root can read this directory, which fsck keeps at the top of a volume. */
+export const LOST_AND_FOUND = 'lost+found/';
+
+export type DirectoryFilter = Pick<NameFilter, 'skipsDirectory'>;
+
 /**
- * Yields everything under `folder` in key order. Links to files count as files. Entries deleted meanwhile are skipped.
+ * Yields everything under `folder` in key order, with `prefix` before each name. Links to files count as files. Entries
+ * deleted meanwhile are skipped. Directories that `filter` skips are not read; the caller filters the other entries.
  */
-export async function* walkTree(folder: string, signal: AbortSignal, prefix = ''): AsyncGenerator<WalkEntry> {
-  const entries: { readonly name: string; readonly isFolder: boolean }[] = [];
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    if (isPartial(entry.name)) continue;
-    const isFolder = entry.isDirectory();
-    const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, entry.name)).catch(absent))?.isDirectory();
-    // A folder sorts with its slash, so that the whole walk is in key order.
-    entries.push({ name: isFolder || leadsToFolder === true ? `${entry.name}/` : entry.name, isFolder });
-  }
+export async function* walkTree(
+  folder: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+  prefix = '',
+): AsyncGenerator<WalkEntry> {
+  const entries = await readEntries(folder);
   if (prefix !== '') {
     const { mtimeMs } = await stat(folder);
     yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
   }
-  entries.sort((a, b) => compareKeys(a.name, b.name));
-  for (const { name, isFolder } of entries) {
+  for (const { name, isFolder, isInvalid } of entries) {
     signal.throwIfAborted();
+    if (name.endsWith('/') && filter?.skipsDirectory(prefix + name) === true) continue;
     const path = join(folder, name);
     try {
-      if (isFolder) yield* walkTree(path, signal, prefix + name);
+      if (isInvalid) throw new InvalidName(`The name of \`${path}\` is not valid UTF-8. Rename it.`);
+      if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
       else yield await lookAt(path, prefix + name);
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof Error)) throw error;
-      if (!isGone(error, name)) yield { kind: 'obstacle', name: prefix + name, reason: error };
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'ENOENT') continue;
+      const isReserved = name === LOST_AND_FOUND && code === 'EACCES';
+      const reason = isReserved ? new NoFile(`\`${path}\` is reserved for the file system.`) : error;
+      yield { kind: 'obstacle', name: prefix + name, reason };
     }
   }
 }
 
-/** True if deleted during the walk. A non-UTF-8 name, decoded with U+FFFD, also causes ENOENT and is excluded. */
-const isGone = (error: NodeJS.ErrnoException, name: string): boolean =>
-  error.code === 'ENOENT' && !name.includes('\uFFFD');
+interface DirectoryEntry {
+  /** Ends with a slash for a directory or a link to one, so that the whole walk is in key order. */
+  readonly name: string;
+  readonly isFolder: boolean;
+  readonly isInvalid: boolean;
+}
+
+async function readEntries(folder: string): Promise<DirectoryEntry[]> {
+  const decoded = await readdir(folder, { withFileTypes: true });
+  // U+FFFD is either part of a name or replaces invalid bytes.
+  const isAmbiguous = decoded.some(({ name }) => name.includes('\uFFFD'));
+  const entries: DirectoryEntry[] = [];
+  for (const entry of isAmbiguous ? await readdir(folder, { withFileTypes: true, encoding: 'buffer' }) : decoded) {
+    const raw = entry.name;
+    const isInvalid = typeof raw !== 'string' && !isUtf8(raw);
+    const name = isInvalid ? escapeBytes(raw) : raw.toString();
+    if (isPartial(name)) continue;
+    const isFolder = entry.isDirectory();
+    const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, name)).catch(absent))?.isDirectory();
+    entries.push({ name: isFolder || leadsToFolder === true ? `${name}/` : name, isFolder, isInvalid });
+  }
+  return entries.sort((a, b) => compareKeys(a.name, b.name));
+}
+
+/** Writes each byte outside ASCII as U+FFFD and two hex digits, so that different names stay different. */
+const escapeBytes = (name: Buffer): string =>
+  name.toString('latin1').replace(/[\x80-\xff]/g, (byte) => `\uFFFD${byte.charCodeAt(0).toString(16)}`);
 
 /** The first component of the path `name` below `folder` that is not a real directory; undefined if there is none. */
 export async function firstNonDirectory(folder: string, name: string): Promise<WalkEntry | undefined> {
@@ -114,8 +154,12 @@ const kindOf = (stats: BigIntStats): string =>
   stats.isFIFO() ? 'a named pipe' : stats.isSocket() ? 'a socket' : 'a device';
 
 /** Yields the files under `folder` in key order. Throws if an entry cannot be read. */
-export async function* walkFiles(folder: string, signal: AbortSignal): AsyncGenerator<WalkedFile> {
-  for await (const entry of walkTree(folder, signal)) {
+export async function* walkFiles(
+  folder: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<WalkedFile> {
+  for await (const entry of walkTree(folder, signal, filter)) {
     if (entry.kind === 'file') yield entry;
     else if (entry.kind === 'obstacle' && !(entry.reason instanceof NoFile)) throw entry.reason;
   }
