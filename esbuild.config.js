@@ -105,7 +105,7 @@ const lazyFramework = {
 };
 
 /** The packages that an everyday command nearly always loads. */
-const EVERYDAY_PACKAGES = /^(?:@oclif\/core|cli-table3|hash-wasm|saxes)(?:\/|$)/;
+const EVERYDAY_PACKAGES = /^(?:@oclif\/core|cli-table3|debug|get-package-type|hash-wasm|saxes|supports-color)(?:\/|$)/;
 
 /** Generates each bundle's entry point, leaves out unused modules, and loads other packages with `require`. */
 const selfContained = {
@@ -118,19 +118,27 @@ const selfContained = {
         import { runBundled } from './src/view/bundle-main.js';
         $run = (argv) => runBundled($root, '${path}', Command, argv);`,
     }));
+    // Transfers need only these hashes. The others load an add-on and compile more WebAssembly.
+    onResolve({ filter: /\/hash\/index\.js$/ }, ({ importer }) =>
+      importer.includes('/src/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'digests' }, () => ({
+      resolveDir: join(root, 'src/hash'),
+      contents: "export * from './crc.js'; export * from './digest.js';",
+    }));
     onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
       const file = join(resolveDir, path).replace(/\.js$/, '.ts');
       return file.startsWith(join(root, 'src/')) ? { path: file, sideEffects: false } : undefined;
     });
     onResolve({ filter: /^[^./]/ }, ({ path, importer, kind }) => {
-      const isBundled = EVERYDAY_PACKAGES.test(path) || (importer.includes('/node_modules/') && path !== 'typescript');
-      if (isBundled && !isBuiltin(path)) return undefined;
-      return kind === 'import-statement'
-        ? { path, namespace: 'required', sideEffects: false }
-        : { path, external: true };
+      if (EVERYDAY_PACKAGES.test(path)) return undefined;
+      if (!isBuiltin(path) && importer.includes('/node_modules/'))
+        return importer.includes('/@oclif/core/lib/') ? { path, namespace: 'framework' } : undefined;
+      return kind === 'import-statement' ? { path, namespace: 'required', sideEffects: false } : { path, external: true };
     });
-    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
-      contents: `module.exports = require('${path}');`,
+    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({ contents: `module.exports = require('${path}');` }));
+    onLoad({ filter: /./, namespace: 'framework' }, ({ path }) => ({
+      contents: `module.exports = $requireOfFramework('${path}');`,
     }));
   },
 };
@@ -179,6 +187,7 @@ const everyday = await build({
   // A function instead of a module, because only scripts have a code cache in Node.js 20.
   banner: {
     js: `(async function (require, $import, $root) {'use strict'; let $run;
+const $requireOfFramework = (name) => require('node:module').createRequire(require.resolve('@oclif/core'))(name);
 const $moduleUrl = (file) => require('node:url').pathToFileURL(require('node:path').join($root, file)).href;`,
   },
   footer: { js: 'return $run;})' },
