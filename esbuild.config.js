@@ -134,9 +134,13 @@ const selfContained = {
       if (EVERYDAY_PACKAGES.test(path)) return undefined;
       if (!isBuiltin(path) && importer.includes('/node_modules/'))
         return importer.includes('/@oclif/core/lib/') ? { path, namespace: 'framework' } : undefined;
-      return kind === 'import-statement' ? { path, namespace: 'required', sideEffects: false } : { path, external: true };
+      return kind === 'import-statement'
+        ? { path, namespace: 'required', sideEffects: false }
+        : { path, external: true };
     });
-    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({ contents: `module.exports = require('${path}');` }));
+    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = require('${path}');`,
+    }));
     onLoad({ filter: /./, namespace: 'framework' }, ({ path }) => ({
       contents: `module.exports = $requireOfFramework('${path}');`,
     }));
