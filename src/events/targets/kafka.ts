@@ -14,6 +14,8 @@ import { serviceTls, type ServiceTls } from './service-tls.js';
 const PORT = 9092;
 const RESPONSE_MS_MAX = 4000;
 const OPEN_MS_MAX = 12_000;
+/** All brokers are asked within this time, at even intervals. */
+const STAGGER_MS_MAX = 6000;
 const CLOSE_MS_MAX = 1000;
 /** A topic that the brokers create on first use takes a moment to appear. */
 const TOPIC_DELAYS_MS = [300, 600, 1200];
@@ -31,11 +33,53 @@ interface Message {
   readonly value: string;
 }
 
-/** Connects and looks up the topic. */
+interface Broker {
+  readonly host: string;
+  readonly port: number;
+}
+
+/**
+ * Connects and looks up the topic. The client library moves to the next broker only if a connection is refused, so
+ * each broker gets a producer of its own when the one before it fails or is slow. The first to respond is kept.
+ */
 export async function openTopic(settings: KafkaSettings, authorities: readonly string[]): Promise<Receiver<Message>> {
+  if (settings.text('topic') === '') throw new Error('`topic` is not set');
+  const brokers = settings.text('brokers').split(',').map(brokerOf);
+  const attempts: Promise<Receiver<Message>>[] = [];
+  const errors: unknown[] = [];
+  let opened: Receiver<Message> | undefined;
+  const cancel = new AbortController();
+  const open = async (): Promise<Receiver<Message>> => {
+    for (let first = 0; first < brokers.length && opened === undefined; first++) {
+      const rotated = [...brokers.slice(first), ...brokers.slice(0, first)];
+      const attempt = openProducer(settings, authorities, rotated, cancel.signal);
+      attempts.push(attempt);
+      const settled = attempt.then(
+        (receiver) => void (opened === undefined && !cancel.signal.aborted ? (opened = receiver) : receiver.close()),
+        (error: unknown) => void errors.push(error),
+      );
+      await withLimit(settled, STAGGER_MS_MAX / brokers.length);
+    }
+    return opened ?? Promise.any(attempts);
+  };
+  try {
+    return await limited(open(), OPEN_MS_MAX);
+  } catch (error) {
+    // A broker's response explains more than the silence of another.
+    throw errors[0] ?? error;
+  } finally {
+    cancel.abort();
+  }
+}
+
+/** @param signal closes the producer unless it has found the topic */
+async function openProducer(
+  settings: KafkaSettings,
+  authorities: readonly string[],
+  brokers: Broker[],
+  signal: AbortSignal,
+): Promise<Receiver<Message>> {
   const [topic, addresses] = [settings.text('topic'), settings.text('brokers')];
-  if (topic === '') throw new Error('`topic` is not set');
-  const brokers = addresses.split(',').map(brokerOf);
   const tls = await tlsOf(settings, authorities);
   const { Producer, compressionsAlgorithms } = await import('@platformatic/kafka');
   const compression = (settings.text('compression_codec') || 'none') as CompressionAlgorithmValue;
@@ -44,6 +88,7 @@ export async function openTopic(settings: KafkaSettings, authorities: readonly s
   } catch {
     throw new Error(`${compression} compression is not available on this system: set \`compression_codec\` to gzip`);
   }
+  signal.throwIfAborted();
   const producer = new Producer({
     clientId: 'mts',
     bootstrapBrokers: brokers,
@@ -82,10 +127,16 @@ export async function openTopic(settings: KafkaSettings, authorities: readonly s
     }
     throw new Error('the topic is internal or has no partitions: correct `topic`');
   };
-  await limited(countPartitions(TOPIC_DELAYS_MS), OPEN_MS_MAX).catch(async (error: unknown) => {
+  const onAbort = (): void => void close();
+  signal.addEventListener('abort', onAbort);
+  try {
+    await countPartitions(TOPIC_DELAYS_MS);
+  } catch (error) {
     await close();
     throw error;
-  });
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
   const send = gather<Message>(async (batch) => {
     const partitions = await countPartitions([]);
     const messages = batch.map(({ key, value }) => {
@@ -99,7 +150,7 @@ export async function openTopic(settings: KafkaSettings, authorities: readonly s
   return { send, close };
 }
 
-function brokerOf(address: string): { readonly host: string; readonly port: number } {
+function brokerOf(address: string): Broker {
   const [, host = '', port = PORT] = /^(.*?)(?::(\d+))?$/s.exec(address.trim()) ?? [];
   return { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) };
 }
