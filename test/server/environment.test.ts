@@ -46,9 +46,19 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
   });
 
   it.each([
+    ['eu # a comment', 'eu'],
+    ['"e #u"\t# a "comment"', 'e #u'],
+    ['e#u', 'e#u'],
+    [' # a comment', ''],
+  ])('reads the value %j as %j', async (text, value) => {
+    const environment = await withFiles({ MINIO_CONFIG_ENV_FILE: file('comments', `MINIO_REGION=${text}\n`) });
+    expect(environment['MINIO_REGION']).toBe(value);
+  });
+
+  it.each([
     ['a line that sets nothing', 'MINIO_REGION=a\nMINIO_ROOT_USER admin\n', 'line 2'],
     ['blanks around the equals sign', 'MINIO_ROOT_USER = admin\n', 'line 1'],
-    ['a quote that does not end', 'MINIO_ROOT_USER="admin" # the boss\n', 'MINIO_ROOT_USER'],
+    ['a quote that does not end', 'MINIO_ROOT_USER="admin # the boss\n', 'MINIO_ROOT_USER'],
     ['bytes that are no text', Buffer.from([0x4d, 0xe9, 0x3d]), 'UTF-8'],
   ])('is refused with %s', async (_, content, words) => {
     await expect(withFiles({ MINIO_CONFIG_ENV_FILE: file('bad', content) })).rejects.toThrow(words);

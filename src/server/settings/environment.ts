@@ -83,7 +83,7 @@ function decode(bytes: Buffer, path: string): string {
   return text;
 }
 
-/** One `NAME=value` per line, with optional `export` and quotes as in a shell. Throws a UsageError. */
+/** One `NAME=value` per line, with optional `export`, quotes and comments as in a shell. Throws a UsageError. */
 export function parseConfigFile(text: string, path: string): Environment {
   const values: Record<string, string> = {};
   for (const [index, line] of text.split(/\r?\n|\r/).entries()) {
@@ -93,17 +93,16 @@ export function parseConfigFile(text: string, path: string): Environment {
     if (match === null)
       throw new UsageError(
         `line ${index + 1} of ${path} (set by ${CONFIG_FILE}) is not a valid setting`,
-        'use NAME=value without spaces around the equals sign, and put comments on separate lines that start ' +
-          'with #',
+        'use NAME=value without spaces around the equals sign, and start comments with #',
       );
     const [, name = '', value = ''] = match;
-    const quoted = /^(["'])(.*)\1$/.exec(value);
+    const quoted = /^(["'])(.*?)\1(?:\s+#.*)?$/.exec(value);
     if (quoted === null && /^["']/.test(value))
       throw new UsageError(
         `the value of ${name} in line ${index + 1} of ${path} has no closing quote`,
-        'end the value with a matching quote, and put comments on separate lines',
+        'end the value with a matching quote',
       );
-    values[name] = quoted?.[2] ?? value;
+    values[name] = quoted?.[2] ?? value.replace(/\s#.*/, '').trimEnd();
   }
   return values;
 }
