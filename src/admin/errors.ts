@@ -1,5 +1,5 @@
 /** Errors of the admin API, with the codes that mc knows. All others are in the S3 error table. */
-import { isStorageError } from '../base/index.js';
+import { isStorageError, type StorageErrorCode } from '../base/index.js';
 import { JobError } from '../jobs/index.js';
 import { toS3Error } from '../s3/index.js';
 import { SiteError } from '../sites/index.js';
@@ -77,8 +77,23 @@ const POOL_ERRORS = {
   'rebalance-not-started': 'XMinioAdminRebalanceNotStarted',
 } as const satisfies Partial<Record<PoolError['code'], AdminErrorCode>>;
 
-/** The error response for any failure. */
-export function describeError(error: unknown): {
+/** Provisioning tools, such as the Terraform provider for MinIO, compare these messages in full. */
+const NOT_FOUND: Readonly<Partial<Record<StorageErrorCode, string>>> = {
+  'access-key-not-found': 'The specified service account is not found (Specified service account does not exist)',
+  'user-not-found': 'The specified user does not exist. (Specified user does not exist)',
+  'group-not-found': 'The specified group does not exist. (Specified group does not exist)',
+  'policy-not-found': 'The canned policy does not exist. (Specified canned policy does not exist)',
+};
+
+/**
+ * The error response for any failure.
+ *
+ * @param method of the admin call. A call that may name several users, groups or policies reports which one is missing.
+ */
+export function describeError(
+  error: unknown,
+  method?: string,
+): {
   readonly code: string;
   readonly status: number;
   readonly text: string;
@@ -91,6 +106,9 @@ export function describeError(error: unknown): {
     return describeError(new AdminError(POOL_ERRORS[error.code], error.message));
   }
   const s3 = toS3Error(error);
+  const namesOne = method === 'GET' || method === 'DELETE' || isStorageError(error, 'access-key-not-found');
+  const compared = namesOne && isStorageError(error) ? NOT_FOUND[error.code] : undefined;
+  if (compared !== undefined) return { code: s3.code, status: s3.status, text: compared };
   // A storage error's own message is more useful to an operator than S3's.
   return { code: s3.code, status: s3.status, text: isStorageError(error) ? error.message : s3.message };
 }

@@ -266,7 +266,7 @@ class AdminApi {
       response.destroy();
       return;
     }
-    const { code, status, text } = describeError(error);
+    const { code, status, text } = describeError(error, message.method);
     if (status >= 500 && status !== 501)
       context.log.error(`admin call ${message.method ?? ''} ${message.url ?? ''} failed: ${code}`, {
         cause: isStorageError(error) ? error.message : error instanceof Error ? error.stack : error,

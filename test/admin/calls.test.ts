@@ -287,10 +287,14 @@ it('there are no access keys of an OpenID provider where none is set up, which i
 });
 
 it.each([
-  ['user-info', 'accessKey', 'The specified user does not exist'],
+  ['user-info', 'accessKey', 'The specified user does not exist. (Specified user does not exist)'],
   ['group', 'group', 'The specified group does not exist'],
   ['info-canned-policy', 'name', 'The canned policy does not exist'],
-  ['info-service-account', 'accessKey', 'The specified service account is not found'],
+  [
+    'info-service-account',
+    'accessKey',
+    'The specified service account is not found (Specified service account does not exist)',
+  ],
   ['get-config-kv', 'key', 'there is no target'],
 ])('%s reports a missing entity in the words that provisioning tools look for', async (path, parameter, words) => {
   await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);

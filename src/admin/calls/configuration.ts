@@ -114,7 +114,7 @@ export async function importSettings(context: AdminContext, request: AdminReques
 
 export async function listHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const count = request.query.get('count') ?? '';
-  if (!/^-?\d{1,9}$/.test(count)) throw new AdminError('XMinioAdminInvalidArgument', '"count" must be a number.');
+  if (!/^-?\d{1,19}$/.test(count)) throw new AdminError('XMinioAdminInvalidArgument', '"count" must be a number.');
   const changes = await settings.history(Number(count));
   return sealedJson(
     request,
