@@ -13,6 +13,7 @@ import type { ListenAddress } from './address.js';
 import { contextsByHost, type Certificate } from './certificates.js';
 import { TrustedProxies, trustProxies } from './client.js';
 import { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
+import { detachParser, withEncodedTarget, type ParseError } from './raw-target.js';
 
 /** Also called for requests with `Expect: 100-continue`; the handler calls writeContinue if it wants the body. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -157,7 +158,7 @@ class HttpListener implements Listener, ConnectionServer {
         this.#serveInTurn(request, response),
       );
     this.#server.on('timeout', (socket: Socket) => this.#idle(socket));
-    this.#server.on('clientError', refuseMalformed);
+    this.#server.on('clientError', (error: ParseError, socket: Socket) => this.#parseFailed(error, socket));
     const { upgrades } = options;
     if (upgrades !== undefined)
       this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, early: Buffer) =>
@@ -277,7 +278,19 @@ class HttpListener implements Listener, ConnectionServer {
       return;
     }
     // Java's client offers an HTTP/2 upgrade to every HTTP server. Parse the request again without it.
-    socket.unshift(Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
+    this.#parseAgain(socket, Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
+  }
+
+  #parseFailed(error: ParseError, socket: Socket): void {
+    // While a request is in progress, the packet may start inside its body.
+    const packet = this.#exchanges.get(socket) === undefined ? withEncodedTarget(error) : undefined;
+    if (packet === undefined) return refuseMalformed(error, socket);
+    detachParser(socket);
+    this.#parseAgain(socket, packet);
+  }
+
+  #parseAgain(socket: Duplex, bytes: Buffer): void {
+    socket.unshift(bytes);
     this.#server.emit(this.scheme === 'https' ? 'secureConnection' : 'connection', socket);
   }
 

@@ -1,0 +1,36 @@
+/**
+ * Request targets with unencoded bytes above ASCII, which MinIO accepts and Node's parser rejects. The request is parsed
+ * again with those bytes percent-encoded, which names the same object and has the same Signature Version 4.
+ */
+import { createRequire } from 'node:module';
+import type { Socket } from 'node:net';
+
+export interface ParseError extends NodeJS.ErrnoException {
+  /** The bytes that the parser was given last. */
+  readonly rawPacket?: Buffer;
+}
+
+const REQUEST_LINE = /^[A-Z]+ [!-~\u0080-\u00ff]+ HTTP\/1\.[01]\r\n/;
+/** The listeners that Node's HTTP server adds to a connection. */
+const OF_THE_PARSER = /^(?:bound )?(?:socketOn|onSocket)/;
+
+/** The packet with an encoded target; undefined unless it starts with a request line that needs encoding. */
+export function withEncodedTarget({ code, rawPacket }: ParseError): Buffer | undefined {
+  if (code !== 'HPE_INVALID_URL' || rawPacket === undefined) return undefined;
+  const [line = ''] = REQUEST_LINE.exec(rawPacket.toString('latin1')) ?? [];
+  const encoded = line.replace(/[\u0080-\u00ff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
+  return encoded === line ? undefined : Buffer.concat([Buffer.from(encoded), rawPacket.subarray(line.length)]);
+}
+
+/** Takes the failed parser off a connection, as Node does for an upgrade. There is no public interface for it. */
+export function detachParser(socket: Socket): void {
+  const { freeParser } = createRequire(import.meta.url)('node:_http_common') as {
+    readonly freeParser: (parser: unknown, request: null, socket: Socket) => void;
+  };
+  for (const event of socket.eventNames())
+    for (const listener of socket.listeners(event))
+      if (OF_THE_PARSER.test(listener.name)) socket.off(event, listener as () => void);
+  // Bytes that are put back must wait for the next parser.
+  Object.assign(socket, { readableFlowing: null });
+  freeParser((socket as Socket & { readonly parser: unknown }).parser, null, socket);
+}
