@@ -82,14 +82,14 @@ function parseRule(rule: XmlElement): CorsRule {
   if (id !== undefined && id.length > ID_LENGTH_MAX)
     throw contradictory(`The ID of a CORSRule can have at most ${ID_LENGTH_MAX} characters.`);
   const maxAge = childText(rule, 'MaxAgeSeconds')?.trim();
-  if (maxAge !== undefined && !/^\d{1,9}$/.test(maxAge)) throw malformed('MaxAgeSeconds must be a whole number.');
+  if (maxAge !== undefined && !/^\d{1,19}$/.test(maxAge)) throw malformed('MaxAgeSeconds must be a whole number.');
   return {
     id,
     origins,
     methods,
     headers,
     exposedHeaders,
-    maxAgeSeconds: maxAge === undefined ? undefined : Number(maxAge),
+    maxAgeSeconds: maxAge === undefined ? undefined : Math.min(Number(maxAge), Number.MAX_SAFE_INTEGER),
   };
 }
 

@@ -54,5 +54,9 @@ export function removalEvent(
 /** True for an event name, or a pattern that ends in `*`. */
 export const isEventPattern = (text: string): boolean => NAMES.has(text);
 
+/** Clients look for the first sentence, which is Amazon's. */
+export const unknownEventMessage = (name: string): string =>
+  `A specified event is not supported for notifications. Unknown event type ${JSON.stringify(name.slice(0, 80))}.`;
+
 export const isEventIn = (name: EventName, patterns: readonly string[]): boolean =>
   patterns.some((pattern) => pattern === name || (pattern.endsWith('*') && name.startsWith(pattern.slice(0, -1))));

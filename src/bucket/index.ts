@@ -19,7 +19,7 @@ export { lifecycleDocument, storedLifecycle, type Lifecycle, type LifecycleRule 
 export { checkLifecycle } from './lifecycle-check.js';
 export { lifecycleFromJson, lifecycleJson } from './lifecycle-json.js';
 export { bucketLifecycle, parseLifecycle } from './lifecycle-xml.js';
-export { isEventIn, isEventPattern, removalEvent, type EventName } from './event-names.js';
+export { isEventIn, isEventPattern, removalEvent, unknownEventMessage, type EventName } from './event-names.js';
 export { isLegalHold, legalHoldDocument, parseLegalHold, type LegalHold } from './legal-hold.js';
 export { bucketLogging, loggingDocument, parseLogging, type BucketLogging } from './logging.js';
 export {

@@ -12,7 +12,7 @@ import {
   type XmlChildren,
   type XmlElement,
 } from '../xml/index.js';
-import { isEventIn, isEventPattern, type EventName } from './event-names.js';
+import { isEventIn, isEventPattern, unknownEventMessage, type EventName } from './event-names.js';
 import type { BucketSettings } from './settings.js';
 
 export interface KeyFilter {
@@ -60,7 +60,7 @@ function parseRule(entry: XmlElement, region: string): NotificationRule {
   const events = entry.children.filter(({ name }) => name === 'Event').map(({ text }) => text.trim());
   if (events.length === 0) throw malformed('A QueueConfiguration needs an Event.');
   const unknown = events.find((name) => !isEventPattern(name));
-  if (unknown !== undefined) throw contradictory(`Unknown event type ${JSON.stringify(unknown.slice(0, 80))}.`);
+  if (unknown !== undefined) throw contradictory(unknownEventMessage(unknown));
   if (new Set(events).size < events.length) throw contradictory('A rule contains a duplicate event type.');
   const arn = childText(entry, 'Queue')?.trim() ?? '';
   const [, itsRegion = '', target] = ARN.exec(arn) ?? [];

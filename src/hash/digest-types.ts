@@ -1,7 +1,7 @@
 /** The interface that inline and threaded digests share. */
 
 /** Digests over an object's bytes. */
-export type DigestName = 'md5' | 'sha256' | 'sha1' | 'crc32' | 'crc32c' | 'crc64nvme';
+export type DigestName = 'md5' | 'sha256' | 'sha512' | 'sha1' | 'crc32' | 'crc32c' | 'crc64nvme';
 
 /** Values by name: raw bytes, CRCs big endian. */
 export type DigestValues = ReadonlyMap<DigestName, Uint8Array>;

@@ -55,7 +55,8 @@ function openHasher(name: DigestName): Hasher {
       return createCrc(name);
     case 'md5':
     case 'sha1':
-    case 'sha256': {
+    case 'sha256':
+    case 'sha512': {
       const hash = createHash(name);
       return { update: (chunk) => hash.update(chunk), finish: () => hash.digest() };
     }

@@ -416,10 +416,11 @@ export function actionsOf(operation: OperationName): readonly string[] {
 export const SUBRESOURCES: Readonly<Record<Level, ReadonlySet<string>>> = {
   service: new Set(['events']),
   bucket: new Set([
-    'accelerate', 'acl', 'analytics', 'cors', 'encryption', 'events', 'intelligent-tiering', 'inventory', 'lifecycle', 'location', 'logging',
-    'metadataConfiguration', 'metadataTable', 'metrics', 'notification', 'object-lock', 'ownershipControls', 'policy', 'policyStatus',
+    'abac', 'accelerate', 'acl', 'analytics', 'cors', 'encryption', 'events', 'intelligent-tiering', 'inventory', 'lifecycle', 'location', 'logging',
+    'metadataAnnotationTable', 'metadataConfiguration', 'metadataInventoryTable', 'metadataJournalTable', 'metadataTable',
+    'metrics', 'notification', 'object-lock', 'ownershipControls', 'policy', 'policyStatus',
     'publicAccessBlock', 'replication', 'replication-check', 'replication-metrics', 'replication-reset', 'replication-reset-status',
     'requestPayment', 'session', 'tagging', 'versioning', 'website',
   ]),
-  object: new Set(['acl', 'lambdaArn', 'legal-hold', 'renameObject', 'restore', 'retention', 'select', 'tagging', 'torrent', 'append']),
+  object: new Set(['acl', 'annotation', 'lambdaArn', 'legal-hold', 'renameObject', 'restore', 'retention', 'select', 'tagging', 'torrent', 'append']),
 }; // prettier-ignore

@@ -190,11 +190,10 @@ class S3Handler {
     if (isStsRequest(raw)) return this.#receiveSts(raw, exchange);
     let verified: Verified | undefined;
     try {
-      // ListBuckets concerns no region. MinIO signs it for us-east-1 when it adds a site.
       const context = this.#authContext();
       verified = isAnonymous(raw)
         ? undefined
-        : authenticate(raw, target.bucket === '' ? { ...context, region: '' } : context);
+        : authenticate(raw, acceptsAnyRegion(raw) ? { ...context, region: '' } : context);
     } catch (error) {
       return lookForSigner(error, this.#options.authority).then(() => this.#handle(raw, exchange));
     }
@@ -385,6 +384,8 @@ class S3Handler {
       'X-Content-Type-Options': 'nosniff',
       ...answer.headers,
     };
+    // The AWS SDKs read the region from any response, including an error.
+    if (this.#options.region !== '') headers['x-amz-bucket-region'] = this.#options.region;
     if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
     else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
     // Browsers never navigate with an Authorization header. PDF files have no origin, and their viewer fails in a
@@ -452,6 +453,11 @@ class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
     }
     return this.#abort.signal;
   }
+}
+
+/** Clients call ListBuckets and GetBucketLocation before they know the region. */
+function acceptsAnyRegion({ method, target: { bucket, key, query } }: RawRequest): boolean {
+  return bucket === '' || (method === 'GET' && key === '' && query.has('location'));
 }
 
 function ignore(): void {

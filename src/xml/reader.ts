@@ -44,7 +44,14 @@ export interface XmlLimits {
 /** Parses a request body or a stored document. Throws document-malformed. */
 export function parseXml(bytes: Uint8Array, textLength = TEXT_LENGTH_MAX): XmlElement {
   refuseHuge(bytes, textLength);
-  return parseXmlText(decodeUtf8(bytes), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength });
+  return parseXmlText(decodeUtf8(fromDeclaration(bytes)), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength });
+}
+
+/** Removes white space before the XML declaration, which MinIO accepts and XML does not. */
+export function fromDeclaration(bytes: Uint8Array): Buffer {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const [space = ''] = /^[ \t\r\n]+(?=<\?xml)/.exec(buffer.toString('latin1', 0, TEXT_LENGTH_MAX)) ?? [];
+  return buffer.subarray(space.length);
 }
 
 /** Throws document-malformed. */

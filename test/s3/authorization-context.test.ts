@@ -51,8 +51,8 @@ it('takes no condition key from a query parameter of its name, and only request 
 it.each([
   ['/b', {}, 'POST', 'AWS4-HMAC-SHA256'],
   ['/b', { awsaccesskeyid: 'ada' }, 'POST', 'AWS'],
-  ['/b/k?X-Amz-Signature=1&AWSAccessKeyId=ada', {}, 'REST-QUERY-STRING', 'AWS4-HMAC-SHA256'],
-  ['/b/k?Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
+  ['/b/k?X-Amz-Credential=ada&AWSAccessKeyId=ada', {}, 'REST-QUERY-STRING', 'AWS4-HMAC-SHA256'],
+  ['/b/k?AWSAccessKeyId=ada&X-Amz-Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
   ['/b/k', { authorization: 'AWS4-HMAC-SHA256' }, 'REST-HEADER', 'AWS4-HMAC-SHA256'],
 ])('describes the signature of %s %j', (url, headers, authType, version) => {
   expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([

@@ -36,6 +36,9 @@ describe('the router', () => {
     ['DELETE', '/b/k', 'DeleteObject'],
     ['DELETE', '/b/k?uploadId=u', 'AbortMultipartUpload'],
     ['GET', '/b//', 'GetObject'],
+    ['GET', '/b/k?download', 'GetObject'],
+    ['PUT', '/b/k?x-id=PutObject&_=17&1699999999&a3f9c2&nocache&t=&x-amz-meta-a=', 'PutObject'],
+    ['DELETE', '/b/k?versionId=&session=abc', 'DeleteObject'],
   ])('takes %s %s for %s', (method, url, operation, headers) => {
     expect(routed(method, url, headers)).toBe(operation);
   });
@@ -55,6 +58,14 @@ describe('the router', () => {
     ['DELETE', '/b?website', 501],
     ['GET', '/b?inventory', 501],
     ['POST', '/b/k?torrent', 501],
+    ['PUT', '/b/k?futureFeature', 501],
+    ['PUT', '/b/k?future=1&x-id=PutObjectFuture', 501],
+    ['PUT', '/b/k?uploadId=u', 501],
+    ['PUT', '/b/k?partNumber=1', 501],
+    ['DELETE', '/b/k?versionid=1', 501],
+    ['DELETE', '/b/k?uploads', 501],
+    ['DELETE', '/b?future-feature=', 501],
+    ['DELETE', '/b?uploadId=u', 501],
     ['PUT', '/', 405],
     ['TRACE', '/b/k', 405],
   ])('refuses %s %s', (method, url, status) => {

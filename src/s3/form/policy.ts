@@ -119,7 +119,7 @@ function parseSimpleCondition(condition: unknown): FieldCondition {
 /** Every condition must hold, so a second range narrows the first. */
 function parseSizeRange(condition: readonly unknown[], before: SizeRange): SizeRange {
   const [, min, max] = condition.map((value) =>
-    typeof value !== 'object' && /^\d{1,15}$/.test(String(value as string | number)) ? Number(value) : undefined,
+    typeof value !== 'object' && /^\d{1,19}$/.test(String(value as string | number)) ? Number(value) : undefined,
   );
   if (condition.length !== 3 || min === undefined || max === undefined)
     throw invalid(`Invalid content-length-range: ${JSON.stringify(condition)}`);

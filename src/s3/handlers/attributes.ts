@@ -9,12 +9,10 @@ import { ALGORITHMS } from '../parameters/checksums.js';
 import { failed, judgeRead } from '../parameters/conditions.js';
 import { etagOf, modTimeMs, storageClassOf } from '../parameters/metadata.js';
 import type { AttributesParameters } from '../parameters/read.js';
-import { integerOf } from '../parameters/values.js';
+import { integerOf, LONG_PAGE_MAX } from '../parameters/values.js';
 import { asMethodNotAllowed } from './delete-marker.js';
 import { isMultipart } from './get-object.js';
 import { versionHeader } from './put-object.js';
-
-const PARTS_MAX = 1000;
 
 export const getObjectAttributes: Handler<AttributesParameters> = async (context, request, parameters) => {
   const { bucket, key } = request;
@@ -57,7 +55,7 @@ function parts(
   info: ObjectInfo,
   checksum: ObjectChecksum | undefined,
 ): string {
-  const limit = Math.min(integerOf('x-amz-max-parts', maxParts, PARTS_MAX), PARTS_MAX);
+  const limit = Math.min(integerOf('x-amz-max-parts', maxParts, LONG_PAGE_MAX), LONG_PAGE_MAX);
   const marker = integerOf('x-amz-part-number-marker', partNumberMarker, 0);
   const rest = info.parts
     .map((part, index) => ({ part, raw: checksum?.parts[index] }))

@@ -61,7 +61,7 @@ async function readLocation(request: S3Request): Promise<string> {
 
 export const headBucket: Handler = async (context, request) => {
   await context.store.bucketSettings(request.bucket);
-  return { status: 200, headers: context.region === '' ? {} : { 'x-amz-bucket-region': context.region } };
+  return { status: 200 };
 };
 
 export const deleteBucket: Handler<DeleteBucketParameters> = async (context, request, { force }) => {

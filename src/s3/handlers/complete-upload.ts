@@ -148,10 +148,9 @@ function parseComplete(bytes: Buffer): CompletePart[] {
 function parsePart(entry: XmlElement): CompletePart {
   const number = childText(entry, 'PartNumber')?.trim() ?? '';
   const etag = childText(entry, 'ETag');
-  if (etag === undefined || !/^\d{1,10}$/.test(number)) throw malformed('A part is missing its PartNumber or ETag.');
+  if (etag === undefined || !/^\d{1,19}$/.test(number)) throw malformed('A part is missing its PartNumber or ETag.');
   if (Number(number) < 1 || Number(number) > PART_NUMBER_MAX)
     throw new S3Error('InvalidArgument', `PartNumber must be an integer between 1 and ${PART_NUMBER_MAX}.`);
-  refuseUnknownChecksums(entry.children.map((part) => part.name.replace(/^Checksum/, 'x-amz-checksum-').toLowerCase()));
   const checksums = new Map<string, string>();
   for (const name of CHECKSUM_NAMES) {
     const value = childText(entry, ALGORITHMS[name].element);

@@ -1,7 +1,7 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
+import { isStorageError, closest, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
 import { removalEvent } from '../../bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../store/index.js';
 import {
@@ -9,11 +9,12 @@ import {
   childText,
   element,
   malformed,
-  parseDocument,
+  parseRoot,
+  checkChildren,
   wrap,
   xmlDocument,
   type XmlElement,
-  type XmlSchema,
+  type XmlChildren,
 } from '../../xml/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
 import { presentedVersion } from '../response/presented.js';
@@ -168,27 +169,33 @@ function verifyIntegrity(body: RequestBody, claims: BodyClaims, bytes: Buffer): 
   if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
 }
 
-/** A misspelt VersionId must not be ignored: the current version would be deleted instead. */
-const DELETE_SCHEMA: XmlSchema = {
-  roots: ['Delete'],
-  children: {
-    Quiet: 'boolean',
-    'Object*': {
-      Key: 'text',
-      VersionId: 'text',
-      ETag: 'text',
-      LastModifiedTime: 'text',
-      Size: 'integer',
-      // Programs that marshal MinIO's own request type send these, and MinIO ignores them.
-      DeleteMarkerReplicationStatus: 'text',
-      VersionPurgeStatus: 'text',
-      VersionPurgeStatuses: 'text',
-    },
-  },
+const OBJECT_ELEMENTS: XmlChildren = {
+  Key: 'text',
+  VersionId: 'text',
+  ETag: 'text',
+  LastModifiedTime: 'text',
+  Size: 'integer',
+  // Programs that marshal MinIO's own request type send these, and MinIO ignores them.
+  VersionPurgeStatus: 'text',
+  VersionPurgeStatuses: 'text',
 };
+const DELETE_ELEMENTS: XmlChildren = { Quiet: 'boolean', 'Object*': OBJECT_ELEMENTS };
+const CHECKED_NAME = new RegExp(`^(?:Quiet|Objects?|${Object.keys(OBJECT_ELEMENTS).join('|')})$|version`, 'i');
+
+/**
+ * Unknown elements are ignored, as on MinIO, unless they are known ones that are misspelt or misplaced. Without its
+ * VersionId or its condition, an entry would delete the current version.
+ */
+function withoutUnrelated(parent: XmlElement): XmlElement {
+  const children = parent.children
+    .filter(({ name }) => CHECKED_NAME.test(name) || closest(name.toLowerCase(), ['versionid']) !== undefined)
+    .map((entry) => (entry.name === 'Object' ? withoutUnrelated(entry) : entry));
+  return { ...parent, children };
+}
 
 function parseDelete(bytes: Buffer): { targets: Target[]; isQuiet: boolean } {
-  const root = parseDocument(bytes, DELETE_SCHEMA);
+  const root = withoutUnrelated(parseRoot(bytes, 'Delete'));
+  checkChildren(root, DELETE_ELEMENTS, root.name);
   const entries = root.children.filter((entry) => entry.name === 'Object');
   if (entries.length === 0 || entries.length > LIST_KEYS_MAX)
     throw malformed(`The request must specify 1 to ${LIST_KEYS_MAX} objects.`);

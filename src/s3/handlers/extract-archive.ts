@@ -12,7 +12,7 @@ import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { tarEntries, type TarEntry } from '../request/tar.js';
-import { receiveUpload } from '../request/upload-body.js';
+import { receiveUpload, type Received } from '../request/upload-body.js';
 import { putObject } from './put-object.js';
 
 /** The checksums of the request describe the archive, not its files. */
@@ -36,7 +36,9 @@ export async function extractArchive(
   { claims }: WriteParameters,
   archive: ExtractOptions,
 ): Promise<S3Response> {
-  for await (const entry of tarEntries(verified(request.body, claims))) {
+  let etag = '';
+  const bytes = verified(request.body, claims, (received) => (etag = received.etag));
+  for await (const entry of tarEntries(bytes)) {
     const key = keyOf(entry, archive);
     if (key === undefined) continue;
     try {
@@ -45,7 +47,7 @@ export async function extractArchive(
       if (!archive.ignoresErrors) throw error;
     }
   }
-  return { status: 200 };
+  return { status: 200, headers: { ETag: `"${etag}"` } };
 }
 
 async function putFile(
@@ -103,14 +105,18 @@ function fileRequest(outer: RawRequest, key: string, { header, pax }: TarEntry):
 }
 
 /** Throws at its end if the archive does not match the checksums of the request. */
-async function* verified(body: UploadBody, claims: BodyClaims): AsyncGenerator<Uint8Array, void> {
+async function* verified(
+  body: UploadBody,
+  claims: BodyClaims,
+  onVerified: (received: Received) => void,
+): AsyncGenerator<Uint8Array, void> {
   const upload = receiveUpload(body, claims);
   const digest = new InlineDigest(upload.body.digests ?? []);
   for await (const chunk of upload.body.stream) {
     digest.update(chunk);
     yield Uint8Array.from(chunk);
   }
-  upload.verify(digest.values());
+  onVerified(upload.verify(digest.values()));
 }
 
 /** The data of a sparse file is not its content. The reader has no name for GNU tar's type of it. */

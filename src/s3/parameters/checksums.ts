@@ -1,5 +1,5 @@
 /**
- * The five S3 checksum algorithms: parsing them from a request, verifying them, and combining part checksums into an
+ * The S3 checksum algorithms: parsing them from a request, verifying them, and combining part checksums into an
  * object checksum. Source: "Checking object integrity" in the S3 user guide.
  */
 import { createHash } from 'node:crypto';
@@ -30,6 +30,18 @@ export const ALGORITHMS: Readonly<Record<ChecksumName, Algorithm>> = {
 };
 export const CHECKSUM_NAMES = Object.keys(ALGORITHMS) as readonly ChecksumName[];
 
+type VerifiableName = ChecksumName | 'SHA512' | 'MD5';
+
+/** SHA512 and MD5 are verified but not stored, because the drive format has no type for them. */
+export const VERIFIABLE: Readonly<Record<VerifiableName, Omit<Algorithm, 'element'>>> = {
+  ...ALGORITHMS,
+  SHA512: { digest: 'sha512', header: 'x-amz-checksum-sha512', length: 64 },
+  MD5: { digest: 'md5', header: 'x-amz-checksum-md5', length: 16 },
+};
+const VERIFIABLE_NAMES = Object.keys(VERIFIABLE) as readonly VerifiableName[];
+
+export const isStoredChecksum = (name: VerifiableName): name is ChecksumName => name in ALGORITHMS;
+
 const PREFIX = 'x-amz-checksum-';
 /** The x-amz-checksum- headers that do not carry a checksum. */
 const NO_CHECKSUMS = new Set(['x-amz-checksum-algorithm', 'x-amz-checksum-type', 'x-amz-checksum-mode']);
@@ -56,11 +68,14 @@ function unknownChecksum(): S3Error {
  * @param names of headers and trailers, in lower case
  * @throws S3Error InvalidArgument
  */
-export function refuseUnknownChecksums(names: readonly string[]): void {
+export function refuseUnknownChecksums(
+  names: readonly string[],
+  known: readonly VerifiableName[] = CHECKSUM_NAMES,
+): void {
   const isUnknown = (name: string): boolean =>
     name.startsWith(PREFIX) &&
     !NO_CHECKSUMS.has(name) &&
-    !CHECKSUM_NAMES.some((known) => ALGORITHMS[known].header === name);
+    !known.some((algorithm) => VERIFIABLE[algorithm].header === name);
   if (names.some(isUnknown)) throw unknownChecksum();
 }
 
@@ -101,7 +116,7 @@ export function claimedMd5({ md5 }: BodyClaims): string | undefined {
 
 /** A checksum that a request announced. */
 interface ExpectedChecksum {
-  readonly name: ChecksumName;
+  readonly name: VerifiableName;
   /** Base64; undefined if it is sent as a trailer. */
   readonly value: string | undefined;
 }
@@ -118,7 +133,8 @@ export function expectedChecksum(
 ): ExpectedChecksum | undefined {
   const found = checksums.size + trailerNames.length === 0 ? undefined : announcedChecksum(checksums, trailerNames);
   if (algorithm === undefined) return found;
-  const name = parseChecksumName(algorithm);
+  const name = VERIFIABLE_NAMES.find((known) => known === algorithm.toUpperCase());
+  if (name === undefined) throw unknownChecksum();
   if (!found) {
     throw new S3Error(
       'InvalidRequest',
@@ -143,19 +159,19 @@ function announcedChecksum(
       );
     found = expected;
   };
-  refuseUnknownChecksums([...checksums.keys(), ...trailerNames]);
-  for (const name of CHECKSUM_NAMES) {
-    const value = checksums.get(ALGORITHMS[name].header);
+  refuseUnknownChecksums([...checksums.keys(), ...trailerNames], VERIFIABLE_NAMES);
+  for (const name of VERIFIABLE_NAMES) {
+    const value = checksums.get(VERIFIABLE[name].header);
     if (value !== undefined && value !== '') take({ name, value: checkValue(name, value) });
-    if (trailerNames.includes(ALGORITHMS[name].header)) take({ name, value: undefined });
+    if (trailerNames.includes(VERIFIABLE[name].header)) take({ name, value: undefined });
   }
   return found;
 }
 
 /** A well-formed value of an algorithm. @throws S3Error InvalidRequest */
-function checkValue(name: ChecksumName, value: string): string {
-  if (!isBase64(value) || Buffer.from(value, 'base64').length !== ALGORITHMS[name].length) {
-    throw new S3Error('InvalidRequest', `Value for ${ALGORITHMS[name].header} header is invalid.`);
+function checkValue(name: VerifiableName, value: string): string {
+  if (!isBase64(value) || Buffer.from(value, 'base64').length !== VERIFIABLE[name].length) {
+    throw new S3Error('InvalidRequest', `Value for ${VERIFIABLE[name].header} header is invalid.`);
   }
   return value;
 }
@@ -173,7 +189,7 @@ export function verifyChecksum(
   body: UploadBody,
   digests: ReadonlyMap<DigestName, Uint8Array>,
 ): string {
-  const algorithm = ALGORITHMS[expected.name];
+  const algorithm = VERIFIABLE[expected.name];
   const want = expected.value ?? checkValue(expected.name, body.trailers.get(algorithm.header) ?? '');
   const have = digestBase64(digests, algorithm.digest);
   if (want !== have) {
@@ -232,15 +248,14 @@ export function joinChecksums(name: ChecksumName, scope: ChecksumScope, parts: r
 }
 
 /** The checksum of a small in-memory buffer. */
-export function computeChecksum(name: ChecksumName, bytes: Uint8Array): Uint8Array {
-  const { digest } = ALGORITHMS[name];
-  return digest === 'sha1' || digest === 'sha256'
-    ? createHash(digest).update(bytes).digest()
-    : crc(crcName(name), bytes);
+export function computeChecksum(name: VerifiableName, bytes: Uint8Array): Uint8Array {
+  return name.startsWith('CRC')
+    ? crc(crcName(name), bytes)
+    : createHash(VERIFIABLE[name].digest).update(bytes).digest();
 }
 
-function crcName(name: ChecksumName): CrcName {
-  const { digest } = ALGORITHMS[name];
+function crcName(name: VerifiableName): CrcName {
+  const { digest } = VERIFIABLE[name];
   assert(digest === 'crc32' || digest === 'crc32c' || digest === 'crc64nvme', `${name} is a CRC`);
   return digest;
 }

@@ -24,7 +24,9 @@ export function copySourceOf(request: Pick<RawRequest, 'message'>): SourceVersio
 /** `[/]bucket/key[?versionId=id]`, percent-encoded. @throws S3Error InvalidArgument */
 export function parseCopySource(text: string): SourceVersion {
   const mark = text.lastIndexOf('?versionId=');
-  const path = decodeComponent(mark < 0 ? text : text.slice(0, mark), false);
+  const sent = mark < 0 ? text : text.slice(0, mark);
+  // A percent sign that starts no escape shows that the client did not encode the name.
+  const path = decodeComponent(/%(?![\da-f]{2})/i.test(sent) ? sent.replaceAll('%', '%25') : sent, false);
   const versionId =
     mark < 0 ? undefined : namedVersion(decodeComponent(text.slice(mark + '?versionId='.length), false));
   const start = path.startsWith('/') ? 1 : 0;

@@ -3,10 +3,7 @@ import { S3Error } from '../errors.js';
 import type { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { wantsExtraction } from './read.js';
-import { checkKey, listLimit, wantsUrlEncoding } from './values.js';
-
-/** The AWS page size limit for ListBuckets, and the default without max-buckets. */
-const LIST_BUCKETS_MAX = 10_000;
+import { checkKey, listLimit, LONG_PAGE_MAX, wantsUrlEncoding } from './values.js';
 
 /** ListBuckets. */
 export interface BucketsParameters {
@@ -18,9 +15,7 @@ export interface BucketsParameters {
 
 /** @throws S3Error InvalidArgument */
 export function bucketsParameters({ target: { query } }: RawRequest): BucketsParameters {
-  const limit = query.has('max-buckets')
-    ? Math.min(listLimit(query, 'max-buckets'), LIST_BUCKETS_MAX)
-    : LIST_BUCKETS_MAX;
+  const limit = listLimit(query, 'max-buckets', LONG_PAGE_MAX);
   if (limit === 0) throw new S3Error('InvalidArgument', 'Argument max-buckets must be an integer between 1 and 10000.');
   return {
     prefix: query.get('prefix'),
@@ -138,7 +133,7 @@ export function uploadsParameters({ target: { query } }: RawRequest): UploadsPar
   return {
     prefix: query.get('prefix') ?? '',
     delimiter: query.get('delimiter') ?? '',
-    limit: listLimit(query, 'max-uploads'),
+    limit: listLimit(query, 'max-uploads', LONG_PAGE_MAX),
     keyMarker: query.get('key-marker') ?? '',
     uploadIdMarker: query.get('upload-id-marker') ?? '',
     isUrlEncoded: wantsUrlEncoding(query),

@@ -17,7 +17,14 @@ import { requestedEncryption, customerKey, type RequestedEncryption, type Custom
 import { refuseLock } from './lock.js';
 import { requestMetadata, type RequestMetadata } from './metadata.js';
 import { hasOriginHeaders, isReplicationRequest, originClaim, type OriginClaim } from './origin.js';
-import { integerParameter, listLimit, partParameter, uploadIdParameter, wantsUrlEncoding } from './values.js';
+import {
+  integerParameter,
+  listLimit,
+  LONG_PAGE_MAX,
+  partParameter,
+  uploadIdParameter,
+  wantsUrlEncoding,
+} from './values.js';
 
 /** Which checksum the parts of an upload carry. */
 export interface UploadChecksum {
@@ -136,7 +143,7 @@ export function partsParameters(request: RawRequest): PartsParameters {
   const { query } = request.target;
   return {
     uploadId: uploadIdParameter(query),
-    limit: listLimit(query, 'max-parts'),
+    limit: listLimit(query, 'max-parts', LONG_PAGE_MAX),
     marker: integerParameter(query, 'part-number-marker', 0),
     isUrlEncoded: wantsUrlEncoding(query),
   };

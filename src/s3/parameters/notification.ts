@@ -1,5 +1,5 @@
 /** Request parameters for listening to bucket notifications. */
-import { checkFilterValue, isEventPattern, type KeyFilter } from '../../bucket/index.js';
+import { checkFilterValue, isEventPattern, unknownEventMessage, type KeyFilter } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 
@@ -19,8 +19,7 @@ export function listenParameters({ target: { query } }: RawRequest): ListenParam
   };
   const events = all('events').filter((name) => name !== '');
   const unknown = events.find((name) => !isEventPattern(name));
-  if (unknown !== undefined)
-    throw new S3Error('InvalidArgument', `Unknown event type ${JSON.stringify(unknown.slice(0, 80))}.`);
+  if (unknown !== undefined) throw new S3Error('InvalidArgument', unknownEventMessage(unknown));
   const ping = query.get('ping') ?? '';
   if (ping !== '' && !/^[1-9]\d{0,5}$/.test(ping))
     throw new S3Error('InvalidArgument', 'ping must be a number of seconds.');

@@ -10,7 +10,7 @@ import { S3Error } from '../errors.js';
  * @throws S3Error InvalidRange if the range is unsatisfiable
  */
 export function parseRange(header: string | undefined, size: number): ByteRange | undefined {
-  const match = header === undefined ? null : /^bytes=[ \t]*(\d{0,15})-(\d{0,15})[ \t]*$/i.exec(header);
+  const match = header === undefined ? null : /^bytes=[ \t]*(\d*)-(\d*)[ \t]*$/i.exec(header);
   if (!match) return undefined;
   const [, first = '', last = ''] = match;
   if (first === '' && last === '') return undefined;
@@ -37,7 +37,7 @@ function unsatisfiable(header: string | undefined, size: number): S3Error {
 
 /** `x-amz-copy-source-range`: both ends are required and must exist. @throws S3Error InvalidArgument */
 export function parseCopyRange(header: string, size: number): ByteRange {
-  const match = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(header);
+  const match = /^bytes=(\d+)-(\d+)$/.exec(header);
   const start = Number(match?.[1]);
   const end = Number(match?.[2]);
   if (!match || end < start) {

@@ -8,21 +8,25 @@ export function integerParameter(query: Query, name: string, fallback: number): 
   return integerOf(name, query.get(name), fallback);
 }
 
-/** A number from a parameter or header, as sent. @throws S3Error InvalidArgument */
+const INT64_MAX = 2n ** 63n - 1n;
+
+/** A 64-bit count from a parameter or header; at most the largest safe integer. @throws S3Error InvalidArgument */
 export function integerOf(name: string, text: string | undefined, fallback: number): number {
   if (text === undefined || text === '') return fallback;
-  const value = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value <= 2_147_483_647)) {
-    throw new S3Error('InvalidArgument', `Argument ${name} must be an integer between 0 and 2147483647.`, {
+  if (!/^\d{1,19}$/.test(text) || BigInt(text) > INT64_MAX) {
+    throw new S3Error('InvalidArgument', `Argument ${name} must be an integer between 0 and ${INT64_MAX}.`, {
       fields: { ArgumentName: name, ArgumentValue: text },
     });
   }
-  return value;
+  return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
 }
 
-/** The requested page size of a listing, at most 1,000. */
-export function listLimit(query: Query, name: string): number {
-  return Math.min(integerParameter(query, name, LIST_KEYS_MAX), LIST_KEYS_MAX);
+/** The page size for buckets, uploads and parts. Applications written for MinIO expect all parts on one page. */
+export const LONG_PAGE_MAX = 10_000;
+
+/** The requested page size of a listing. `max` is also the default. */
+export function listLimit(query: Query, name: string, max: number = LIST_KEYS_MAX): number {
+  return Math.min(integerParameter(query, name, max), max);
 }
 
 /** 1 to 10,000. @throws S3Error InvalidArgument */

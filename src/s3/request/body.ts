@@ -155,7 +155,7 @@ function contentLength(message: IncomingMessage): number | undefined {
 
 function parseLength(header: string | string[] | undefined, name: string): number | undefined {
   if (header === undefined) return undefined;
-  if (typeof header !== 'string' || !/^\d{1,15}$/.test(header))
+  if (typeof header !== 'string' || !/^\d{1,19}$/.test(header))
     throw new S3Error('InvalidArgument', `The header ${name} must be a number of bytes.`);
   return Number(header);
 }

@@ -1,11 +1,12 @@
 /** Bodies that are documents: read whole, compared with the checksum that came with them. */
 import { createHash } from 'node:crypto';
+import { fromDeclaration } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
 import {
-  ALGORITHMS,
   claimedMd5,
   computeChecksum,
   expectedChecksum,
+  VERIFIABLE,
   verifyChecksum,
   type BodyClaims,
 } from '../parameters/checksums.js';
@@ -21,13 +22,14 @@ export async function readDocument(body: RequestBody, claims: BodyClaims): Promi
   const md5 = claimedMd5(claims);
   if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
   verifyDocument(body, claims, bytes);
-  return bytes;
+  // A document that is stored as sent must be well-formed for its other readers.
+  return fromDeclaration(bytes);
 }
 
 /** Compares the x-amz-checksum- header or trailer, if any. @returns whether there was one. @throws S3Error BadDigest */
 export function verifyDocument(body: RequestBody, claims: BodyClaims, bytes: Buffer): boolean {
   const expected = expectedChecksum(claims, body);
   if (!expected) return false;
-  verifyChecksum(expected, body, new Map([[ALGORITHMS[expected.name].digest, computeChecksum(expected.name, bytes)]]));
+  verifyChecksum(expected, body, new Map([[VERIFIABLE[expected.name].digest, computeChecksum(expected.name, bytes)]]));
   return true;
 }

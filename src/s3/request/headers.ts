@@ -1,7 +1,8 @@
 /** Request headers as S3 reads them: repeated ones joined as signatures join them, text above ASCII as UTF-8. */
+import { shortened } from '../../base/index.js';
 import { S3Error } from '../errors.js';
 import type { RequestTarget } from './query.js';
-import type { MessageHead } from './request.js';
+import type { MessageHead, RawRequest } from './request.js';
 
 type HeaderCarrier = { readonly message: MessageHead };
 
@@ -87,7 +88,7 @@ export function encodeHeaderText(value: string): string {
  * the AWS SDK for JavaScript hoists the checksum of an empty body into every presigned PUT.
  */
 const HOISTED_NAMES = [
-  'bucket-object-lock-enabled', 'bypass-governance-retention', 'copy-source(?:-.+)?', 'if-match-.+', 'meta-.+',
+  'acl', 'bucket-object-lock-enabled', 'bypass-governance-retention', 'copy-source(?:-.+)?', 'if-match-.+', 'meta-.+',
   'metadata-directive', 'object-lock-.+', 'server-side-encryption(?:-.+)?', 'storage-class', 'tagging',
   'tagging-directive', 'website-redirect-location', 'write-offset-bytes',
 ]; // prettier-ignore
@@ -106,10 +107,55 @@ export function restoreHoistedHeaders({
   for (const [parameter, value] of target.query.pairs) {
     const name = parameter.toLowerCase();
     if (!HOISTED.test(name) || message.headers[name] !== undefined) continue;
-    const bytes = Buffer.from(value).toString('latin1');
-    message.headers[name] = bytes;
-    message.rawHeaders.push(name, bytes);
+    addHeader(message, name, Buffer.from(value).toString('latin1'));
     restored.push(name);
   }
   return restored;
+}
+
+/** Headers that describe the operation. Those that describe the connection or frame the body never come from the query. */
+const OF_THE_OPERATION =
+  /^(?:x-amz-.+|x-minio-.+|if-.+|content-(?:type|md5|disposition|encoding|language)|cache-control|expires|range)$/;
+
+/** Turns query parameters that a version 4 signature lists as headers into headers, with the same effect and checks. */
+export function restoreSignedHeaders({ message, target }: RawRequest, signedHeaders: readonly string[]): void {
+  for (const name of signedHeaders) {
+    if (message.headers[name] !== undefined || !OF_THE_OPERATION.test(name)) continue;
+    const value = queryValue(target, name);
+    if (value === undefined) continue;
+    if (!/^[\w-]+$/.test(name) || value.search(UNSENDABLE) >= 0)
+      throw new S3Error('InvalidArgument', `The parameter ${shortened(name)} is not valid as a header.`);
+    addHeader(message, name, value);
+  }
+}
+
+/**
+ * The value with which a header was signed: as sent, as a proxy must have received it before it dropped the header, or
+ * from the query. Undefined if it is unknown.
+ */
+export function signedHeaderValue(request: RawRequest, name: string): string | undefined {
+  const value = headerValue(request, name);
+  if (value !== undefined) return value;
+  if (name === 'expect') return '100-continue';
+  if (name === 'transfer-encoding') return 'chunked';
+  // A signed length limits the upload, so it is implied only for a request without a body.
+  if (name === 'content-length') return request.message.headers['transfer-encoding'] === undefined ? '0' : undefined;
+  return name === 'host' ? undefined : queryValue(request.target, name);
+}
+
+/** The parameters with this name in any letter case, in the form of a header value. */
+function queryValue({ query }: RequestTarget, name: string): string | undefined {
+  const values = query.valuesIgnoringCase(name);
+  return values === undefined ? undefined : Buffer.from(values.join(',')).toString('latin1');
+}
+
+function addHeader(message: MessageHead, name: string, value: string): void {
+  message.headers[name] = value;
+  message.rawHeaders.push(name, value);
+}
+
+export function removeHeader({ message }: HeaderCarrier, name: string): void {
+  delete message.headers[name];
+  const raw = message.rawHeaders;
+  message.rawHeaders = raw.filter((_, index) => raw[index - (index % 2)]?.toLowerCase() !== name);
 }

@@ -4,6 +4,7 @@ import { S3Error } from '../errors.js';
 /** Parameters in the order in which they came; both name and value decoded. */
 export class Query {
   static readonly EMPTY = new Query([]);
+  #byLowerCase: Map<string, string[]> | undefined;
 
   constructor(readonly pairs: readonly (readonly [name: string, value: string])[]) {}
 
@@ -14,6 +15,19 @@ export class Query {
 
   has(name: string): boolean {
     return this.get(name) !== undefined;
+  }
+
+  /** @param name in lower case */
+  valuesIgnoringCase(name: string): readonly string[] | undefined {
+    if (this.#byLowerCase === undefined) {
+      this.#byLowerCase = new Map();
+      for (const [parameter, value] of this.pairs) {
+        const values = this.#byLowerCase.get(parameter.toLowerCase()) ?? [];
+        values.push(value);
+        this.#byLowerCase.set(parameter.toLowerCase(), values);
+      }
+    }
+    return this.#byLowerCase.get(name);
   }
 }
 

@@ -3,11 +3,12 @@ import type { DigestName } from '../../hash/index.js';
 import type { Body } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import {
-  ALGORITHMS,
   claimedMd5,
   digestBase64,
   digestHex,
   expectedChecksum,
+  isStoredChecksum,
+  VERIFIABLE,
   verifyChecksum,
   type BodyClaims,
   type ChecksumName,
@@ -36,7 +37,8 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
   const expected = expectedChecksum(claims, body);
   const digests = new Set<DigestName>(['md5']);
   if (body.sha256Hex !== undefined) digests.add('sha256');
-  if (expected) digests.add(ALGORITHMS[expected.name].digest);
+  if (expected) digests.add(VERIFIABLE[expected.name].digest);
+  const name = expected && isStoredChecksum(expected.name) ? expected.name : undefined;
   const verify = (computed: ReadonlyMap<DigestName, Uint8Array>): Received => {
     if (md5 !== undefined && digestBase64(computed, 'md5') !== md5) {
       throw new S3Error('BadDigest', 'The Content-MD5 you specified did not match what we received.', {
@@ -45,8 +47,9 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
     }
     if (body.sha256Hex !== undefined && digestHex(computed, 'sha256') !== body.sha256Hex)
       throw new S3Error('XAmzContentSHA256Mismatch');
-    const checksum = expected && { name: expected.name, base64: verifyChecksum(expected, body, computed) };
+    const base64 = expected && verifyChecksum(expected, body, computed);
+    const checksum = name === undefined || base64 === undefined ? undefined : { name, base64 };
     return { etag: digestHex(computed, 'md5'), checksum };
   };
-  return { body: { size, stream: body.stream(), digests: [...digests] }, checksumName: expected?.name, verify };
+  return { body: { size, stream: body.stream(), digests: [...digests] }, checksumName: name, verify };
 }

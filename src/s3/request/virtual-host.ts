@@ -5,5 +5,7 @@ export function bucketOfHost(host: string | undefined, domains: readonly string[
   if (domains.length === 0 || host === undefined) return '';
   const name = host.replace(/:\d+$/, '').toLowerCase();
   const domain = domains.find((candidate) => name.endsWith(`.${candidate}`));
-  return domain === undefined ? '' : name.slice(0, -domain.length - 1);
+  const bucket = domain === undefined ? '' : name.slice(0, -domain.length - 1);
+  // On Kubernetes, `minio.DOMAIN` is the service itself. No bucket can have that name.
+  return bucket === 'minio' ? '' : bucket;
 }

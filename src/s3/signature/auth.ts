@@ -1,11 +1,14 @@
 /** Authentication: verifies one of four kinds of request signature, or throws AccessDenied. */
 import { S3Error } from '../errors.js';
+import { removeHeader } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { ALGORITHM, parseAmzDate } from './sigv4/scope.js';
 import { verifyHeader, verifyPresigned, type AuthContext, type Verified } from './sigv4/verify.js';
 import { verifyHeaderV2, verifyPresignedV2 } from './sigv2.js';
 
-const SIGNATURE_PARAMETERS = ['X-Amz-Signature', 'X-Amz-Credential', 'X-Amz-Algorithm', 'AWSAccessKeyId', 'Signature'];
+/** Only an access key makes a URL presigned: a CDN may add a `Signature` of its own to the URL of a public object. */
+const V4_KEY = 'X-Amz-Credential';
+const V2_KEY = 'AWSAccessKeyId';
 
 /** True if the request has no credentials. It may do only what the bucket policy allows anonymous users. */
 export function isAnonymous(request: RawRequest): boolean {
@@ -13,7 +16,7 @@ export function isAnonymous(request: RawRequest): boolean {
 }
 
 export function hasQuerySignature({ target: { query } }: RawRequest): boolean {
-  return SIGNATURE_PARAMETERS.some((name) => query.has(name));
+  return query.has(V4_KEY) || query.has(V2_KEY);
 }
 
 /** The session token of temporary credentials; empty if there is none. */
@@ -23,18 +26,13 @@ export function sessionToken(request: RawRequest): string {
 
 /** @throws S3Error AccessDenied, SignatureDoesNotMatch, RequestTimeTooSkewed, InvalidAccessKeyId, and those of malformed requests */
 export function authenticate(request: RawRequest, context: AuthContext): Verified {
-  const { query } = request.target;
-  const authorization = request.message.headers.authorization;
-  const isPresigned = query.has('X-Amz-Signature') || query.has('X-Amz-Credential') || query.has('X-Amz-Algorithm');
-  const isPresignedV2 = query.has('AWSAccessKeyId') || query.has('Signature');
-  if (authorization !== undefined) {
-    if (isPresigned || isPresignedV2)
-      throw new S3Error('InvalidArgument', 'Only one authentication mechanism is allowed per request.');
-    return verifyAuthorization(request, authorization, context);
-  }
-  if (isPresigned) return verifyPresigned(request, context);
-  if (isPresignedV2) return verifyPresignedV2(request, context);
-  throw new S3Error('AccessDenied');
+  const { authorization } = request.message.headers;
+  if (!hasQuerySignature(request)) return verifyAuthorization(request, authorization ?? '', context);
+  if (authorization?.startsWith('AWS') === true)
+    throw new S3Error('InvalidArgument', 'Only one authentication mechanism is allowed per request.');
+  // The header of an application that redirected here. Later checks must not take it for a verified signature.
+  if (authorization !== undefined) removeHeader(request, 'authorization');
+  return request.target.query.has(V4_KEY) ? verifyPresigned(request, context) : verifyPresignedV2(request, context);
 }
 
 export interface SignatureInfo {
@@ -48,13 +46,13 @@ export interface SignatureInfo {
 export function signatureOf({ message: { headers }, target: { query } }: RawRequest): SignatureInfo {
   if (headers.authorization !== undefined)
     return { version: headers.authorization.startsWith('AWS ') ? 'AWS' : ALGORITHM, authType: 'REST-HEADER' };
-  if (query.has('X-Amz-Signature'))
+  if (query.has(V4_KEY))
     return {
       version: ALGORITHM,
       authType: 'REST-QUERY-STRING',
       presignedMs: parseAmzDate(query.get('X-Amz-Date') ?? ''),
     };
-  if (query.has('Signature')) return { version: 'AWS', authType: 'REST-QUERY-STRING' };
+  if (query.has(V2_KEY)) return { version: 'AWS', authType: 'REST-QUERY-STRING' };
   // A POST form: its fields take the place of headers.
   return { version: headers['awsaccesskeyid'] === undefined ? ALGORITHM : 'AWS', authType: 'POST' };
 }

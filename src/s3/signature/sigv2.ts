@@ -13,8 +13,8 @@ import {
   type Verified,
 } from './sigv4/verify.js';
 
-/** User metadata that does not change the operation, as that for extracting a tar archive does. */
-const PLAIN_METADATA = /^x-amz-meta-(?!(?:minio-)?snowball-)/;
+/** ACLs, which grant nothing, and user metadata that does not change the operation, as that for extracting a tar archive does. */
+const PLAIN_METADATA = /^x-amz-(?:acl$|meta-(?!(?:minio-)?snowball-))/;
 
 /** Query parameters that are part of what is signed, sorted. */
 const SIGNED_PARAMETERS = [
@@ -54,7 +54,7 @@ export function verifyPresignedV2(request: RawRequest, context: AuthContext): Ve
     );
   }
   const identity = knownIdentity(context, accessKey);
-  if (!/^\d{1,12}$/.test(expires)) throw new S3Error('AccessDenied', 'Invalid date (should be seconds since epoch).');
+  if (!/^\d{1,19}$/.test(expires)) throw new S3Error('AccessDenied', 'Invalid date (should be seconds since epoch).');
   if (context.nowMs > Number(expires) * 1000) throw new S3Error('AccessDenied', 'Request has expired.');
   refuseUnsignedExtensions(request, []);
   return check(request, expires, signature, identity);

@@ -71,7 +71,7 @@ describe('a plain body', () => {
       { headers: { 'x-amz-sdk-checksum-algorithm': 'CRC16', 'x-amz-checksum-crc32': 'AAAAAA==' } },
       'InvalidArgument',
     ],
-    ['a checksum that cannot be compared', { headers: { 'x-amz-checksum-md5': 'AAAA' } }, 'InvalidArgument'],
+    ['a checksum that cannot be compared', { headers: { 'x-amz-checksum-xxhash64': 'AAAA' } }, 'InvalidArgument'],
     ['half a lock', { headers: { 'x-amz-object-lock-mode': 'COMPLIANCE' } }, 'InvalidArgument'],
     ['a storage class that does not exist', { headers: { 'x-amz-storage-class': 'GLACIER' } }, 'InvalidStorageClass'],
     ['more than 2 KiB of metadata', { headers: { 'x-amz-meta-big': 'x'.repeat(2048) } }, 'MetadataTooLarge'],
@@ -271,7 +271,7 @@ describe.each([
         code: 'InvalidRequest',
       });
       expect(
-        await upload(refused, { announced: 'x-amz-checksum-md5', trailers: ['x-amz-checksum-md5:AAAA'] }),
+        await upload(refused, { announced: 'x-amz-checksum-xxhash64', trailers: ['x-amz-checksum-xxhash64:AAAA'] }),
       ).toMatchObject({ status: 400, code: 'InvalidArgument' });
       if (isSigned)
         expect(await upload(refused, { spoilTrailer: true })).toMatchObject({

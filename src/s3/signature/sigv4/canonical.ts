@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { RawRequest } from '../../request/request.js';
-import { decodeHeaderText, headerValue } from '../../request/headers.js';
+import { decodeHeaderText, signedHeaderValue } from '../../request/headers.js';
 import { decodeComponent, encodePath, encodeUri, type Query } from '../../request/query.js';
 import { ALGORITHM } from './scope.js';
 
@@ -55,7 +55,8 @@ export function* stringsToSign(
 
 function canonicalHeaders(request: RawRequest, parts: SignedParts, canonicalValue: (value: string) => string): string {
   let headers = '';
-  for (const name of parts.signedHeaders) headers += `${name}:${canonicalValue(headerValue(request, name) ?? '')}\n`;
+  for (const name of parts.signedHeaders)
+    headers += `${name}:${canonicalValue(signedHeaderValue(request, name) ?? '')}\n`;
   return `${headers}\n${parts.signedHeaders.join(';')}\n${parts.payloadHash}`;
 }
 

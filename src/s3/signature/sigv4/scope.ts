@@ -39,10 +39,13 @@ export function parseCredentialScope(
   if (service !== wanted)
     throw new S3Error(place, `The credential specifies an incorrect service; this endpoint belongs to "${wanted}".`);
   if (!/^\d{8}$/.test(date)) throw new S3Error(place, 'The date of the credential must be in the format "yyyyMMdd".');
-  if (region !== '' && scopeRegion !== region) {
-    throw new S3Error(place, `The region '${scopeRegion}' is wrong; expecting '${region}'.`, {
-      fields: { Region: region },
-    });
+  if (region !== '' && standardRegion(scopeRegion) !== standardRegion(region)) {
+    // As on MinIO, a presigned URL gets the same error. Clients take the region from the message or from the field.
+    throw new S3Error(
+      'AuthorizationHeaderMalformed',
+      `The authorization header is malformed; the region is wrong; expecting '${region}'.`,
+      { fields: { Region: region } },
+    );
   }
   const accessKey = parts.slice(0, -4).join('/');
   if (accessKey === '') throw new S3Error(place, 'The credential has no access key.');
@@ -54,6 +57,9 @@ export function parseCredentialScope(
     scope: `${date}/${scopeRegion}/${service}/${terminal}`,
   };
 }
+
+/** Old clients, such as s3cmd, call the default region `US`. */
+const standardRegion = (region: string): string => (region === 'US' ? 'us-east-1' : region);
 
 /** `yyyymmddThhmmssZ` as milliseconds since 1970; undefined if invalid. */
 export function parseAmzDate(text: string): number | undefined {

@@ -1,6 +1,6 @@
 /** Signature version 4 in the Authorization header and in presigned URLs. */
 import { S3Error } from '../../errors.js';
-import { decodeHeaderText, headerValue } from '../../request/headers.js';
+import { decodeHeaderText, restoreSignedHeaders, signedHeaderValue } from '../../request/headers.js';
 import { header, type Identity, type RawRequest } from '../../request/request.js';
 import { EMPTY_SHA256, stringsToSign, type SignedParts } from './canonical.js';
 import {
@@ -49,6 +49,7 @@ export interface Verified {
 export function verifyHeader(request: RawRequest, authorization: string, context: AuthContext): Verified {
   const { credential, signedHeaders, signature } = parseAuthorization(authorization, context);
   const identity = knownIdentity(context, credential.accessKey);
+  restoreSignedHeaders(request, signedHeaders);
   const amzDate = requestDate(request);
   const dateMs = parseAmzDate(amzDate) ?? Number.NaN;
   if (Math.abs(context.nowMs - dateMs) > CLOCK_SKEW_MAX_MS) throw skewed(amzDate, context.nowMs);
@@ -85,6 +86,7 @@ export function verifyPresigned(request: RawRequest, context: AuthContext): Veri
       fields: { Expires: new Date(endMs).toISOString(), ServerTime: new Date(context.nowMs).toISOString() },
     });
   }
+  restoreSignedHeaders(request, signedHeaders);
   refuseUnsignedHeaders(request, signedHeaders, 'x-amz-content-sha256');
   refuseUnsignedExtensions(request, signedHeaders);
   const payloadHash =
@@ -149,11 +151,13 @@ function parseSignedHeaders(text: string, place: AuthPlace): string[] {
   if (names.some((name) => name === '' || name !== name.toLowerCase())) {
     throw new S3Error(place, 'SignedHeaders must list header names in lower case, separated by semicolons.');
   }
+  // Each repetition would add the header's value to the text that is hashed.
+  if (new Set(names).size < names.length) throw new S3Error(place, 'SignedHeaders must list each header once.');
   return names;
 }
 
 function parseExpires(text: string): number {
-  const seconds = /^-?\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
+  const seconds = /^-?\d{1,19}$/.test(text) ? Number(text) : Number.NaN;
   const place = 'AuthorizationQueryParametersError';
   if (Number.isNaN(seconds)) throw new S3Error(place, 'X-Amz-Expires should be a number.');
   if (seconds < 0) throw new S3Error(place, 'X-Amz-Expires must be non-negative.');
@@ -201,8 +205,8 @@ const HARMLESS =
   /^x-amz-(?:acl|cf-id|checksum-[a-z0-9-]+|expected-bucket-owner|id-2|request-id|request-payer|sdk-checksum-algorithm|user-agent)$/;
 
 /**
- * Host and all other x-amz- headers must be signed, and every signed header must be present. Otherwise the holder of a
- * presigned PUT could add x-amz-copy-source and read with the signer's permissions.
+ * Host and all other x-amz- headers must be signed, and every signed header must have a value. Otherwise the holder of
+ * a presigned PUT could add x-amz-copy-source and read with the signer's permissions.
  */
 function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[], exempt?: string): void {
   if (!signedHeaders.includes('host')) throw notSigned('host');
@@ -211,7 +215,7 @@ function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly stri
       throw notSigned(name);
   }
   for (const name of signedHeaders) {
-    if (headerValue(request, name) === undefined) {
+    if (signedHeaderValue(request, name) === undefined) {
       throw new S3Error('AccessDenied', 'A signed header is missing from the request.', {
         fields: { HeadersNotSigned: name },
       });
