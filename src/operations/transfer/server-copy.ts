@@ -2,7 +2,7 @@
  * Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that.
  */
 import { PUT_SIZE_MAX } from '../../base/index.js';
-import { withRetry, type CompletedPart } from '../../client/index.js';
+import { isS3Error, withRetry, type CompletedPart, type Written } from '../../client/index.js';
 import type { ObjectDetails, ObjectPlace } from './byte-source.js';
 import { encodeTags, metadataOf, tagCountOf } from './metadata.js';
 import { forEachParallel } from './parallel.js';
@@ -32,19 +32,42 @@ export async function copyOnServer(
   if (facts.sizeBytes > PUT_SIZE_MAX) return copyParts(source, facts, target, changes, context);
   const headers = await copyHeaders(source, target, changes, context);
   const { etag } = await context.slots.run(() =>
-    withRetry(
-      () =>
-        target.s3.copy(source, target.bucket, target.key, {
-          headers: { ...headers, 'x-amz-copy-source-if-match': `"${facts.etag}"` },
-          signal: context.signal,
-        }),
-      context.signal,
-      context.retry,
+    copyUnchanged(source, facts, target, context, (condition) =>
+      target.s3.copy(source, target.bucket, target.key, {
+        headers: { ...headers, ...condition },
+        signal: context.signal,
+      }),
     ),
   );
   context.onBytes(facts.sizeBytes);
   return etag;
 }
+
+/**
+ * Copies only the source that `facts` describes. Some servers, such as SeaweedFS, compare the condition with another
+ * ETag than they report for a multipart object. There, the source is checked before and after an unconditional copy.
+ */
+async function copyUnchanged(
+  source: ObjectPlace,
+  facts: ObjectDetails,
+  target: ObjectPlace,
+  { signal, retry }: TransferContext,
+  copy: (condition: Readonly<Record<string, string>>) => Promise<Written>,
+): Promise<Written> {
+  const isUnchanged = async (): Promise<boolean> =>
+    (await source.s3.head(source.bucket, source.key, { versionId: source.versionId, signal })).etag === facts.etag;
+  try {
+    return await withRetry(() => copy({ 'x-amz-copy-source-if-match': `"${facts.etag}"` }), signal, retry);
+  } catch (error) {
+    if (!isS3Error(error, 'PreconditionFailed') || !(await isUnchanged())) throw error;
+    const written = await withRetry(() => copy({}), signal, retry);
+    // A copy onto itself can change the ETag.
+    if (!isSameKey(source, target) && !(await isUnchanged())) throw error;
+    return written;
+  }
+}
+
+const isSameKey = (a: ObjectPlace, b: ObjectPlace): boolean => a.bucket === b.bucket && a.key === b.key;
 
 /** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
 async function copyHeaders(
@@ -53,9 +76,8 @@ async function copyHeaders(
   changes: CopyChanges,
   context: TransferContext,
 ): Promise<Record<string, string>> {
-  const isSelf = source.bucket === target.bucket && source.key === target.key;
   const headers: Record<string, string> = {};
-  if (isSelf || Object.keys(changes.metadata).length > 0) {
+  if (isSameKey(source, target) || Object.keys(changes.metadata).length > 0) {
     const { versionId } = source;
     const head = await source.s3.head(source.bucket, source.key, { versionId, signal: context.signal });
     Object.assign(headers, metadataOf(head), changes.metadata, { 'x-amz-metadata-directive': 'REPLACE' });
@@ -93,15 +115,12 @@ async function copyParts(
     const ranges = planParts(facts.sizeBytes, choosePartSize(facts.sizeBytes, COPY_PART_SIZE));
     await forEachParallel(ranges, context.partParallel, (range) =>
       context.slots.run(async () => {
-        const written = await withRetry(
-          () =>
-            target.s3.uploadPartCopy(
-              { ...source, range },
-              { bucket: target.bucket, key: target.key, uploadId, partNumber: range.number },
-              { headers: { 'x-amz-copy-source-if-match': `"${facts.etag}"` }, signal },
-            ),
-          signal,
-          context.retry,
+        const written = await copyUnchanged(source, facts, target, context, (headers) =>
+          target.s3.uploadPartCopy(
+            { ...source, range },
+            { bucket: target.bucket, key: target.key, uploadId, partNumber: range.number },
+            { headers, signal },
+          ),
         );
         parts.push({ partNumber: range.number, etag: written.etag });
         context.onBytes(range.last - range.first + 1);
