@@ -60,6 +60,10 @@ const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: str
   401: ['AccessDenied', 'Access Denied.'],
   403: ['AccessDenied', 'Access Denied.'],
   405: ['MethodNotAllowed', 'The specified method is not allowed against this resource.'],
+  407: [
+    'ProxyAuthenticationRequired',
+    'The proxy requires authentication: check the user name and password in HTTP_PROXY.',
+  ],
   409: ['Conflict', 'Bucket not empty.'],
   412: ['PreconditionFailed', 'At least one of the pre-conditions you specified did not hold'],
   416: ['InvalidRange', 'The requested range is not satisfiable'],

@@ -50,4 +50,4 @@ function decodeWord(word: string, charset: string, encoding: string, text: strin
   }
 }
 
-const isAscii = (text: string): boolean => /^[\u0000-\u007f]*$/.test(text);
+export const isAscii = (text: string): boolean => /^[\u0000-\u007f]*$/.test(text);

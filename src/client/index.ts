@@ -3,6 +3,7 @@
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
 export { ALIAS_NAME, checkAliasName, parseAlias, parseAliasUrl, parseEndpoint, type Alias } from './alias.js';
+export { silenceSdk } from './amazon.js';
 export { readBytes, readText } from './body.js';
 export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, S3Error } from './errors.js';

@@ -17,8 +17,9 @@ import {
   S3Error,
   requiresTls,
 } from './errors.js';
-import { proxyFor } from './proxy.js';
+import { contentMd5, isChecksumRequired } from './required-checksum.js';
 import { RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
+import { Routes, type Route } from './routes.js';
 import {
   canonicalQuery,
   EMPTY_SHA256,
@@ -47,15 +48,16 @@ const REROUTES_MAX = 3;
 /** Health checks need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
 const THROTTLING_STATUS = new Set([429, 503]);
-/** Hosts that use virtual-hosted-style requests if the alias's `path` is `auto`. */
-const VIRTUAL_HOSTS = /(^|\.)(amazonaws\.com(\.cn)?|storage\.googleapis\.com|aliyuncs\.com)$/;
 
 /**
  * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
  * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
- * The connection destroys the stream it opened when the request fails.
+ * The connection destroys the stream it opened when the request fails. If the server requires a checksum, the data is
+ * read once more, with `read` if `open` counts or throttles it.
  */
-export type S3Body = Uint8Array | { readonly sizeBytes: number; open(): Readable; readonly isFast?: boolean };
+export type S3Body =
+  | Uint8Array
+  | { readonly sizeBytes: number; open(): Readable; read?(): AsyncIterable<Uint8Array>; readonly isFast?: boolean };
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -100,19 +102,26 @@ export class S3Connection {
   throttledCount = 0;
   readonly #endpoint: URL;
   readonly #encryption: Encryption | undefined;
-  readonly #regions = new Map<string, string>();
-  readonly #endpoints = new Map<string, URL>();
+  readonly #routes: Routes;
+  /** The buckets that refused a request without a checksum. */
+  readonly #checksumBuckets = new Set<string>();
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
     this.alias = alias;
     this.#endpoint = new URL(alias.url);
+    this.#routes = new Routes(this.#endpoint, alias.path);
     this.#encryption = options.encryption;
     this.transport = transport ?? new Transport(options);
   }
 
   /** The signing region for this bucket, as far as it is known without a request. */
   regionFor(bucket: string): string {
-    return this.#regions.get(bucket) ?? (process.env['MC_REGION'] || process.env['AWS_REGION'] || 'us-east-1');
+    return this.#routes.of(bucket).region;
+  }
+
+  /** The region that the alias's host name implies. */
+  protected get endpointRegion(): string | undefined {
+    return this.#routes.endpointRegion;
   }
 
   /** Changes with the object's encryption settings. */
@@ -122,15 +131,12 @@ export class S3Connection {
 
   /** Caches a bucket's region, such as the result of GetBucketLocation. */
   setRegion(bucket: string, region: string): void {
-    this.#regions.set(bucket, region);
-    if (/(^|\.)amazonaws\.com$/.test(this.#endpoint.hostname) && region !== 'us-east-1') {
-      this.#endpoints.set(bucket, new URL(`${this.#endpoint.protocol}//s3.${region}.amazonaws.com`));
-    }
+    this.#routes.setRegion(bucket, region);
   }
 
   /** Sends a request, retrying transient failures. Throws S3Error for a status of 300 or more, and ConnectionError. */
   request(request: S3Request): Promise<S3ClientResponse> {
-    return this.#repeat(request, () => this.#sendOnce(request));
+    return this.#repeat(request, (sent) => this.#sendOnce(sent));
   }
 
   /**
@@ -139,9 +145,9 @@ export class S3Connection {
    * lost.
    */
   protected finish(request: S3Request, settled: readonly string[] = []): Promise<FinishedAnswer> {
-    return this.#repeat(request, async (mayBeDone) => {
+    return this.#repeat(request, async (sent, mayBeDone) => {
       try {
-        const { headers, body } = await this.#sendOnce(request);
+        const { headers, body } = await this.#sendOnce(sent);
         const text = await readText(body).catch((error: unknown) => {
           throw typeof (error as { code?: unknown }).code === 'string'
             ? connectionError(error, `The response from ${this.alias.url} was interrupted`)
@@ -185,17 +191,22 @@ export class S3Connection {
     );
   }
 
-  async #repeat<T>(request: S3Request, once: (mayBeDone: boolean) => Promise<T>): Promise<T> {
+  async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
     const policy = request.attempts === undefined ? REQUEST_RETRY : { ...REQUEST_RETRY, attempts: request.attempts };
+    const { bucket = '', body } = request;
     let reroutes = 0;
+    let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
       for (; ; reroutes += 1) {
+        if (body !== undefined && this.#checksumBuckets.has(bucket) && sent.headers?.['content-md5'] === undefined)
+          sent = { ...request, headers: { ...request.headers, 'content-md5': await contentMd5(body, request.signal) } };
+        const route = this.#routes.of(bucket);
         try {
-          return await once(isRepeated);
+          return await once(sent, isRepeated);
         } catch (error) {
-          if (error instanceof S3Error && THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
-          if (reroutes === REROUTES_MAX) throw error;
-          if (!this.#learnRoute(request, error) && !(await this.#askForRegion(request, error))) throw error;
+          if (!(error instanceof S3Error)) throw error;
+          if (THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
+          if (reroutes === REROUTES_MAX || !(await this.#adapt(sent, route, error))) throw error;
         }
       }
     };
@@ -215,7 +226,7 @@ export class S3Connection {
     query: S3Request['query'] = {},
   ): string {
     const now = new Date();
-    const { target, signable, bucketInHost } = this.#address({ method, bucket, key, query });
+    const { target, signable, bucketInHost } = this.#address({ method, bucket, key, query }, undefined);
     const signed =
       this.alias.api === 's3v2'
         ? presignQueryV2(signable, this.alias, new Date(now.getTime() + expirySeconds * 1000), bucketInHost)
@@ -225,7 +236,7 @@ export class S3Connection {
 
   /** The unencoded URL of a bucket or object for display, in path style or virtual-hosted style. */
   plainUrl(bucket: string, key: string): string {
-    const base = this.#isVirtual(bucket)
+    const base = this.#routes.of(bucket).isVirtual
       ? `${this.#endpoint.protocol}//${bucket}.${this.#endpoint.host}/`
       : `${this.#endpoint.origin}/${bucket}/`;
     return `${base}${key}`;
@@ -237,10 +248,7 @@ export class S3Connection {
 
   async #sendOnce(request: S3Request): Promise<S3ClientResponse> {
     const encryption = this.#encryption?.headers(this.alias.name, this.#endpoint.protocol === 'https:', request);
-    const { target, signable, bucketInHost } = this.#address({
-      ...request,
-      headers: { ...encryption, ...request.headers },
-    });
+    const { target, signable, bucketInHost } = this.#address(request, encryption);
     const body = request.body;
     const isStream = body !== undefined && !(body instanceof Uint8Array);
     const { headers, seed, context, isChunked } = this.#authorise(request, signable, bucketInHost);
@@ -262,7 +270,7 @@ export class S3Connection {
   /** A server that requires TLS closes plain HTTP connections without a response. */
   async #wantsTls(error: unknown): Promise<boolean> {
     const isCutOff = error instanceof ConnectionError && isInterruptedCode(error.code);
-    if (!isCutOff || this.#endpoint.protocol !== 'http:' || proxyFor(this.#endpoint) !== undefined) return false;
+    if (!isCutOff || this.#endpoint.protocol !== 'http:') return false;
     return this.transport.speaksTls(this.#endpoint);
   }
 
@@ -307,72 +315,43 @@ export class S3Connection {
     return { headers: { ...signed.headers, ...length }, seed: signed.signature, context, isChunked };
   }
 
-  #address(request: Pick<S3Request, 'method' | 'bucket' | 'key' | 'query' | 'headers' | 'plainPath'>) {
+  #address(request: S3Request, defaults: S3Request['headers']) {
     const { bucket = '', key = '', query = {} } = request;
-    const endpoint = this.#endpoints.get(bucket) ?? this.#endpoint;
-    const isVirtual = bucket !== '' && this.#isVirtual(bucket);
-    const host = isVirtual ? `${bucket}.${endpoint.host}` : endpoint.host;
+    const { origin, isVirtual } = this.#routes.of(bucket);
     const inBucket = key === '' ? '' : encodeStrict(key, true);
     const path = request.plainPath ?? (isVirtual || bucket === '' ? `/${inBucket}` : `/${bucket}/${inBucket}`);
     const search = canonicalQuery(query);
-    const target: HttpTarget = {
-      origin: new URL(`${endpoint.protocol}//${host}`),
-      path: search === '' ? path : `${path}?${search}`,
-    };
-    const headers = Object.fromEntries(
-      Object.entries(request.headers ?? {}).filter((entry): entry is [string, string] => entry[1] !== undefined),
-    );
-    const signable: SignableRequest = { method: request.method, host, path, query, headers };
+    const target: HttpTarget = { origin, path: search === '' ? path : `${path}?${search}` };
+    const given = defaults === undefined ? request.headers : { ...defaults, ...request.headers };
+    const headers: Record<string, string> = {};
+    for (const name in given) if (given[name] !== undefined) headers[name] = given[name];
+    const signable: SignableRequest = { method: request.method, host: origin.host, path, query, headers };
     return { target, signable, bucketInHost: isVirtual ? bucket : '' };
   }
 
-  #isVirtual(bucket: string): boolean {
-    if (this.#endpoint.protocol === 'https:' && bucket.includes('.')) return false;
-    switch (this.alias.path) {
-      case 'on':
-        return false;
-      case 'off':
-      case 'dns':
-        return true;
-      case 'auto':
-        return VIRTUAL_HOSTS.test(this.#endpoint.hostname);
+  /** Learns what the server requires from its refusal. True if the next attempt will differ. */
+  async #adapt({ method, bucket = '', body, headers }: S3Request, route: Route, error: S3Error): Promise<boolean> {
+    if (body !== undefined && headers?.['content-md5'] === undefined && isChecksumRequired(error)) {
+      this.#checksumBuckets.add(bucket);
+      return true;
     }
-  }
-
-  /** A failed HEAD has no body that could name the region, so try a GET. Returns true if that revealed the region. */
-  async #askForRegion({ method, bucket = '' }: S3Request, error: unknown): Promise<boolean> {
-    if (
-      method !== 'HEAD' ||
-      bucket === '' ||
-      this.#regions.has(bucket) ||
-      !(error instanceof S3Error) ||
-      error.status !== 400
-    )
+    if (this.#routes.correct(bucket, route, error)) return true;
+    if (method !== 'HEAD' || error.status !== 400 || bucket === '' || this.#routes.of(bucket).isRegionKnown)
       return false;
-    const answer = await this.request({ method: 'GET', bucket, query: { location: '' }, attempts: 1 }).catch(
-      () => undefined,
+    // A failed HEAD has no body that could name the region, so try a GET.
+    const location = { method: 'GET', bucket, query: { location: '' }, attempts: 1 } as const;
+    const text = await this.finish(location).then(
+      ({ root }) => (root?.name === 'LocationConstraint' ? root.text.trim() : ''),
+      () => '',
     );
-    answer?.body.resume();
-    return this.#regions.has(bucket);
-  }
-
-  /** True when the error names a region or endpoint that was not used yet; the next attempt will. */
-  #learnRoute(request: S3Request, error: unknown): boolean {
-    const bucket = request.bucket ?? '';
-    if (!(error instanceof S3Error)) return false;
-    const { Region: region } = error.fields;
-    const isMisrouted =
-      [301, 307].includes(error.status) || ['AuthorizationHeaderMalformed', 'InvalidRegion'].includes(error.code);
-    if (!isMisrouted) return false;
-    const before = `${this.regionFor(bucket)} ${this.#endpoints.get(bucket)?.host ?? ''}`;
-    if (region !== '') this.setRegion(bucket, region);
-    const host =
-      error.endpoint?.startsWith(`${bucket}.`) === true ? error.endpoint.slice(bucket.length + 1) : error.endpoint;
-    if (host !== undefined && !this.#endpoints.has(bucket))
-      this.#endpoints.set(bucket, new URL(`${this.#endpoint.protocol}//${host}`));
-    return before !== `${this.regionFor(bucket)} ${this.#endpoints.get(bucket)?.host ?? ''}`;
+    if (text !== '' && !this.#routes.of(bucket).isRegionKnown) this.setRegion(bucket, regionOfLocation(text));
+    return this.regionFor(bucket) !== route.region;
   }
 }
+
+/** The region for the text of a LocationConstraint. */
+export const regionOfLocation = (text: string): string =>
+  text === '' ? 'us-east-1' : text === 'EU' ? 'eu-west-1' : text;
 
 function openBody(body: { open(): Readable }, signer: ChunkSigner | undefined): Readable {
   const source = body.open();

@@ -7,7 +7,7 @@ import { isXmlText } from '../xml/index.js';
 import { isS3Error, S3Error } from './errors.js';
 import { compositeEtag } from './etag.js';
 import { readableHeaders } from './header-text.js';
-import type { S3ClientResponse, S3Body, S3Request } from './s3-connection.js';
+import { regionOfLocation, type S3ClientResponse, type S3Body, type S3Request } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
 import { S3Listings } from './s3-listings.js';
 import { encodeStrict } from './sign.js';
@@ -37,7 +37,8 @@ const single = (value: string | string[] | undefined): string | undefined =>
 export class S3 extends S3Listings {
   /** CreateBucket. */
   async createBucket(bucket: string, options: { region?: string; withLock?: boolean } = {}): Promise<void> {
-    const region = options.region ?? '';
+    // A regional endpoint of Amazon refuses a request that does not name its region.
+    const region = options.region || (this.endpointRegion ?? '');
     const body =
       region === '' || region === 'us-east-1'
         ? undefined
@@ -67,8 +68,7 @@ export class S3 extends S3Listings {
       'LocationConstraint',
       'CreateBucketConfiguration',
     );
-    const told = (root.text || textOf(root, 'LocationConstraint')).trim();
-    const region = told === '' ? 'us-east-1' : told === 'EU' ? 'eu-west-1' : told;
+    const region = regionOfLocation((root.text || textOf(root, 'LocationConstraint')).trim());
     this.setRegion(bucket, region);
     return region;
   }

@@ -77,6 +77,9 @@ export function signingKey({ credentials, date, region }: SigningContext): Buffe
   return key;
 }
 
+/** Servers and the AWS SDKs collapse all Unicode white space, such as the narrow space in macOS screenshot names. */
+const SPACES = /[\s\u0085]+/g;
+
 function signatureV4(
   request: SignableRequest,
   context: SigningContext,
@@ -88,7 +91,7 @@ function signatureV4(
     request.method,
     request.path,
     canonicalQuery(request.query),
-    ...headers.map(([name, value]) => `${name}:${value.trim().replace(/ +/g, ' ')}`),
+    ...headers.map(([name, value]) => `${name}:${value.replace(SPACES, ' ').trim()}`),
     '',
     signedHeaders,
     payloadHash,

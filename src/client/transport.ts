@@ -3,15 +3,21 @@
  * It knows nothing of S3 and retries nothing.
  */
 import * as http from 'node:http';
-import * as https from 'node:https';
-import { isIP, type OnReadOpts, type Socket } from 'node:net';
+import { isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';
 import { once, setMaxListeners } from 'node:events';
-import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import type { Duplex, Readable } from 'node:stream';
-import { trustedCaCertificates } from './authorities.js';
+import {
+  bareHost,
+  connectThrough,
+  isForwarded,
+  portOf,
+  proxyFor,
+  trustedCaCertificates,
+  type Proxy,
+} from '../outbound/index.js';
 import { connectionError } from './errors.js';
-import { toHeader } from './header-text.js';
-import { proxyFor, tunnelThrough } from './proxy.js';
+import { isAscii, toHeader } from './header-text.js';
 
 /** Connections kept to one server at most; transfers run fewer requests than this at once. */
 const CONNECTIONS_MAX = 256;
@@ -22,6 +28,8 @@ const SLOW_TIMEOUT_MS = 3_600_000;
 /** Idle time before TCP keep-alive probes start. */
 const PROBE_AFTER_MS = 15_000;
 
+/** The time for a proxy to accept a connection and to reach the server. */
+const PROXY_TIMEOUT_MS = 30_000;
 const TLS_PROBE_MS = 2_000;
 
 const READ_BYTES = 512 * 1024;
@@ -72,19 +80,32 @@ export interface HttpResponse {
   readonly body: http.IncomingMessage;
 }
 
+/** How requests reach one origin. */
+interface Link {
+  readonly request: typeof http.request;
+  readonly host: string;
+  readonly port: number;
+  readonly agent: http.Agent | undefined;
+  readonly proxy: Proxy | undefined;
+  readonly isForwarded: boolean;
+}
+
+/** Node.js passes a request's options to its agent, except for `signal`. */
+interface RequestOptions extends http.RequestOptions {
+  connectSignal?: AbortSignal | undefined;
+}
+
 export class Transport {
   readonly #options: ConnectionOptions;
-  #plainAgent: http.Agent | undefined;
-  #tlsAgent: https.Agent | undefined;
+  readonly #links = new WeakMap<URL, Link>();
+  /** One for each protocol, and one for each origin behind a proxy. */
+  readonly #agents = new Map<string, http.Agent>();
+  /** Cancels connections that a proxy has not yet established. */
+  #closing: AbortController | undefined;
   #tlsSettings: TlsOptions | undefined;
 
   constructor(options: ConnectionOptions = {}) {
     this.#options = options;
-  }
-
-  /** The agents, for clients that bring their own request code. */
-  get agents(): { readonly http: http.Agent; readonly https: https.Agent } {
-    return { http: this.#plain(), https: this.#tls() };
   }
 
   /**
@@ -92,19 +113,22 @@ export class Transport {
    * A body stream is destroyed when the request fails. Throws ConnectionError, or the signal's reason when aborted.
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
+    const { customHeaders, trace } = this.#options;
+    const headers = customHeaders === undefined ? request.headers : { ...request.headers, ...customHeaders };
+    if (trace === undefined) return this.#exchange(request, headers);
     const startedMs = performance.now();
-    const headers = { ...request.headers, ...this.#options.customHeaders };
-    this.#options.trace?.(describeRequest(request, headers));
-    for (const [name, value] of Object.entries(headers)) headers[name] = toHeader(value);
+    trace(describeRequest(request, headers));
     const answer = await this.#exchange(request, headers);
-    this.#options.trace?.(describeAnswer(answer, performance.now() - startedMs));
+    trace(describeAnswer(answer, performance.now() - startedMs));
     return answer;
   }
 
-  /** True if a TLS server listens at the host and port of this http:// URL. */
-  async speaksTls({ hostname, port }: URL): Promise<boolean> {
-    const host = unbracket(hostname);
-    const socket = connectTls({ host, port: Number(port || 80), rejectUnauthorized: false, ...this.#lookup() });
+  /** True if a TLS server listens at the host and port of this http:// URL. Behind a proxy, that is unknown. */
+  async speaksTls(url: URL): Promise<boolean> {
+    if (this.#linkTo(url).proxy !== undefined) return false;
+    const socket = process
+      .getBuiltinModule('node:tls')
+      .connect({ host: bareHost(url), port: portOf(url), rejectUnauthorized: false, ...this.#lookup() });
     socket.setTimeout(TLS_PROBE_MS, () => socket.destroy(new Error('timed out')));
     try {
       await once(socket, 'secureConnect');
@@ -118,60 +142,51 @@ export class Transport {
 
   /** Closes all pooled connections, including those in use. */
   close(): void {
-    this.#plainAgent?.destroy();
-    this.#tlsAgent?.destroy();
+    this.#closing?.abort();
+    this.#closing = undefined;
+    for (const agent of this.#agents.values()) agent.destroy();
   }
 
-  #exchange(request: HttpRequest, headers: Record<string, string>): Promise<HttpResponse> {
+  #exchange(request: HttpRequest, texts: HttpRequest['headers']): Promise<HttpResponse> {
     const { target, method, body, signal } = request;
     // Concurrent requests share a signal, which Node.js would report as a leak from the eleventh on.
     if (signal !== undefined) setMaxListeners(0, signal);
-    const url = target.origin;
-    const isTls = url.protocol === 'https:';
-    const proxy = proxyFor(url);
-    const { createConnection } = this.#options;
-    const throughProxy = proxy !== undefined && !isTls;
+    const link = this.#linkTo(target.origin);
+    const { proxy } = link;
+    const encoded = encodeHeaders(texts);
+    const headers = encoded ?? texts;
+    const options: RequestOptions = {
+      method,
+      host: link.host,
+      port: link.port,
+      path: link.isForwarded ? target.origin.origin + target.path : target.path,
+      headers: link.isForwarded ? { ...headers, ...proxy?.headers } : headers,
+      agent: link.agent,
+      signal,
+    };
+    if (proxy !== undefined) options.connectSignal = signal;
+    if (link.agent === undefined)
+      Object.assign(options, { createConnection: this.#options.createConnection, defaultPort: 80 });
     return new Promise<HttpResponse>((resolve, reject) => {
-      const fail = (error: unknown): void => {
-        if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
-        reject(
-          signal?.aborted === true
-            ? asError(signal.reason)
-            : connectionError(error, `${titleCase(method)} "${url.origin}${target.path}"`),
-        );
-      };
-      const outgoing = (isTls ? https : http).request({
-        method,
-        host: throughProxy ? proxy.hostname : unbracket(url.hostname),
-        port: throughProxy ? proxy.port || 80 : url.port || (isTls ? 443 : 80),
-        path: throughProxy ? `${url.origin}${target.path}` : target.path,
-        headers:
-          throughProxy && proxy.authorization !== undefined
-            ? { ...headers, 'proxy-authorization': proxy.authorization }
-            : headers,
-        ...(createConnection ? { createConnection, defaultPort: 80 } : { agent: isTls ? this.#tls() : this.#plain() }),
-        ...(isTls && proxy !== undefined
-          ? {
-              agent: false,
-              createConnection: tunnelThrough(proxy, url, this.tlsOptions()) as NonNullable<
-                http.RequestOptions['createConnection']
-              >,
-            }
-          : {}),
-        ...(signal === undefined ? {} : { signal }),
-      });
+      const outgoing = link.request(options);
       outgoing.setSocketKeepAlive(true, PROBE_AFTER_MS);
       outgoing.setTimeout(request.isSlow === true ? SLOW_TIMEOUT_MS : IDLE_TIMEOUT_MS, () =>
         outgoing.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
       );
-      outgoing.once('error', fail);
-      outgoing.once('response', (incoming) => {
+      outgoing.on('error', (error) => {
+        if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
+        const through = proxy === undefined ? '' : ` through the proxy ${proxy.hostname}:${proxy.port}`;
+        const what = `${titleCase(method)} "${target.origin.origin}${target.path}"${through}`;
+        reject(signal?.aborted === true ? asError(signal.reason) : connectionError(error, what));
+      });
+      outgoing.on('response', (incoming) => {
         // A server may respond before it has read the whole body; stop sending the rest.
-        incoming.once('end', () => {
-          if (outgoing.writableFinished) return;
-          if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
-          outgoing.destroy();
-        });
+        if (body !== undefined)
+          incoming.on('end', () => {
+            if (outgoing.writableFinished) return;
+            if (!(body instanceof Uint8Array)) body.destroy();
+            outgoing.destroy();
+          });
         resolve({
           status: incoming.statusCode ?? 0,
           statusText: incoming.statusMessage ?? '',
@@ -179,32 +194,68 @@ export class Transport {
           body: incoming,
         });
       });
-      if (body === undefined || body instanceof Uint8Array) outgoing.end(body);
-      else {
+      if (body === undefined) outgoing.end();
+      else if (!(body instanceof Uint8Array)) {
         body.once('error', (error) => outgoing.destroy(error));
         body.pipe(outgoing);
+      } else if (encoded === undefined) outgoing.end(body);
+      else {
+        // `end(body)` would reveal the length before the headers are written; see encodeHeaders.
+        outgoing.write(body);
+        outgoing.end();
       }
     });
   }
 
-  #plain(): http.Agent {
-    this.#plainAgent ??= new http.Agent({
-      keepAlive: true,
-      maxSockets: CONNECTIONS_MAX,
-      ...largeReads(),
-      ...this.#lookup(),
-    });
-    return this.#plainAgent;
+  #linkTo(url: URL): Link {
+    let link = this.#links.get(url);
+    if (link !== undefined) return link;
+    const isNetwork = this.#options.createConnection === undefined;
+    const proxy = isNetwork ? proxyFor(url) : undefined;
+    link = {
+      request: moduleFor(url).request,
+      host: bareHost(url),
+      port: portOf(url),
+      agent: isNetwork ? this.#agentFor(url, proxy) : undefined,
+      proxy,
+      isForwarded: proxy !== undefined && isForwarded(proxy, url),
+    };
+    this.#links.set(url, link);
+    return link;
   }
 
-  #tls(): https.Agent {
-    this.#tlsAgent ??= new https.Agent({
+  #agentFor(url: URL, proxy: Proxy | undefined): http.Agent {
+    const key = proxy === undefined ? url.protocol : url.origin;
+    let agent = this.#agents.get(key);
+    if (agent !== undefined) return agent;
+    agent = new (moduleFor(url).Agent)({
       keepAlive: true,
       maxSockets: CONNECTIONS_MAX,
-      ...this.tlsOptions(),
+      ...(url.protocol === 'https:' ? this.tlsOptions() : largeReads()),
       ...this.#lookup(),
     });
-    return this.#tlsAgent;
+    if (proxy !== undefined) this.#connectThrough(agent, proxy, url);
+    this.#agents.set(key, agent);
+    return agent;
+  }
+
+  /** Makes the agent open its connections through the proxy. It keeps them alive like direct ones. */
+  #connectThrough(agent: http.Agent, proxy: Proxy, url: URL): void {
+    const secure = (agent as unknown as { createConnection(options: object): Duplex }).createConnection.bind(agent);
+    const createConnection = (options: RequestOptions, done: (error: unknown, socket?: Duplex) => void): void => {
+      const { signal } = (this.#closing ??= new AbortController());
+      setMaxListeners(0, signal);
+      const signals = [signal, options.connectSignal];
+      connectThrough(proxy, url, {
+        tls: () => this.tlsOptions(),
+        timeoutMs: PROXY_TIMEOUT_MS,
+        signals,
+        ...this.#lookup(),
+      })
+        .then((socket) => done(null, url.protocol === 'https:' ? secure({ ...options, socket }) : socket))
+        .catch(done);
+    };
+    Object.assign(agent, { createConnection });
   }
 
   /** TLS trust settings, for clients that open their own connections. */
@@ -214,18 +265,14 @@ export class Transport {
     return this.#tlsSettings;
   }
 
-  #lookup(): object {
+  #lookup(): { readonly lookup?: LookupFunction } {
     const fixed = this.#options.resolve;
     if (fixed === undefined || fixed.size === 0) return {};
     return {
-      lookup: (
-        host: string,
-        options: { all?: boolean },
-        done: (error: Error | null, address?: unknown, family?: number) => void,
-      ) => {
+      lookup: (host, options, done) => {
         const address = [...fixed].find(([name]) => name === host || name.startsWith(`${host}:`))?.[1];
         if (address === undefined) {
-          void import('node:dns').then(({ lookup }) => lookup(host, options as object, done as never));
+          void import('node:dns').then(({ lookup }) => lookup(host, options, done));
           return;
         }
         const family = isIP(address) === 6 ? 6 : 4;
@@ -234,6 +281,22 @@ export class Transport {
       },
     };
   }
+}
+
+/** TLS is loaded only when it is needed, because that takes as long as a request. */
+const moduleFor = ({ protocol }: URL): Pick<typeof http, 'request' | 'Agent'> =>
+  protocol === 'https:' ? process.getBuiltinModule('node:https') : http;
+
+/**
+ * The headers as Node.js must get them, or undefined if they are all ASCII. Once it knows the length of the body,
+ * Node.js corrupts a Content-Disposition outside ASCII, so Content-Length comes last.
+ */
+function encodeHeaders(texts: HttpRequest['headers']): Record<string, string> | undefined {
+  if (Object.values(texts).every(isAscii)) return undefined;
+  const { 'content-length': length, ...others } = Object.fromEntries(
+    Object.entries(texts).map(([name, text]) => [name, toHeader(text)]),
+  );
+  return length === undefined ? others : { ...others, 'content-length': length };
 }
 
 /**
@@ -256,12 +319,12 @@ export interface TlsOptions {
 
 function tlsSettings({ insecure = false, settingsFolders = [], authorities = [] }: ConnectionOptions): TlsOptions {
   const ca = insecure ? undefined : trustedCaCertificates(settingsFolders, authorities);
+  const { createSecureContext } = process.getBuiltinModule('node:tls');
   return { rejectUnauthorized: !insecure, ...(ca === undefined ? {} : { secureContext: createSecureContext({ ca }) }) };
 }
 
 const asError = (reason: unknown): Error => (reason instanceof Error ? reason : new Error('aborted'));
 const titleCase = (method: string): string => method.charAt(0) + method.slice(1).toLowerCase();
-const unbracket = (host: string): string => host.replace(/^\[|\]$/g, '');
 
 /** Redacts signatures, tokens and SSE-C keys from the trace. */
 const redact = (name: string, value: string): string =>
@@ -271,7 +334,7 @@ const redact = (name: string, value: string): string =>
       ? value.replace(/Credential=[^/,]*/, 'Credential=**REDACTED**').replace(/(Signature=|:)\S+$/, '$1**REDACTED**')
       : value;
 
-function describeRequest(request: HttpRequest, headers: Record<string, string>): string {
+function describeRequest(request: HttpRequest, headers: HttpRequest['headers']): string {
   const path = request.target.path.replace(/(X-Amz-(?:Signature|Credential)|Signature)=[^&]*/g, '$1=**REDACTED**');
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${redact(name.toLowerCase(), value)}`);
   return [`${request.method} ${path} HTTP/1.1`, `host: ${request.target.origin.host}`, ...lines, ''].join('\n');

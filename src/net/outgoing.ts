@@ -1,28 +1,55 @@
-/** Requests to other servers, over keep-alive connections and through the proxy that the environment names. */
-import type { EnvHttpProxyAgent } from 'undici';
+/** The undici agent for webhooks, KES and OpenID: keep-alive connections with the proxies and CAs of `outbound`. */
+import { createSecureContext } from 'node:tls';
+import type { Agent, buildConnector, Dispatcher } from 'undici';
+import { connectThrough, isForwarded, proxyFor } from '../outbound/index.js';
 import { trusted } from './trusted.js';
 
 interface OutgoingOptions extends Pick<
-  EnvHttpProxyAgent.Options,
+  Agent.Options,
   'connections' | 'connectTimeout' | 'keepAliveTimeout' | 'maxResponseSize'
 > {
   /** CA certificates (PEM) to trust in addition to the default ones. */
   readonly authorities: readonly string[];
-  /** The client certificate and key, in PEM. */
+  /** The client certificate and key, in PEM. A proxy does not get them. */
   readonly identity?: { readonly cert: string | Buffer; readonly key: string | Buffer; readonly passphrase?: string };
 }
 
-const PROXIED_NEVER = ['localhost', '127.0.0.1', '[::1]'];
+const CONNECT_MS = 10_000;
 
-export async function openAgent({ authorities, identity, ...options }: OutgoingOptions): Promise<EnvHttpProxyAgent> {
-  const [undici, tls, ca] = await Promise.all([import('undici'), import('node:tls'), trusted(authorities)]);
+export async function openAgent({ authorities, identity, ...options }: OutgoingOptions): Promise<Dispatcher> {
+  const [undici, ca] = await Promise.all([import('undici'), trusted(authorities)]);
+  const timeoutMs = options.connectTimeout ?? CONNECT_MS;
   // Created once: parsing the CA certificates takes longer than opening a connection.
-  const secure = { secureContext: tls.createSecureContext({ ca, ...identity }) };
-  return new undici.EnvHttpProxyAgent({
-    connect: secure,
-    requestTls: secure,
-    proxyTls: identity === undefined ? secure : { ca },
-    noProxy: [process.env['no_proxy'] ?? process.env['NO_PROXY'] ?? '', ...PROXIED_NEVER].join(','),
-    ...options,
-  });
+  const secureContext = createSecureContext({ ca, ...identity });
+  let proxyContext = identity === undefined ? secureContext : undefined;
+  const tls = () => ({ secureContext: (proxyContext ??= createSecureContext({ ca })) });
+  const direct = undici.buildConnector({ secureContext, timeout: timeoutMs });
+
+  const connect: buildConnector.connector = (target, done) => {
+    const url = new URL(`${target.protocol}//${target.host ?? target.hostname}`);
+    const proxy = proxyFor(url);
+    if (proxy === undefined) return direct(target, done);
+    connectThrough(proxy, url, { tls, timeoutMs })
+      .then((socket) =>
+        url.protocol === 'https:' ? direct({ ...target, httpSocket: socket }, done) : done(null, socket),
+      )
+      .catch((error: Error) => done(error, null));
+  };
+
+  class OutgoingAgent extends undici.Agent {
+    override dispatch(request: Agent.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
+      return super.dispatch(addressed(request), handler);
+    }
+  }
+  return new OutgoingAgent({ ...options, connect });
+}
+
+/** Adds what a forwarding proxy needs. */
+function addressed(request: Agent.DispatchOptions): Agent.DispatchOptions {
+  const url = new URL(request.origin ?? '');
+  const proxy = proxyFor(url);
+  if (proxy === undefined || !isForwarded(proxy, url)) return request;
+  // All callers, and undici's fetch, pass headers as an object.
+  const headers = { ...(request.headers as Record<string, string> | undefined), ...proxy.headers };
+  return { ...request, path: url.origin + request.path, headers };
 }

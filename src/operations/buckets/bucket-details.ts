@@ -1,6 +1,6 @@
 /**
- * Fetches a bucket's full configuration for `stat`. These calls are numerous but rarely made, so they use the AWS SDK,
- * over the shared connection pool.
+ * Fetches a bucket's full configuration for `stat`. These calls are numerous but rarely made, so the AWS SDK parses
+ * their responses. The S3 client sends the requests.
  */
 import {
   GetBucketEncryptionCommand,
@@ -20,7 +20,7 @@ import type {
   ReplicationConfiguration,
   ServerSideEncryptionByDefault,
 } from '@aws-sdk/client-s3';
-import { readText, type S3 } from '../../client/index.js';
+import { readText, silenceSdk, type S3 } from '../../client/index.js';
 
 /**
  * A member is undefined if it is not configured, not supported by the server, or not readable with these credentials.
@@ -53,7 +53,7 @@ export interface BucketUsage {
 /** Sends the requests concurrently. */
 export async function bucketDetails(s3: S3, bucket: string): Promise<BucketDetails> {
   const location = await s3.locationOf(bucket).catch(() => s3.regionFor(bucket));
-  const sdk = sdkFor(s3, location);
+  const sdk = sdkFor(s3, bucket);
   const Bucket = bucket;
   const orNone = <T>(answer: Promise<T>): Promise<T | undefined> => answer.catch(() => undefined);
   try {
@@ -90,24 +90,23 @@ export async function bucketDetails(s3: S3, bucket: string): Promise<BucketDetai
   }
 }
 
-function sdkFor(s3: S3, region: string): S3Client {
-  // Otherwise the SDK warns on stderr under Node 20 that it will require Node 22.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
-  const { accessKey, secretKey, sessionToken, url, path } = s3.alias;
-  const { http, https } = s3.transport.agents;
+function sdkFor(s3: S3, bucket: string): S3Client {
+  silenceSdk();
+  const handle = async ({ query }: { readonly query: Record<string, string> }) => {
+    const { status, headers, body } = await s3.request({ method: 'GET', bucket, query });
+    return { response: { statusCode: status, headers, body } };
+  };
   return new S3Client({
-    endpoint: url,
-    region,
-    credentials: {
-      accessKeyId: accessKey,
-      secretAccessKey: secretKey,
-      ...(sessionToken === undefined ? {} : { sessionToken }),
-    },
-    forcePathStyle: path === 'auto' || path === 'on',
+    // Only the query of the SDK's request is used, not its address or signature.
+    endpoint: s3.alias.url,
+    region: 'us-east-1',
+    credentials: { accessKeyId: 'unused', secretAccessKey: 'unused' },
+    defaultsMode: 'standard',
+    forcePathStyle: true,
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: { httpAgent: http, httpsAgent: https },
-    maxAttempts: 2,
+    requestHandler: { handle },
+    maxAttempts: 1,
   });
 }
 

@@ -155,13 +155,14 @@ async function attemptSend(
   const sizeBytes = range.last - range.first + 1;
   const limits = [context.uploadLimit].filter((limit) => limit !== undefined);
   let sent: { readonly meter: Meter; readonly md5: BodyDigest } | undefined;
+  const read = (): AsyncIterable<Uint8Array> => lazily(() => openRange(source, range, context.signal));
   const open = (): Readable => {
     sent?.meter.undo();
     sent?.md5.close();
     const md5 = new BodyDigest('md5', sizeBytes);
     const meter = new Meter({ sizeBytes, limits, onBytes: context.onBytes, signal: context.signal });
     sent = { meter, md5 };
-    const chunks = meter.chunks(lazily(() => openRange(source, range, context.signal)));
+    const chunks = meter.chunks(read());
     return Readable.from(hashed(chunks, md5), {
       objectMode: false,
       highWaterMark: SEND_BUFFER_BYTES,
@@ -169,7 +170,7 @@ async function attemptSend(
   };
   try {
     const body =
-      sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open, isFast: limits.length === 0 && source.isLocal };
+      sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open, read, isFast: limits.length === 0 && source.isLocal };
     const written = await send(body, {});
     const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
     return { md5, written: await verified(s3, written, md5, (proof) => send(body, proof)) };

@@ -129,7 +129,11 @@ class Bodies {
 
   async of(range: ByteRange): Promise<S3Body> {
     if (range.length > (this.destination.isThrottled === true ? THROTTLED_PIECE_BYTES : BUFFERED_BYTES_MAX))
-      return { sizeBytes: range.length, open: () => Readable.from(this.#pieces(range), { objectMode: false }) };
+      return {
+        sizeBytes: range.length,
+        open: () => Readable.from(this.#pieces(range), { objectMode: false }),
+        read: () => this.object.read(range),
+      };
     const pieces: Uint8Array[] = [];
     for await (const piece of this.#pieces(range)) pieces.push(piece);
     return pieces.length === 1 && pieces[0] !== undefined ? pieces[0] : Buffer.concat(pieces);

@@ -1,5 +1,5 @@
 /** Failover between KES servers: each request goes to the first that responds, over keep-alive connections. */
-import type { EnvHttpProxyAgent } from 'undici';
+import type { Dispatcher } from 'undici';
 import { isInterruptedCode, pause, StorageError, UsageError } from '../../../base/index.js';
 import { certificatesAt, openAgent } from '../../../net/index.js';
 import { NO_COUNTS, type KmsCounts } from '../kms.js';
@@ -43,7 +43,7 @@ const CONNECTIONS = 16;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
 interface Connections {
-  readonly agent: EnvHttpProxyAgent;
+  readonly agent: Dispatcher;
   readonly identity: string;
 }
 

@@ -5,7 +5,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { rootCertificates } from 'node:tls';
 import { UsageError } from '../base/index.js';
 
 /** Debian, Fedora and RHEL, openSUSE, Alpine and macOS. */
@@ -13,6 +12,7 @@ const SYSTEM_BUNDLES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/ca-bundle.pem',
+  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ];
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -22,6 +22,7 @@ export function trustedCaCertificates(
   settingsFolders: readonly string[],
   authorities: readonly string[] = [],
 ): string[] | undefined {
+  const { rootCertificates } = process.getBuiltinModule('node:tls');
   const known = new Set(rootCertificates.map(bare));
   const more = [...settingsFolders.flatMap(ownAuthorities), ...authorities, ...systemAuthorities()].filter((pem) => {
     const isNew = !known.has(bare(pem));
@@ -75,4 +76,10 @@ function filesIn(folder: string): string[] {
   }
 }
 
-const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { trustedCaCertificates } from '../../src/client/authorities.js';
+import { trustedCaCertificates } from '../../src/outbound/authorities.js';
 import { one } from '../net/test-certificates.js';
 
 let dir: string;
