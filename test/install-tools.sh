@@ -16,6 +16,7 @@ need systemd-analyze systemd
 [ -x /usr/sbin/sshd ] || missing+=(openssh-server)
 [ -x /usr/sbin/nginx ] || missing+=(nginx-light)
 [ -x /usr/sbin/slapd ] || missing+=(slapd)
+[ -x /usr/sbin/squid ] || missing+=(squid)
 need redis-server redis-server
 [ -x /usr/sbin/mariadbd ] || missing+=(mariadb-server)
 [ -d /usr/lib/postgresql ] || missing+=(postgresql)
@@ -47,8 +48,11 @@ if ! [ "$venv/installed" -nt test/requirements.txt ]; then
   "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement test/requirements.txt
   touch "$venv/installed"
 fi
-# Services that Debian lacks. Who has no Maven or Go lacks their tests too.
+# Services that Debian lacks. Without micromamba, Maven or Go, their tests are skipped.
 services=$PWD/node_modules/.cache/test-services
+if command -v micromamba >/dev/null 2>&1 && ! [ -x "$services/seaweedfs/bin/weed" ]; then
+  micromamba create --quiet --yes --prefix "$services/seaweedfs" --channel conda-forge seaweedfs=4.18 >/dev/null
+fi
 kafka=test/events/services/kafka.pom.xml
 if command -v mvn >/dev/null 2>&1 && ! [ "$services/kafka" -nt "$kafka" ]; then
   mvn --quiet --batch-mode --file "$kafka" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \

@@ -1,0 +1,46 @@
+/** mts as a client of an S3 server that is neither mts nor MinIO. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'vitest';
+import { reservePort } from '../ports.js';
+import { RemoteSetup } from './remote-server.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from './server-process.js';
+import { ServiceProcess, type ServiceCommand } from './service-process.js';
+
+const WEED = join(import.meta.dirname, '../../node_modules/.cache/test-services/seaweedfs/bin/weed');
+const OTHER_PORTS = [
+  's3.port.grpc',
+  ...['master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`]),
+];
+
+class SeaweedFs extends ServiceProcess {
+  protected readonly command: ServiceCommand;
+
+  constructor(port: number, portFlags: readonly string[]) {
+    super('seaweedfs', port);
+    const credentials = [{ accessKey: ACCESS_KEY, secretKey: SECRET_KEY }];
+    const identities = [{ name: 'test', credentials, actions: ['Admin', 'Read', 'Write', 'List', 'Tagging'] }];
+    writeFileSync(join(this.folder, 's3.json'), JSON.stringify({ identities }));
+    const flags = [
+      '-dir=. -ip=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=100',
+      '-volume.max=30 -volume.minFreeSpace=0 -filer.localSocket=filer.sock',
+      `-s3 -s3.config=s3.json -s3.port=${port} -s3.port.iceberg=0 -s3.localSocket=s3.sock`,
+    ];
+    this.command = { program: WEED, args: ['server', ...flags.join(' ').split(' '), ...portFlags] };
+  }
+}
+
+test.skipIf(!existsSync(WEED))(
+  'cp, mirror, a tier and batch jobs work with SeaweedFS',
+  { tags: ['system'] },
+  async () => {
+    const portFlags = await Promise.all(OTHER_PORTS.map(async (name) => `-${name}=${await reservePort()}`));
+    await using weed = new SeaweedFs(await reservePort(), portFlags);
+    using folder = temporaryFolder('seaweedfs-client');
+    await using setup = await RemoteSetup.start(folder.toString(), `http://127.0.0.1:${weed.port}`);
+    await weed.listen();
+    await setup.checkTransfers();
+    await setup.checkTier();
+    await setup.checkBatchJobs();
+  },
+);
