@@ -7,7 +7,8 @@ export default class Diff extends MtsCommand<typeof Diff> {
   static override summary = 'List differences in name, size and content between two directories or buckets.';
   static override description =
     '`<` marks entries only in the first location, `>` entries only in the second, and `!` entries that differ ' +
-    'in size or content. Content is compared by ETag, or by MD5 for files. Matches are cached in the ' +
+    'in size or content. Content is compared by ETag, or by MD5 for files; objects whose ETag is not an MD5, as with ' +
+    'SSE-KMS, are read. Results are cached in the ' +
     'configuration directory until the file or object changes. Differences do not cause a failure exit status. ' +
     `${EXIT_HELP}`;
   static override args = { first: targetArguments.target, second: targetArguments.target };
@@ -30,6 +31,7 @@ export default class Diff extends MtsCommand<typeof Diff> {
         ...places,
         this.session.aliases.dir,
         this.signal,
+        (error) => this.itemFailed('Unable to compare.', error),
       )) {
         const [firstUrl, secondUrl] = [urlOf(places[0], a?.name), urlOf(places[1], b?.name)];
         const sign =

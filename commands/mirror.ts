@@ -28,10 +28,12 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   static override description =
     'Copies files and objects that are missing from the target. Entries that differ are replaced only with ' +
     '--overwrite, and entries that are not in the source are removed only with --remove.\n' +
-    'Entries of equal size are compared by content (ETag, or MD5 for files), not by modification time. Matches ' +
-    'are cached in the configuration directory, so a file is read again only after it changes.\n' +
+    'Entries of equal size are compared by content, not by modification time. Objects whose ETag is not an MD5, as ' +
+    'with SSE-KMS, are read. Results are cached in the configuration directory until an entry changes.\n' +
+    'With --watch, changes are copied as they are reported. Everything is compared again after an error and every ' +
+    '30 seconds, or less often if that takes long. --max-delete then limits the removals between two comparisons.\n' +
     'If the target is an alias, missing buckets are created, and each subdirectory of a local source becomes a ' +
-    `bucket. ${EXIT_HELP}`;
+    `bucket. With --preserve, new buckets get the policy and object lock configuration of their source. ${EXIT_HELP}`;
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
   static override examples = [
     '<%= config.bin %> mirror ./photos local/album',
@@ -41,7 +43,16 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   static override flags = {
     ...bulkFlags,
     overwrite: Flags.boolean({ description: 'overwrite entries that differ' }),
+    'no-overwrite': Flags.boolean({
+      exclusive: ['overwrite'],
+      description: 'skip entries that exist in the target, without comparing or reporting them',
+    }),
     remove: Flags.boolean({ description: 'remove entries that are not in the source' }),
+    'max-delete': Flags.integer({
+      min: 0,
+      dependsOn: ['remove'],
+      description: 'with --remove, fail and remove nothing if more files or objects than this would be removed',
+    }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
     'dry-run': Flags.boolean({ description: 'report what would be done without changing anything' }),
@@ -49,6 +60,11 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       multiple: true,
       multipleNonGreedy: true,
       description: 'exclude names that match this pattern, e.g. "*.tmp"',
+    }),
+    include: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description: 'include only names that match this pattern and no --exclude pattern, e.g. "*.jpg"',
     }),
     'exclude-bucket': Flags.string({
       multiple: true,
@@ -69,7 +85,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   async run(): Promise<void> {
     const [from = '', to = ''] = await this.given(2, 2);
     const { remove, dangerous } = this.flags;
-    if (remove) refuseEmptyFlags(this.flags, ['exclude', 'exclude-bucket', 'exclude-storageclass']);
+    if (remove) refuseEmptyFlags(this.flags, ['include', 'exclude', 'exclude-bucket', 'exclude-storageclass']);
     const source = asFolder(this.place(from, 'source'));
     const target = asFolder(this.place(to, remove ? 'clear' : 'target', dangerous));
     await this.#checkSource(source, from);
@@ -86,7 +102,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     return {
       transfer: await this.runOptions(flags, false),
       isOverwriting: flags.overwrite,
+      isKeepingExisting: flags['no-overwrite'],
       isRemoving: flags.remove,
+      deleteMax: flags['max-delete'],
+      include: flags.include,
       isDryRun: flags['dry-run'],
       isSkippingErrors: flags['skip-errors'],
       exclude: flags.exclude ?? [],
@@ -117,16 +136,16 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }
   }
 
-  async #makeBuckets(source: Place, target: Place, options: MirrorRunOptions): Promise<void> {
+  async #makeBuckets(source: Place, target: Place, options: MirrorRunOptions, isRepeated = false): Promise<void> {
     if (target.kind === 'local' || target.bucket !== '' || options.isDryRun) return;
     const { mirrorBuckets } = await loadMirror();
     const { placeInside, placeName } = await loadTransfers();
-    for await (const { name, error } of mirrorBuckets(source, target, options, this.flags.region)) {
+    for await (const { name, isNew, error } of mirrorBuckets(source, target, options, this.flags.region)) {
       const names = [placeInside(source, name), placeInside(target, name)].map((place) =>
         placeName(place).replace(/\/$/, ''),
       ) as [string, string];
       if (error !== undefined) this.itemFailed(`Unable to create bucket at \`${names[1]}\`.`, error);
-      else if (!this.flags.summary)
+      else if (!this.flags.summary && (isNew || !isRepeated))
         this.say(
           {
             status: 'success',
@@ -261,7 +280,13 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     };
     try {
       const shown = options.isDryRun ? await this.#pretending(listener) : listener;
-      await this.untilDone(watchMirror(source, target, { ...options, isSkippingErrors: true }, context, shown));
+      await this.untilDone(
+        watchMirror(source, target, { ...options, isSkippingErrors: true }, context, {
+          ...shown,
+          prepare: () => this.#makeBuckets(source, target, options, true),
+          onInterrupted: (error) => this.itemFailed('Unable to compare source and target; retrying.', error),
+        }),
+      );
     } catch (error) {
       throw new Failure('Failed to perform mirroring.', error);
     }

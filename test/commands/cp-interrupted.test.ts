@@ -1,5 +1,5 @@
 // @module-tag long
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ended, Harness, sha256, until } from './cp-harness.js';
 
@@ -21,15 +21,6 @@ describe('interrupted transfers', () => {
   const requests = (stderr: string, method: string): number =>
     stderr.split('\n').filter((line) => line.includes(`<DEBUG> ${method} /bkt/`)).length;
 
-  it('Ctrl-C leaves no object, no upload and no session, and exits with 130', async () => {
-    const child = h.spawn(['cp', '--limit-upload', '10MiB', 'big', 'loc/bkt/int'], SMALL_PARTS);
-    const end = ended(child);
-    await h.untilSessionLines(3);
-    child.kill('SIGINT');
-    expect((await end).code).toBe(130);
-    expect([await h.keys('bkt', 'int'), await uploads(), h.sessionLines()]).toEqual([[], 0, 0]);
-  });
-
   it('a reader that goes away leaves no upload either', async () => {
     for (let index = 0; index < 30; index += 1) h.file(`many/${index}`, MIB / 2);
     const child = h.spawn(
@@ -50,23 +41,14 @@ describe('interrupted transfers', () => {
     expect([await h.keys('bkt', 'gone/big'), await uploads()]).toEqual([[], 0]);
   });
 
-  it('Ctrl-C during a download leaves no file at all', async () => {
-    const child = h.spawn(['cp', '--limit-download', '10MiB', 'loc/bkt/source', 'int.down'], SMALL_PARTS);
-    const end = ended(child);
-    await h.untilSessionLines(1);
-    expect(existsSync(h.path('int.down'))).toBe(false);
-    child.kill('SIGINT');
-    expect((await end).code).toBe(130);
-    expect([existsSync(h.path('int.down')), temporaryFiles(), h.sessionLines()]).toEqual([false, [], 0]);
-  });
-
-  it('an upload that was killed goes on with the parts that are missing', async () => {
+  it.each(['SIGKILL', 'SIGINT'] as const)('an upload resumes with the missing parts after %s', async (signal) => {
+    await h.s3.delete('bkt', 'kill');
     const words = ['cp', 'big', 'loc/bkt/kill'];
     const child = h.spawn([...words, '--limit-upload', '10MiB'], SMALL_PARTS);
     const end = ended(child);
     await h.untilSessionLines(4);
-    child.kill('SIGKILL');
-    await end;
+    child.kill(signal);
+    expect((await end).code === 130).toBe(signal === 'SIGINT');
     expect([await h.keys('bkt', 'kill'), await uploads()]).toEqual([[], 1]);
     const again = await ended(h.spawn([...words, '--debug'], SMALL_PARTS));
     expect(again.code).toBe(0);
@@ -74,12 +56,13 @@ describe('interrupted transfers', () => {
     expect([sha256(await h.bytes('kill')), await uploads(), h.sessionLines()]).toEqual([sha256(bytes), 0, 0]);
   });
 
-  it('a download that was killed goes on with the ranges that are missing', async () => {
+  it.each(['SIGKILL', 'SIGINT'] as const)('a download resumes with the missing ranges after %s', async (signal) => {
+    rmSync(h.path('kill.down'), { force: true });
     const words = ['cp', 'loc/bkt/source', 'kill.down'];
     const child = h.spawn([...words, '--limit-download', '10MiB'], SMALL_PARTS);
     const end = ended(child);
     await h.untilSessionLines(2);
-    child.kill('SIGKILL');
+    child.kill(signal);
     await end;
     expect([existsSync(h.path('kill.down')), temporaryFiles().length]).toEqual([false, 1]);
     const again = await ended(h.spawn([...words, '--debug'], SMALL_PARTS));

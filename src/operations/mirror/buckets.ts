@@ -1,11 +1,15 @@
 /** Creates the target buckets before copying, when a whole server is mirrored or restored from a directory. */
 import { opendir } from 'node:fs/promises';
+import { isS3Error, type S3 } from '../../client/index.js';
+import { getBucketPolicy, putBucketPolicy } from '../buckets/policy.js';
 import type { Place, RemotePlace } from '../transfer/place.js';
-import { compilePattern, matchesAny } from '../transfer/name-filter.js';
-import type { MirrorOptions } from './plan.js';
+import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
+import { LOST_AND_FOUND } from '../transfer/walk.js';
+import type { MirrorRunOptions } from './run.js';
 
 interface MirroredBucket {
   readonly name: string;
+  readonly isNew: boolean;
   /** Why the bucket could not be created on the target. */
   readonly error?: unknown;
 }
@@ -14,21 +18,44 @@ interface MirroredBucket {
 export async function* mirrorBuckets(
   source: Place,
   target: RemotePlace,
-  options: MirrorOptions,
+  options: MirrorRunOptions,
   region: string,
 ): AsyncGenerator<MirroredBucket> {
   if (source.kind === 'remote' && source.bucket !== '') return;
-  const [buckets, names] = [options.excludeBuckets, options.exclude].map((patterns) => patterns.map(compilePattern));
+  const [buckets, names] = [options.excludeBuckets.map(compilePattern), new NameFilter(options)];
   const present = new Set((await target.s3.listBuckets(options.signal)).map((bucket) => bucket.name));
   for (const name of await namesIn(source, options.signal)) {
-    if (matchesAny(buckets ?? [], name) || matchesAny(names ?? [], `${name}/`)) continue;
+    if (matchesAny(buckets, name) || names.excludes(`${name}/`) || names.skipsDirectory(`${name}/`)) continue;
+    const isNew = !present.has(name);
     try {
-      if (!present.has(name)) await target.s3.createBucket(name, { region });
-      yield { name };
+      if (isNew && source.kind === 'remote' && options.transfer.isPreserving)
+        await createLike(source.s3, target.s3, name, region);
+      else if (isNew) await target.s3.createBucket(name, { region });
+      yield { name, isNew };
     } catch (error) {
       options.signal.throwIfAborted();
-      yield { name, error };
+      yield { name, isNew, error };
     }
+  }
+}
+
+/** Creates a bucket with the object lock configuration and the policy of its source. */
+async function createLike(source: S3, target: S3, bucket: string, region: string): Promise<void> {
+  const { getObjectLock, putObjectLock } = await import('../object-lock/stored.js');
+  const ifUnsupported = (error: unknown): undefined => {
+    if (isS3Error(error, 'NotImplemented')) return undefined;
+    throw error;
+  };
+  const lock = await getObjectLock(source, bucket).catch(ifUnsupported);
+  const policy = await getBucketPolicy(source, bucket).catch(ifUnsupported);
+  await target.createBucket(bucket, { region, withLock: lock !== undefined });
+  try {
+    if (lock !== undefined && lock !== 'none') await putObjectLock(target, bucket, lock);
+    if (policy !== undefined) await putBucketPolicy(target, bucket, JSON.stringify(policy));
+  } catch (error) {
+    // The next run would skip an existing bucket. This fails if the bucket is no longer empty.
+    await target.deleteBucket(bucket).catch(() => undefined);
+    throw error;
   }
 }
 
@@ -36,6 +63,7 @@ export async function* mirrorBuckets(
 async function namesIn(source: Place, signal: AbortSignal): Promise<string[]> {
   if (source.kind === 'remote') return (await source.s3.listBuckets(signal)).map(({ name }) => name);
   const names: string[] = [];
-  for await (const entry of await opendir(source.text)) if (entry.isDirectory()) names.push(entry.name);
+  for await (const entry of await opendir(source.text))
+    if (entry.isDirectory() && `${entry.name}/` !== LOST_AND_FOUND) names.push(entry.name);
   return names.sort();
 }

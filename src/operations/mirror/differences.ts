@@ -1,7 +1,7 @@
 /** Implements `diff`: finds the names and contents that differ between two directories or prefixes. */
 import { mapInOrder } from '../transfer/parallel.js';
 import type { Place } from '../transfer/place.js';
-import { NoFile } from '../transfer/walk.js';
+import { InvalidName, NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
@@ -19,7 +19,7 @@ export interface Difference {
 const COMPARE_PARALLEL = 8;
 
 /**
- * Yields the differences in name order. Throws if an entry is unreadable. Caches equal pairs in `memoryDir`, as
+ * Yields the differences in name order. Passes unreadable entries to `onUnreadable`. Caches equal pairs in `memoryDir`, as
  * `mirror` does.
  */
 export async function* compareFolders(
@@ -27,12 +27,23 @@ export async function* compareFolders(
   second: Place,
   memoryDir: string,
   signal: AbortSignal,
+  onUnreadable: (error: Error) => void,
 ): AsyncGenerator<Difference> {
   const known = await KnownPairs.open(memoryDir, first, second);
   const comparison = new ContentComparison(first, second, known, signal);
-  const judge = async ({ source: a, target: b }: Pair): Promise<Difference | undefined> => {
-    for (const { obstacle } of [a, b].filter((entry) => entry !== undefined))
-      if (obstacle !== undefined && !(obstacle instanceof NoFile)) throw obstacle;
+  const reported = new WeakSet<Error>();
+  const decide = async ({ source: a, target: b }: Pair): Promise<Difference | undefined> => {
+    const errors = [a?.obstacle, b?.obstacle].filter((each) => each !== undefined && !(each instanceof NoFile));
+    const [error] = errors;
+    // A name that is not UTF-8 certainly differs if only one side has it.
+    if (error instanceof InvalidName && (a === undefined || b === undefined))
+      return { first: a, second: b, code: a === undefined ? DIFFERENCE.onlySecond : DIFFERENCE.onlyFirst };
+    if (error !== undefined) {
+      // Everything below an unreadable directory is paired with the same error.
+      if (!reported.has(error)) onUnreadable(error);
+      reported.add(error);
+      return undefined;
+    }
     const [from, to] = [a, b].map((entry) => (entry?.obstacle === undefined ? entry : undefined));
     // Local directories are not objects and have no counterpart to compare with.
     if ([from, to].every((entry) => entry === undefined || (isFolder(entry) && entry.etag === ''))) return undefined;
@@ -42,7 +53,7 @@ export async function* compareFolders(
     return { first: from, second: to, code: from.sizeBytes === to.sizeBytes ? DIFFERENCE.content : DIFFERENCE.size };
   };
   const pairs = sideBySide(listFolder(first, signal), listFolder(second, signal));
-  for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, judge))
+  for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, decide))
     if (difference !== undefined) yield difference;
   await known.save(true);
 }

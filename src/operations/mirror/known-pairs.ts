@@ -10,12 +10,17 @@ import { sourceName, type Place } from '../transfer/place.js';
 export class KnownPairs {
   #before = new DigestSet();
   #now = new DigestSet();
+  #hasAdded = false;
 
   private constructor(private readonly path: string | undefined) {}
 
+  static inMemory(): KnownPairs {
+    return new KnownPairs(undefined);
+  }
+
   /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
   static async open(folder: string | undefined, source: Place, target: Place): Promise<KnownPairs> {
-    if (folder === undefined) return new KnownPairs(undefined);
+    if (folder === undefined) return KnownPairs.inMemory();
     const name = hash('sha256', `${sourceName(source)}\0${sourceName(target)}`).slice(0, 32);
     const known = new KnownPairs(join(folder, 'mirrors', name));
     const bytes = await readFile(known.path ?? '').catch(() => Buffer.alloc(0));
@@ -31,16 +36,21 @@ export class KnownPairs {
   }
 
   add(name: string, sourceState: string, targetState: string): void {
-    if (sourceState !== '' && targetState !== '') this.#now.add(digestOf(name, sourceState, targetState));
+    if (sourceState === '' || targetState === '') return;
+    this.#now.add(digestOf(name, sourceState, targetState));
+    this.#hasAdded = true;
   }
 
   /** After a complete run, drops the entries that were not seen. A failed write only slows the next run. */
   async save(isWhole: boolean): Promise<void> {
-    if (this.path === undefined) return;
     if (!isWhole) for (const digest of this.#before.values()) this.#now.add(digest);
-    const bytes = Buffer.alloc(this.#now.size * 8);
+    const [earlier, kept] = [this.#before, this.#now];
+    [this.#before, this.#now] = [kept, new DigestSet()];
+    if (this.path === undefined || (!this.#hasAdded && kept.size === earlier.size)) return;
+    this.#hasAdded = false;
+    const bytes = Buffer.alloc(kept.size * 8);
     let at = 0;
-    for (const digest of this.#now.values()) at = bytes.writeBigUInt64LE(digest, at);
+    for (const digest of kept.values()) at = bytes.writeBigUInt64LE(digest, at);
     try {
       await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
       await writeFile(`${this.path}.${process.pid}`, bytes, { mode: 0o600 });

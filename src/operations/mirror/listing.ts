@@ -1,8 +1,14 @@
 /** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
-import { walkObjectsInOrder, firstNonDirectory, walkTree, type WalkEntry } from '../transfer/walk.js';
+import { compareKeys } from '../../base/index.js';
+import { isS3Error, type ObjectEntry } from '../../client/index.js';
+import { refusalOf } from '../transfer/copy-plan.js';
+import { mapInOrder } from '../transfer/parallel.js';
+import { placeInside, remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
+import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
+
+const LOOKUP_PARALLEL = 8;
 
 /** One file, folder or object of either side. */
 export interface MirrorEntry {
@@ -26,37 +32,100 @@ export interface MirrorEntry {
 
 export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/') && entry.sizeBytes === 0;
 
-/** Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not. */
-export async function* listFolder(folder: Place, signal: AbortSignal): AsyncGenerator<MirrorEntry> {
+/**
+ * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
+ * Entries in directories that `filter` skips may be omitted.
+ */
+export async function* listFolder(
+  folder: Place,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
   if (folder.kind === 'local') {
-    yield* listLocal(folder.text, signal);
+    yield* listLocal(folder.text, signal, filter);
   } else if (folder.bucket !== '') {
-    yield* listPrefix(folder, '', signal);
+    yield* listPrefix(folder, '', signal, filter);
   } else {
     // Sorted with their slash, as the names below them are.
     const buckets = (await folder.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
     for (const name of buckets) {
+      if (filter?.skipsDirectory(name) === true) continue;
       yield { ...BARE, name };
-      yield* listPrefix(remoteAt(folder, name.slice(0, -1), ''), name, signal);
+      yield* listPrefix(remoteAt(folder, name.slice(0, -1), ''), name, signal, filter);
     }
+  }
+}
+
+/** The part of `listFolder` that is at or below `names`, each of which may be a file, a directory or missing. */
+export async function* listNames(
+  folder: Place,
+  names: readonly string[],
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
+  // eslint-disable-next-line @typescript-eslint/require-await
+  async function* roots(): AsyncGenerator<string> {
+    let directory: string | undefined;
+    for (const name of [...new Set(names.flatMap((each) => [each, `${each}/`]))].sort(compareKeys)) {
+      if (directory !== undefined && name.startsWith(directory)) continue;
+      if (name.endsWith('/')) directory = name;
+      if (name !== directory || !filter.skipsDirectory(name)) yield name;
+    }
+  }
+  const started = mapInOrder(roots(), LOOKUP_PARALLEL, async (name) => {
+    const rest = listAt(folder, name, signal, filter);
+    return { first: await rest.next(), rest };
+  });
+  let last: string | undefined;
+  for await (const { first, rest } of started) {
+    // Several names can be below the same obstacle.
+    if (first.done === true || first.value.name === last) continue;
+    last = first.value.name;
+    yield first.value;
+    yield* rest;
+  }
+}
+
+/** One file or object, or, if `name` ends with a slash, one directory and its contents. */
+async function* listAt(
+  folder: Place,
+  name: string,
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<MirrorEntry, void> {
+  if (folder.kind === 'local') {
+    if (refusalOf(name, 0) !== undefined) return;
+    for await (const entry of walkPath(resolve(folder.text), name, signal, filter)) yield localEntry(entry);
+    return;
+  }
+  const place = placeInside(folder, name) as RemotePlace;
+  if (name.endsWith('/')) {
+    yield* listPrefix(place, name, signal, filter);
+    return;
+  }
+  try {
+    const head = await place.s3.head(place.bucket, place.key, { signal });
+    yield objectEntry(name, { ...head, storageClass: head.storageClass || 'STANDARD' });
+  } catch (error) {
+    if (!isS3Error(error)) throw error;
+    // HEAD returns 405 for a delete marker.
+    if (error.status === 404 || error.status === 405) return;
+    // A user who may only list and write cannot use HEAD.
+    if (error.status !== 403) throw error;
+    const [entry] = (await place.s3.listObjects(place.bucket, { prefix: place.key, maxKeys: 1, signal })).entries;
+    if (entry?.key === place.key) yield objectEntry(name, entry);
   }
 }
 
 const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;
 
-async function* listLocal(folder: string, signal: AbortSignal): AsyncGenerator<MirrorEntry> {
+async function* listLocal(folder: string, signal: AbortSignal, filter?: DirectoryFilter): AsyncGenerator<MirrorEntry> {
   const present = await stat(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
   });
   if (!present) return;
-  for await (const entry of walkTree(resolve(folder), signal)) yield localEntry(entry);
-}
-
-/** What a listing of a local target has at `name` or in place of one of its parent directories. */
-export async function entryInTheWay(target: Place, name: string): Promise<MirrorEntry | undefined> {
-  const entry = target.kind === 'local' ? await firstNonDirectory(resolve(target.text), name) : undefined;
-  return entry && localEntry(entry);
+  for await (const entry of walkTree(resolve(folder), signal, filter)) yield localEntry(entry);
 }
 
 function localEntry(entry: WalkEntry): MirrorEntry {
@@ -67,12 +136,25 @@ function localEntry(entry: WalkEntry): MirrorEntry {
   return { ...BARE, name, sizeBytes, modifiedMs, state, isLink };
 }
 
-async function* listPrefix(folder: RemotePlace, leading: string, signal: AbortSignal): AsyncGenerator<MirrorEntry> {
+async function* listPrefix(
+  folder: RemotePlace,
+  leading: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
   const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
-  for await (const entry of walkObjectsInOrder(folder.s3, folder.bucket, prefix, signal)) {
-    const name = leading + entry.key.slice(prefix.length);
-    if (name === leading) continue;
-    const { sizeBytes, etag, storageClass } = entry;
-    yield { name, sizeBytes, modifiedMs: entry.modifiedAt.getTime(), etag, storageClass, state: etag };
+  const nameOf = (key: string): string => leading + key.slice(prefix.length);
+  const byKey = filter && { skipsDirectory: (key: string) => filter.skipsDirectory(nameOf(key)) };
+  for await (const entry of walkObjectsInOrder(folder.s3, folder.bucket, prefix, signal, byKey)) {
+    const name = nameOf(entry.key);
+    if (name !== '') yield objectEntry(name, entry);
   }
+}
+
+function objectEntry(
+  name: string,
+  entry: Pick<ObjectEntry, 'sizeBytes' | 'etag' | 'storageClass' | 'modifiedAt'>,
+): MirrorEntry {
+  const { sizeBytes, etag, storageClass, modifiedAt } = entry;
+  return { name, sizeBytes, modifiedMs: modifiedAt.getTime(), etag, storageClass, state: etag };
 }

@@ -8,9 +8,9 @@ import { UsageError } from '../../base/index.js';
 import { passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { mapInOrder } from '../transfer/parallel.js';
 import { placeInside, placeName, type Place } from '../transfer/place.js';
-import { NoFile } from '../transfer/walk.js';
-import { isFolder, listFolder, type MirrorEntry } from './listing.js';
-import { compilePattern, matchesAny } from '../transfer/name-filter.js';
+import { LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
+import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';
+import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
 import type { ContentComparison } from './same-content.js';
 import { sideBySide, type Pair } from './side-by-side.js';
 
@@ -19,14 +19,25 @@ const COMPARE_PARALLEL = 8;
 
 export interface MirrorOptions {
   readonly isOverwriting: boolean;
+  /** Existing entries are skipped without a comparison. */
+  readonly isKeepingExisting?: boolean | undefined;
   readonly isRemoving: boolean;
   /** Wildcards over names relative to the mirrored folder. */
   readonly exclude: readonly string[];
+  readonly include?: readonly string[] | undefined;
   readonly excludeBuckets: readonly string[];
   readonly excludeStorageClasses: readonly string[];
   readonly beforeMs?: number | undefined;
   readonly afterMs?: number | undefined;
   readonly signal: AbortSignal;
+}
+
+/** How `--watch` narrows a comparison. */
+export interface PlanScope {
+  /** Only these names and everything below them are compared. Undefined: all. */
+  readonly names: readonly string[] | undefined;
+  /** True if the entry may be overwritten whatever the options say. */
+  mayReplace(name: string): boolean;
 }
 
 export type MirrorAction =
@@ -39,28 +50,49 @@ export type MirrorAction =
   | { readonly kind: 'obstacle'; readonly place: Place; readonly reason: Error };
 
 /** Decides by name and storage class whether something takes part in the mirroring. */
-export class MirrorFilter {
-  readonly #names: readonly RegExp[];
+class MirrorFilter {
+  readonly #names: NameFilter;
   readonly #buckets: readonly RegExp[];
 
   constructor(private readonly options: MirrorOptions) {
-    this.#names = options.exclude.map(compilePattern);
+    this.#names = new NameFilter(options);
     this.#buckets = options.excludeBuckets.map(compilePattern);
   }
 
   /** `bucket` is the source's bucket, if any. */
-  admits(entry: Pick<MirrorEntry, 'name' | 'storageClass'>, bucket: string): boolean {
-    if (matchesAny(this.#names, entry.name)) return false;
-    if (bucket !== '' && matchesAny(this.#buckets, bucket)) return false;
-    return !this.options.excludeStorageClasses.includes(entry.storageClass || 'STANDARD') || entry.storageClass === '';
+  admits({ name, storageClass, obstacle }: MirrorEntry, bucket: string): boolean {
+    // The contents of an unreadable directory are unknown, so it takes an exclude pattern to ignore it.
+    if (obstacle !== undefined && name.endsWith('/'))
+      return this.reaches(name, bucket) && !this.#names.excludes(name.slice(0, -1));
+    if (!this.#names.selects(name) || this.excludesBucket(bucket)) return false;
+    return storageClass === '' || !this.options.excludeStorageClasses.includes(storageClass);
   }
+
+  /** True unless the directory is excluded. */
+  reaches(directory: string, bucket: string): boolean {
+    return !this.#names.excludes(directory) && !this.#names.skipsDirectory(directory) && !this.excludesBucket(bucket);
+  }
+
+  excludesBucket(bucket: string): boolean {
+    return bucket !== '' && matchesAny(this.#buckets, bucket);
+  }
+}
+
+/** Skips the directories, prefixes and buckets in which nothing takes part on either side. */
+export function directoryFilter(source: Place, target: Place, options: MirrorOptions): DirectoryFilter {
+  const [names, filter] = [new NameFilter(options), new MirrorFilter(options)];
+  return {
+    skipsDirectory: (name) =>
+      names.skipsDirectory(name) ||
+      (filter.excludesBucket(bucketOf(source, target, name)) && filter.excludesBucket(bucketOf(target, source, name))),
+  };
 }
 
 /**
  * The bucket of an entry of `folder`: part of the name if the folder is an entire alias. A local entry belongs to the
  * bucket that it has on the other side.
  */
-export function bucketOf(folder: Place, other: Place, name: string): string {
+function bucketOf(folder: Place, other: Place, name: string): string {
   if (folder.kind === 'local') return other.kind === 'local' ? '' : bucketOf(other, folder, name);
   return folder.bucket === '' ? name.slice(0, Math.max(0, name.indexOf('/'))) : folder.bucket;
 }
@@ -81,8 +113,7 @@ function nameWithin(outer: Place, inner: Place): string | undefined {
 function refuseNesting(source: Place, target: Place, options: MirrorOptions): void {
   const filter = new MirrorFilter(options);
   const isReached = (outer: Place, name: string | undefined): boolean =>
-    name !== undefined &&
-    filter.admits({ name, storageClass: '' }, bucketOf(outer, outer === source ? target : source, name));
+    name !== undefined && filter.reaches(name, bucketOf(outer, outer === source ? target : source, name));
   if (
     !isReached(source, nameWithin(source, target)) &&
     !(options.isRemoving && isReached(target, nameWithin(target, source)))
@@ -100,20 +131,28 @@ export async function* planMirror(
   target: Place,
   options: MirrorOptions,
   comparison: ContentComparison,
+  scope?: PlanScope,
 ): AsyncGenerator<MirrorAction> {
   refuseNesting(source, target, options);
   const { signal } = options;
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, place: Place): boolean =>
     entry === undefined || filter.admits(entry, bucketOf(place, place === source ? target : source, entry.name));
-  const judge = async (pair: Pair): Promise<MirrorAction | undefined> => {
+  const replacing = { ...options, isOverwriting: true, isKeepingExisting: false };
+  const decide = async (pair: Pair): Promise<MirrorAction | undefined> => {
     if (!isAdmitted(pair.source, source)) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))
       return undefined;
-    return actionFor(pair, source, target, options, comparison);
+    const isReplaceable = pair.source !== undefined && scope?.mayReplace(pair.source.name) === true;
+    return actionFor(pair, source, target, isReplaceable ? replacing : options, comparison);
   };
-  const pairs = sideBySide(listFolder(source, signal), listFolder(target, signal));
-  for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, judge)) if (action !== undefined) yield action;
+  const directories = directoryFilter(source, target, options);
+  const list = (side: Place): AsyncGenerator<MirrorEntry> =>
+    scope?.names === undefined
+      ? listFolder(side, signal, directories)
+      : listNames(side, scope.names, signal, directories);
+  const pairs = sideBySide(list(source), list(target));
+  for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, decide)) if (action !== undefined) yield action;
 }
 
 async function actionFor(
@@ -131,12 +170,14 @@ async function actionFor(
     if (to === undefined || isBucket(target, to.name)) return undefined;
     if (to.obstacle !== undefined)
       return { kind: 'obstacle', place: placeInside(target, to.name), reason: to.obstacle };
-    return options.isRemoving ? { kind: 'remove', name: to.name } : undefined;
+    const isReserved = target.kind === 'local' && to.name === LOST_AND_FOUND;
+    return options.isRemoving && !isReserved ? { kind: 'remove', name: to.name } : undefined;
   }
   if (isFolder(from) && (to !== undefined || from.isImplied === true || isBucket(target, from.name))) return undefined;
   if (!passesAge(from.modifiedMs, options)) return undefined;
   const item = copyItemFor(source, target, from);
   if (to === undefined || item.refusal !== undefined) return { kind: 'copy', item, entry: from };
+  if (options.isKeepingExisting === true && to.name === from.name) return undefined;
   const refusal = await overwriteError(target, to);
   if (refusal !== undefined) return { kind: 'copy', item: { ...item, refusal }, entry: from };
   if (await comparison.areEqual(from, to)) return undefined;
@@ -149,10 +190,7 @@ const isBucket = (folder: Place, name: string): boolean =>
   folder.kind === 'remote' && folder.bucket === '' && name.indexOf('/') === name.length - 1;
 
 /** Returns why a local target entry cannot be overwritten, for example a link that points outside the target. */
-export async function overwriteError(
-  target: Place,
-  { name, obstacle, isLink }: MirrorEntry,
-): Promise<Error | undefined> {
+async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);
@@ -163,7 +201,7 @@ export async function overwriteError(
   );
 }
 
-export function copyItemFor(source: Place, target: Place, entry: MirrorEntry): CopyItem {
+function copyItemFor(source: Place, target: Place, entry: MirrorEntry): CopyItem {
   const { name, sizeBytes, modifiedMs, etag } = entry;
   const to = placeInside(target, name);
   const refusal =

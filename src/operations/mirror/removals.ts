@@ -2,20 +2,31 @@
  * Removes target entries that the source lacks, but only after both listings are complete and a lookup by name confirms
  * that the entry is missing. An incomplete listing removes nothing.
  */
-import { lstat, rmdir, unlink } from 'node:fs/promises';
+import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import { forEachParallel } from '../transfer/parallel.js';
 import { placeInside, placeName, type Place, type RemotePlace } from '../transfer/place.js';
+import { LOST_AND_FOUND } from '../transfer/walk.js';
 import { listFolder } from './listing.js';
 
 const ASK_PARALLEL = 16;
 
-export interface RemovalListener {
+interface RemovalListener {
   onRemove(target: Place): void;
   onRemoveFailed(target: Place, error: unknown): void;
+}
+
+/** What `--watch` knows about the source. */
+export interface RemovalScope {
+  /** Set if only changed names were listed. These may have been created again since. */
+  readonly names: readonly string[] | undefined;
+  /** True if the source is known to have been emptied, as opposed to being unavailable. */
+  mayBeEmpty(): boolean;
+  /** Throws if the source has been replaced. */
+  confirmSource(): Promise<void>;
 }
 
 /**
@@ -29,21 +40,25 @@ export async function removeExtras(
   isDryRun: boolean,
   signal: AbortSignal,
   listener: RemovalListener,
+  scope?: RemovalScope,
 ): Promise<void> {
   if (names.length === 0) return;
-  await refuseEmpty(source, signal);
+  if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
   // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
     const batch = names.slice(Math.max(0, end - LIST_KEYS_MAX), end).reverse();
+    const present = new Set<string>();
     await forEachParallel(batch, ASK_PARALLEL, async (name) => {
       signal.throwIfAborted();
       if (!(await isThere(source, name, signal))) return;
+      if (scope?.names !== undefined) return void present.add(name);
       throw new Error(
         `\`${placeName(placeInside(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
           'No more entries are removed.',
       );
     });
-    const places = batch.map((name) => placeInside(target, name));
+    await scope?.confirmSource();
+    const places = batch.filter((name) => !present.has(name)).map((name) => placeInside(target, name));
     if (isDryRun) places.forEach((place) => listener.onRemove(place));
     else await removePlaces(places, signal, listener);
   }
@@ -51,19 +66,20 @@ export async function removeExtras(
 
 /** An unmounted source looks empty. */
 async function refuseEmpty(source: Place, signal: AbortSignal): Promise<void> {
-  for await (const entry of listFolder(source, signal)) if (entry.name !== '') return;
+  for await (const entry of listFolder(source, signal)) if (entry.name !== LOST_AND_FOUND) return;
   throw new Error(
     `\`${placeName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
       'mounted. To empty the target, use `mts rm`.',
   );
 }
 
-/** Checks whether one name exists. Throws if that cannot be determined. */
-export async function isThere(folder: Place, name: string, signal: AbortSignal): Promise<boolean> {
+/** Checks whether one name exists. A directory does not count for a file's name. Throws if that cannot be determined. */
+async function isThere(folder: Place, name: string, signal: AbortSignal): Promise<boolean> {
   if (folder.kind === 'local') {
     if (refusalOf(name, 0) !== undefined) return false;
-    return lstat(join(resolve(folder.text), name)).then(
-      () => true,
+    const path = join(resolve(folder.text), name);
+    return lstat(path).then(
+      async () => name.endsWith('/') || (await stat(path).catch(() => undefined))?.isDirectory() !== true,
       (error: NodeJS.ErrnoException) => {
         if (['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(error.code ?? '')) return false;
         throw error;
@@ -83,11 +99,7 @@ export async function isThere(folder: Place, name: string, signal: AbortSignal):
 }
 
 /** Removes files, empty directories and objects. Missing entries are not an error. */
-export async function removePlaces(
-  places: readonly Place[],
-  signal: AbortSignal,
-  listener: RemovalListener,
-): Promise<void> {
+async function removePlaces(places: readonly Place[], signal: AbortSignal, listener: RemovalListener): Promise<void> {
   const buckets = new Map<string, RemotePlace[]>();
   for (const place of places) {
     if (place.kind === 'local') await removeFile(place, listener);
@@ -103,7 +115,7 @@ async function removeFile(place: Place, listener: RemovalListener): Promise<void
     else await unlink(place.text);
     listener.onRemove(place);
   } catch (error) {
-    if (!['ENOENT', 'ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? ''))
+    if (!['ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? ''))
       listener.onRemoveFailed(place, error);
   }
 }

@@ -13,11 +13,11 @@ import {
   type TransferTotals,
 } from '../transfer/run.js';
 import type { TransferContext } from '../transfer/send.js';
-import { NoFile } from '../transfer/walk.js';
+import { InvalidName, NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
-import { planMirror, type MirrorOptions } from './plan.js';
-import { removeExtras } from './removals.js';
+import { planMirror, type MirrorOptions, type PlanScope } from './plan.js';
+import { removeExtras, type RemovalScope } from './removals.js';
 import { ContentComparison } from './same-content.js';
 
 export interface MirrorRunOptions extends MirrorOptions {
@@ -25,6 +25,8 @@ export interface MirrorRunOptions extends MirrorOptions {
   readonly isDryRun: boolean;
   /** Continue even after a failure that will affect the remaining objects. */
   readonly isSkippingErrors: boolean;
+  /** Nothing is removed if more files or objects than this would be. */
+  readonly deleteMax?: number | undefined;
   /** Directory for the cache of equal pairs. */
   readonly memoryDir?: string | undefined;
 }
@@ -38,6 +40,15 @@ export interface MirrorListener extends TransferListener {
   onObstacle(place: Place, reason: Error): void;
 }
 
+/** The state that `--watch` keeps between runs. */
+interface WatchState extends PlanScope, RemovalScope {
+  readonly known: KnownPairs;
+  /** Earlier removals that count towards `deleteMax`. */
+  readonly removedCount: number;
+  onRemoved(): void;
+  onCopied(name: string): void;
+}
+
 /**
  * Makes the target like the source once. Failures of items go to the listener; a listing that fails is thrown.
  */
@@ -47,10 +58,11 @@ export async function runMirror(
   options: MirrorRunOptions,
   context: Omit<TransferContext, 'onBytes'>,
   listener: MirrorListener,
+  watch?: WatchState,
 ): Promise<TransferTotals> {
-  const { signal, isDryRun, memoryDir } = options;
+  const { signal, isDryRun, memoryDir, deleteMax = Infinity } = options;
   const totals = emptyTotals();
-  const known = await KnownPairs.open(memoryDir, source, target);
+  const known = watch?.known ?? (await KnownPairs.open(memoryDir, source, target));
   const comparison = new ContentComparison(source, target, known, signal);
   const entries = new WeakMap<CopyItem, MirrorEntry>();
   const extras: string[] = [];
@@ -60,7 +72,7 @@ export async function runMirror(
 
   /** Yields the planned copies and handles the other actions as a side effect. */
   async function* copies(): AsyncGenerator<CopyItem> {
-    for await (const action of planMirror(source, target, options, comparison)) {
+    for await (const action of planMirror(source, target, options, comparison, watch)) {
       if (isStopped) return;
       if (action.kind === 'copy') {
         entries.set(action.item, action.entry);
@@ -70,7 +82,7 @@ export async function runMirror(
       else if (action.kind === 'conflict') listener.onConflict(action.target, action.reason);
       else {
         listener.onObstacle(action.place, action.reason);
-        if (!(action.reason instanceof NoFile)) doubt ??= action.reason;
+        if (!(action.reason instanceof NoFile || action.reason instanceof InvalidName)) doubt ??= action.reason;
       }
     }
   }
@@ -79,7 +91,9 @@ export async function runMirror(
     onBytes: (all) => listener.onBytes(all),
     onDone: (item, state) => {
       const entry = entries.get(item);
-      if (entry !== undefined) comparison.remember(entry, state);
+      if (entry === undefined) return;
+      comparison.remember(entry, state);
+      watch?.onCopied(entry.name);
     },
     onFailed: (item, error) => {
       if (options.isRemoving && IN_THE_WAY.has((error as NodeJS.ErrnoException).code ?? '')) {
@@ -97,7 +111,7 @@ export async function runMirror(
     await runTransfers(copies(), options.transfer, context, watched, totals);
     isWhole = !isStopped;
   } finally {
-    if (!isDryRun) await known.save(isWhole);
+    if (!isDryRun && watch?.names === undefined) await known.save(isWhole);
   }
   const remove = async (): Promise<void> => {
     const failed = (place: Place, error: unknown): void => {
@@ -106,10 +120,18 @@ export async function runMirror(
     };
     try {
       if (doubt !== undefined) throw new Error(`The listing is incomplete, so nothing is removed: ${doubt.message}`);
-      await removeExtras(extras, source, target, isDryRun, signal, {
-        onRemove: (place) => listener.onRemove(place, totals),
-        onRemoveFailed: failed,
-      });
+      const count = extras.filter((name) => target.kind === 'remote' || !name.endsWith('/')).length;
+      const total = count + (watch?.removedCount ?? 0);
+      if (total > deleteMax)
+        throw new Error(
+          `${total} removals exceed --max-delete ${deleteMax}, so ${total === count ? 'nothing' : 'nothing more'} is ` +
+            'removed. Check the source, or raise the limit.',
+        );
+      const onRemove = (place: Place): void => {
+        if (place.kind === 'remote' || !place.text.endsWith('/')) watch?.onRemoved();
+        listener.onRemove(place, totals);
+      };
+      await removeExtras(extras, source, target, isDryRun, signal, { onRemove, onRemoveFailed: failed }, watch);
     } catch (error) {
       signal.throwIfAborted();
       failed(target, error);
@@ -138,7 +160,7 @@ function isForAll(error: unknown): boolean {
 }
 
 /** The totals of a dry run are those that the real one would have. */
-export function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
+function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
   totals.itemCount += 1;
   if (item.refusal !== undefined) {
     totals.failedCount += 1;

@@ -1,12 +1,13 @@
 /**
  * Compares the content of source and target entries. Modification times are never compared, because clocks differ.
- * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from one matches the other's.
+ * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from a file matches the object's.
+ * If ETags cannot decide, as under SSE-KMS and SSE-C, both entries are read up to the first difference.
  */
 import { createHash, hash } from 'node:crypto';
 import { resolve } from 'node:path';
-import { compositeEtag } from '../../client/index.js';
+import { compositeEtag, isS3Error, isTransient, withRetry } from '../../client/index.js';
 import { FileChanged, fileSource, objectSource, type ByteSource } from '../transfer/byte-source.js';
-import { choosePartSize, planParts, SMALL_BYTES_MAX } from '../transfer/parts.js';
+import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX } from '../transfer/parts.js';
 import { placeInside, type Place, type RemotePlace } from '../transfer/place.js';
 import { stat } from '../transfer/quick-files.js';
 import type { KnownPairs } from './known-pairs.js';
@@ -31,9 +32,18 @@ export class ContentComparison {
     if (sizeBytes !== target.sizeBytes) return false;
     if (sizeBytes === 0 || (source.etag !== '' && source.etag === target.etag)) return true;
     if (this.known.has(name, source.state, target.state)) return true;
-    const isEqual = await this.#compare(source, target);
-    if (isEqual) this.remember(source, target.state);
-    return isEqual;
+    if (this.known.has(name, source.state, differing(target))) return false;
+    try {
+      const isEqual = await withRetry(() => this.#compare(source, target), this.signal);
+      // Without --overwrite, a difference remains, and must not be read again by every run.
+      if (isEqual || isSettled(target.state)) this.remember(source, isEqual ? target.state : differing(target));
+      return isEqual;
+    } catch (error) {
+      this.signal.throwIfAborted();
+      if (isTransient(error)) throw error;
+      if (error instanceof FileChanged || isFileError(error) || isS3Error(error)) return false;
+      throw error;
+    }
   }
 
   /** Records that the target in `targetState` has the same content as `source`. */
@@ -43,24 +53,26 @@ export class ContentComparison {
 
   async #compare(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
     const [from, to] = [placeInside(this.source, source.name), placeInside(this.target, target.name)];
-    try {
-      if (from.kind === 'local' && to.kind === 'local') {
-        const [a, b] = await Promise.all([this.#etagOf(from, source), this.#etagOf(to, target)]);
-        return a === b;
-      }
-      // Prefer reading a file to reading an object. Read neither if both ETags are whole-object MD5s.
-      const [read, readEntry, other, otherEntry] =
-        to.kind === 'local' ? ([to, target, from, source] as const) : ([from, source, to, target] as const);
-      if (other.kind === 'local' || !MD5_ETAG.test(otherEntry.etag)) return false;
-      if (read.kind === 'remote' && !otherEntry.etag.includes('-') && !readEntry.etag.includes('-')) return false;
-      const partSizeBytes = await this.#partSizeOf(other, otherEntry);
-      if (partSizeBytes === undefined) return false;
-      return (await this.#etagOf(read, readEntry, partSizeBytes)) === otherEntry.etag;
-    } catch (error) {
-      this.signal.throwIfAborted();
-      if (error instanceof FileChanged || isFileError(error)) return false;
-      throw error;
+    const [a, b] = await Promise.all([open(from, source), open(to, target)]);
+    if (a.sizeBytes !== source.sizeBytes || b.sizeBytes !== source.sizeBytes) return false;
+    const [file, object, entry] = from.kind === 'local' ? ([a, to, target] as const) : ([b, from, source] as const);
+    if (file.isLocal && object.kind === 'remote' && MD5_ETAG.test(entry.etag)) {
+      const partSizeBytes = await this.#partSizeOf(object, entry);
+      if (partSizeBytes !== undefined && (await this.#etagOf(file, partSizeBytes)) === entry.etag) return true;
     }
+    const objects = [a, b].filter(({ isLocal }) => !isLocal);
+    // Reading a small object costs no more than asking whether its ETag is an MD5.
+    if (objects.length > 0 && a.sizeBytes > SMALL_BYTES_MAX) {
+      const digests = await Promise.all(objects.map((each) => each.digests(this.signal)));
+      if (digests.every((all) => all.some(({ name, partCount }) => name === 'md5' && partCount === undefined)))
+        return false;
+    }
+    for (const { first, last } of planParts(a.sizeBytes, PART_SIZE_DEFAULT)) {
+      const [one, other] = await Promise.all([this.#md5Of(a, first, last), this.#md5Of(b, first, last)]);
+      if (one !== other) return false;
+    }
+    await Promise.all([a.confirmUnchanged(), b.confirmUnchanged()]);
+    return true;
   }
 
   /** Returns 0 for a single-part object, and undefined if the part sizes are unknown or unequal. */
@@ -74,10 +86,7 @@ export class ContentComparison {
   }
 
   /** Computes the ETag for the given part size; 0 means a single part. */
-  async #etagOf(place: Place, entry: MirrorEntry, partSizeBytes = 0): Promise<string> {
-    const source =
-      place.kind === 'remote' ? objectSource(place, entry) : fileSource(resolve(place.text), await stat(place.text));
-    if (source.sizeBytes !== entry.sizeBytes) return '';
+  async #etagOf(source: ByteSource, partSizeBytes: number): Promise<string> {
     if (partSizeBytes === 0 && source.sizeBytes <= SMALL_BYTES_MAX) return hash('md5', await source.read(this.signal));
     if (partSizeBytes === 0) return this.#md5Of(source, 0, source.sizeBytes - 1);
     const md5s: string[] = [];
@@ -93,6 +102,12 @@ export class ContentComparison {
     return md5.digest('hex');
   }
 }
+
+const open = async (place: Place, entry: MirrorEntry): Promise<ByteSource> =>
+  place.kind === 'remote' ? objectSource(place, entry) : fileSource(resolve(place.text), await stat(place.text));
+
+/** The target's state as it is cached for a pair that differs. */
+const differing = ({ state }: MirrorEntry): string => `!${state}`;
 
 /** The file is unreadable. The copy that follows reports the error. */
 const isFileError = (error: unknown): boolean => typeof (error as NodeJS.ErrnoException).syscall === 'string';

@@ -1,242 +1,211 @@
 /**
- * `mirror --watch`: after the initial run, applies each source change until the signal fires. Local directories use
- * file system events, MinIO buckets use notifications, and other servers are polled.
+ * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
+ * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
  */
-import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
-import { EventStream } from '../events/listen.js';
-import { stateOf } from '../transfer/byte-source.js';
-import { passesAge } from '../transfer/copy-plan.js';
-import { placeInside, remoteAt, type LocalPlace, type Place, type RemotePlace } from '../transfer/place.js';
-import { emptyTotals, runTransfers } from '../transfer/run.js';
+import { placeName, type Place } from '../transfer/place.js';
 import type { TransferContext } from '../transfer/send.js';
+import { InvalidName, NoFile } from '../transfer/walk.js';
+import { Changes } from './changes.js';
 import { KnownPairs } from './known-pairs.js';
-import { entryInTheWay, listFolder, type MirrorEntry } from './listing.js';
-import { bucketOf, copyItemFor, MirrorFilter, overwriteError } from './plan.js';
-import { isThere, removePlaces } from './removals.js';
-import { pretend, runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
-import { ContentComparison } from './same-content.js';
-import { FolderWatch } from './watch-local.js';
+import { directoryFilter } from './plan.js';
+import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
+import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from './watch-source.js';
 
-const CHANGES = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'];
-/** A server that has not opened the notification stream by then is polled. */
-const OPEN_MS_MAX = 4_000;
-/** Polling interval for servers without notifications. */
-const POLL_MS = 5_000;
-/** Before a broken notification stream is opened again. */
-const RECONNECT_MS = 2_000;
+/** The time between complete comparisons: the minimum, or a multiple of their duration for a large source. */
+const INTERVAL = { minMs: 30_000, factor: 20 };
+const POLLING_INTERVAL = { minMs: 5_000, factor: 2 };
+/** The delay after consecutive comparisons that could not list a side. */
+const OUTAGE_BACKOFF = { firstMs: 1_000, maxMs: 10_000 };
 
-interface Watched {
-  readonly source: Place;
-  readonly target: Place;
-  readonly options: MirrorRunOptions;
-  readonly context: Omit<TransferContext, 'onBytes'>;
-  readonly listener: MirrorListener;
+interface WatchListener extends MirrorListener {
+  /** Called before each complete comparison but the first, to create missing buckets. */
+  prepare?(): Promise<void>;
+  /** A comparison failed and will be retried. */
+  onInterrupted(error: unknown): void;
 }
 
-/** Mirrors once, then follows the changes. Resolves only when the signal fires; rejects when the first mirroring does. */
+/** Runs until the signal fires. Rejects if the first comparison does, or if the source directory is replaced. */
 export async function watchMirror(
   source: Place,
   target: Place,
   options: MirrorRunOptions,
   context: Omit<TransferContext, 'onBytes'>,
-  listener: MirrorListener,
+  listener: WatchListener,
 ): Promise<void> {
-  const watched: Watched = { source, target, options, context, listener };
-  if (source.kind === 'local') await followFolder(source, watched);
-  else await followBuckets(source, watched);
+  const known = await KnownPairs.open(options.memoryDir, source, target);
+  await new Watch(source, target, options, context, listener, known).run();
 }
 
-async function mirrorOnce({ source, target, options, context, listener }: Watched): Promise<void> {
-  await runMirror(source, target, options, context, listener);
-}
+class Watch {
+  readonly #changes = new Changes(() => this.#wake());
+  readonly #events: WatchedSource;
+  /** What was reported about entries that stay as they are, so that it is not repeated by every comparison. */
+  readonly #reported = KnownPairs.inMemory();
+  /** Files that were copied while they were being written. These copies are replaced even without --overwrite. */
+  readonly #incomplete = new Set<string>();
+  /** Buckets for which a complete comparison has been started, if a side is an entire server. */
+  readonly #buckets = new Set<string>();
+  #wake = (): void => {};
+  /** When the next complete comparison is due, and the earliest time for one that follows a gap. */
+  #dueMs = 0;
+  #earliestMs = 0;
+  /** The duration of the last complete comparison that copied nothing. */
+  #durationMs = 0;
+  /** Both count from the last complete comparison without a failure. */
+  #failureCount = 0;
+  #removedCount = 0;
+  #hasSucceeded = false;
 
-async function followFolder(source: LocalPlace, watched: Watched): Promise<void> {
-  const { options, listener } = watched;
-  const root = await stat(source.text);
-  // Start watching before the first comparison, so that no change is missed.
-  const watching = await FolderWatch.open(resolve(source.text), () => listener.onObstacle(source, new Error(SHORT)));
-  try {
-    await mirrorOnce(watched);
-    for await (const { name } of watching.changes(options.signal)) {
-      const now = await stat(source.text).catch(() => undefined);
-      if (now?.ino !== root.ino || now.dev !== root.dev) {
-        throw new Error(
-          `\`${source.text}\` was removed or replaced by another directory. Nothing was removed from the ` +
-            'target; restart the mirror when the source is available again.',
-        );
-      }
-      if (name !== '') await applyChange(name, watched);
-      else await mirrorOnce(watched).catch((error: unknown) => reportFailure(source, error, watched));
-    }
-  } finally {
-    watching.close();
+  constructor(
+    private readonly source: Place,
+    private readonly target: Place,
+    private readonly options: MirrorRunOptions,
+    private readonly context: Omit<TransferContext, 'onBytes'>,
+    private readonly listener: WatchListener,
+    private readonly known: KnownPairs,
+  ) {
+    this.#events =
+      source.kind === 'remote'
+        ? new WatchedServer(source, this.#changes, options.signal)
+        : new WatchedDirectory(source, directoryFilter(source, target, options), this.#changes, (reason) =>
+            listener.onObstacle(source, reason),
+          );
   }
-}
 
-const SHORT =
-  'The inotify watch limit was reached, so directories are rescanned periodically instead. To raise the limit, ' +
-  'run `sysctl fs.inotify.max_user_watches=1048576`.';
-
-function reportFailure(place: Place, error: unknown, { options, listener }: Watched): void {
-  options.signal.throwIfAborted();
-  listener.onObstacle(place, error as Error);
-}
-
-/** Copies the entry, or removes it from the target if deleted. Failures are reported and watching continues. */
-async function applyChange(name: string, watched: Watched): Promise<void> {
-  const { source, target, options } = watched;
-  try {
-    const entry = await entryAt(source, name, options.signal);
-    if (entry) await copyEntry(entry, watched);
-    else if (options.isRemoving) await removeName(name, watched);
-  } catch (error) {
-    reportFailure(placeInside(target, name), error, watched);
-  }
-}
-
-async function entryAt(folder: Place, name: string, signal: AbortSignal): Promise<MirrorEntry | undefined> {
-  const place = placeInside(folder, name);
-  if (place.kind === 'local') {
-    const stats = await stat(resolve(place.text), { bigint: true }).catch(() => undefined);
-    if (!stats?.isFile()) return undefined;
-    const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeMs)];
-    return { name, sizeBytes, modifiedMs, etag: '', storageClass: '', state: stateOf(stats) };
-  }
-  try {
-    const head = await place.s3.head(place.bucket, place.key, { signal });
-    const { sizeBytes, etag, storageClass } = head;
-    return { name, sizeBytes, modifiedMs: head.modifiedAt.getTime(), etag, storageClass, state: etag };
-  } catch (error) {
-    if (isS3Error(error) && (error.status === 404 || error.status === 405)) return undefined;
-    throw error;
-  }
-}
-
-async function copyEntry(entry: MirrorEntry, watched: Watched): Promise<void> {
-  const { source, target, options, context, listener } = watched;
-  const filter = new MirrorFilter(options);
-  if (!filter.admits(entry, bucketOf(source, target, entry.name)) || !passesAge(entry.modifiedMs, options)) return;
-  const inTheWay = await entryInTheWay(target, entry.name);
-  const refusal = inTheWay && (await overwriteError(target, inTheWay));
-  if (refusal !== undefined) throw refusal;
-  const present = await entryAt(target, entry.name, options.signal);
-  if (present !== undefined) {
-    // The first mirroring may have copied this very state a moment ago.
-    const comparison = new ContentComparison(
-      source,
-      target,
-      await KnownPairs.open(undefined, source, target),
-      options.signal,
-    );
-    if (await comparison.areEqual(entry, present)) return;
-    if (!options.isOverwriting) {
-      listener.onConflict(placeInside(target, entry.name), present.sizeBytes === entry.sizeBytes ? 'content' : 'size');
-      return;
-    }
-  }
-  const item = copyItemFor(source, target, entry);
-  if (options.isDryRun) pretend(item, emptyTotals(), listener);
-  else await runTransfers(only(item), options.transfer, context, listener);
-}
-
-// eslint-disable-next-line @typescript-eslint/require-await
-async function* only<T>(item: T): AsyncGenerator<T> {
-  yield item;
-}
-
-/** The name may have been a file or a directory, so the target is queried for the entries to remove. */
-async function removeName(name: string, watched: Watched): Promise<void> {
-  const { source, target, options, listener } = watched;
-  const { signal } = options;
-  // A deleted bucket returns 404 for every key. Listing it throws instead.
-  if (source.kind === 'remote') await source.s3.listObjects(source.bucket, { prefix: source.key, maxKeys: 1, signal });
-  const filter = new MirrorFilter(options);
-  const gone: string[] = [];
-  const isFolder = await isThere(target, `${name}/`, signal);
-  if (isFolder) gone.push(`${name}/`);
-  if (!(isFolder && target.kind === 'local') && (await isThere(target, name, signal))) gone.push(name);
-  if (isFolder || target.kind === 'remote')
-    for await (const entry of listFolder(placeInside(target, `${name}/`), signal))
-      if (entry.obstacle === undefined) gone.push(`${name}/${entry.name}`);
-  const places: Place[] = [];
-  for (const each of gone.reverse()) {
-    if (!filter.admits({ name: each, storageClass: '' }, bucketOf(target, source, each))) continue;
-    if (!(await isThere(source, each, signal))) places.push(placeInside(target, each));
-  }
-  // As in the initial run, a symbolic link to a directory is not followed.
-  const obstacle = places.length === 0 ? undefined : (await entryInTheWay(target, name))?.obstacle;
-  if (obstacle !== undefined) throw obstacle;
-  const onRemove = (place: Place): void => listener.onRemove(place, { ...emptyTotals(), itemCount: 1, doneCount: 1 });
-  if (options.isDryRun) return places.forEach(onRemove);
-  await removePlaces(places, signal, {
-    onRemove,
-    onRemoveFailed: (place, error) => listener.onRemoveFailed(place, error),
-  });
-}
-
-async function followBuckets(source: RemotePlace, watched: Watched): Promise<void> {
-  const { signal } = watched.options;
-  const buckets =
-    source.bucket === '' ? (await source.s3.listBuckets(signal)).map(({ name }) => name) : [source.bucket];
-  await Promise.all(buckets.map((bucket) => followBucket(source, bucket, watched)));
-}
-
-async function followBucket(source: RemotePlace, bucket: string, watched: Watched): Promise<void> {
-  const { signal } = watched.options;
-  const key = source.key === '' || source.key.endsWith('/') ? source.key : `${source.key}/`;
-  const scope: Watched =
-    source.bucket === ''
-      ? { ...watched, source: remoteAt(source, bucket, ''), target: placeInside(watched.target, `${bucket}/`) }
-      : watched;
-  let isFirst = true;
-  let canNotify = true;
-  while (!signal.aborted) {
+  async run(): Promise<void> {
+    const { signal } = this.options;
+    const wake = (): void => this.#wake();
+    signal.addEventListener('abort', wake);
     try {
-      // Open the stream before the comparison, so that no change is missed.
-      const watching: EventStream | undefined = canNotify ? await changesOf(source.s3, bucket, key, signal) : undefined;
-      canNotify = watching !== undefined;
-      await mirrorOnce(scope);
-      isFirst = false;
-      if (watching) await drainChanges(watching, key, scope);
-      else await sleep(POLL_MS, undefined, { signal });
-    } catch (error) {
-      if (signal.aborted) return;
-      if (isFirst) throw error;
-      // The server is unreachable. The next comparison finds the changes made meanwhile.
-      await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined);
+      await this.#compareAll();
+      while (!signal.aborted) {
+        await this.#wait();
+        await this.#step().catch((error: unknown) => {
+          signal.throwIfAborted();
+          if (error instanceof SourceReplaced) throw error;
+          this.listener.onInterrupted(error);
+          this.#failureCount += 1;
+          this.#dueMs = this.#earliestMs = performance.now() + backoffMs(this.#failureCount, OUTAGE_BACKOFF);
+        });
+      }
+    } finally {
+      signal.removeEventListener('abort', wake);
+      this.#events.close();
     }
   }
-}
 
-/** Returns undefined if the server does not support notifications or denies access. */
-async function changesOf(
-  s3: RemotePlace['s3'],
-  bucket: string,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<EventStream | undefined> {
-  try {
-    return await EventStream.open(
-      s3,
-      { bucket, prefix, suffix: '', events: CHANGES },
-      { signal, timeoutMs: OPEN_MS_MAX },
-    );
-  } catch (error) {
-    if (isS3Error(error)) return undefined;
-    throw error;
+  async #wait(): Promise<void> {
+    const waitMs = Math.min(this.#changes.waitMs, this.#dueMs - performance.now());
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resume) => {
+      this.#wake = resume;
+      timer = setTimeout(resume, Math.max(0, waitMs));
+    });
+    clearTimeout(timer);
+  }
+
+  async #step(): Promise<void> {
+    this.options.signal.throwIfAborted();
+    const changed = this.#changes.take(performance.now());
+    const names = changed.filter((name) => name !== '' && !this.#mayNeedBucket(name));
+    if (this.#changes.takeGap() || names.length < changed.length) this.#dueMs = Math.min(this.#dueMs, this.#earliestMs);
+    if (performance.now() >= this.#dueMs) {
+      await this.listener.prepare?.();
+      await this.#compareAll();
+    } else if (names.length > 0) {
+      await this.#events.confirm();
+      const { hasFailed } = await this.#compare(names);
+      if (hasFailed) this.#changes.addGap();
+    }
+  }
+
+  #mayNeedBucket(name: string): boolean {
+    if (![this.source, this.target].some((side) => side.kind === 'remote' && side.bucket === '')) return false;
+    const [bucket = ''] = name.split('/');
+    const isNew = bucket === name || !this.#buckets.has(bucket);
+    this.#buckets.add(bucket);
+    return isNew;
+  }
+
+  async #compareAll(): Promise<void> {
+    // Subscribe first, so that no change is missed.
+    await this.#events.subscribe();
+    const startMs = performance.now();
+    const hadRemovals = this.#events.hasRemovals;
+    const { hasFailed, doneCount } = await this.#compare(undefined);
+    await this.#reported.save(true);
+    const endMs = performance.now();
+    if (doneCount === 0) this.#durationMs = endMs - startMs;
+    const { minMs, factor } = this.#events.needsPolling ? POLLING_INTERVAL : INTERVAL;
+    const maxMs = Math.max(minMs, this.#durationMs * factor);
+    const { firstMs } = OUTAGE_BACKOFF;
+    this.#failureCount = hasFailed ? this.#failureCount + 1 : 0;
+    this.#dueMs = endMs + (hasFailed ? backoffMs(this.#failureCount, { firstMs, maxMs }) : maxMs);
+    this.#earliestMs = endMs + Math.max(firstMs, this.#durationMs * POLLING_INTERVAL.factor);
+    if (hasFailed) return;
+    this.#hasSucceeded = true;
+    this.#removedCount = 0;
+    if (hadRemovals && this.#changes.waitMs === Infinity) this.#events.hasRemovals = false;
+  }
+
+  /** Mirrors `names` and everything below them, or everything if undefined. */
+  async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
+    const { source, target, options, listener } = this;
+    let hasFailed = false;
+    const isNews = (place: Place, message: string): boolean => {
+      const isKnown = this.#reported.has(placeName(place), 'reported', message);
+      this.#reported.add(placeName(place), 'reported', message);
+      return !isKnown || names !== undefined;
+    };
+    const filtered: MirrorListener = {
+      onStart: (item, totals) => {
+        if (!options.isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`))
+          listener.onStart(item, totals);
+      },
+      onBytes: (totals) => listener.onBytes(totals),
+      onFailed: (item, error) => {
+        if (error === item.refusal) {
+          if (isNews(item.target, String(error))) listener.onFailed(item, error);
+          return;
+        }
+        hasFailed = true;
+        if (this.#failureCount > 0 || !isOutdated(error)) listener.onFailed(item, error);
+      },
+      onRemove: (place, totals) => {
+        if (!options.isDryRun || isNews(place, 'removal')) listener.onRemove(place, totals);
+      },
+      onRemoveFailed: (place, error) => {
+        hasFailed = true;
+        listener.onRemoveFailed(place, error);
+      },
+      onConflict: (place, reason) => {
+        if (isNews(place, reason)) listener.onConflict(place, reason);
+      },
+      onObstacle: (place, reason) => {
+        hasFailed ||= !(reason instanceof NoFile || reason instanceof InvalidName);
+        if (isNews(place, String(reason))) listener.onObstacle(place, reason);
+      },
+    };
+    const { doneCount } = await runMirror(source, target, options, this.context, filtered, {
+      names,
+      known: this.known,
+      removedCount: this.#removedCount,
+      // A source that has been empty from the start may never have been mounted.
+      mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
+      confirmSource: () => this.#events.confirm(),
+      mayReplace: (name) => this.#incomplete.has(name),
+      onCopied: (name) => {
+        if (!options.isOverwriting && source.kind === 'local' && this.#changes.isBusy(name)) this.#incomplete.add(name);
+        else this.#incomplete.delete(name);
+      },
+      onRemoved: () => (this.#removedCount += options.isDryRun ? 0 : 1),
+    });
+    return { hasFailed, doneCount };
   }
 }
 
-/** Applies the notified changes sequentially until the stream ends. */
-async function drainChanges(watching: EventStream, prefix: string, scope: Watched): Promise<void> {
-  let work = Promise.resolve();
-  await watching.run(({ key }) => {
-    if (key.startsWith(prefix)) work = work.then(() => applyChange(key.slice(prefix.length), scope));
-    // It rejects if the signal aborts, possibly before it is awaited below.
-    work.catch(() => undefined);
-  });
-  await work;
-}
+/** The source entry was removed or replaced after it was listed, which is routine. */
+const isOutdated = (error: unknown): boolean =>
+  isS3Error(error, 'NoSuchKey', 'PreconditionFailed') || (error as NodeJS.ErrnoException).code === 'ENOENT';

@@ -230,15 +230,17 @@ class RangedReceive {
       partSizeBytes: this.rangeSizeBytes,
     };
     const kept = context.sessions.resume(key);
-    const temporaryPath = partialPath(target.path, kept === 'busy' ? process.pid : undefined);
-    const file = await open(
-      temporaryPath,
-      kept === undefined || kept === 'busy' ? 'w+' : await existingMode(temporaryPath),
+    const session = kept === 'busy' ? undefined : (kept ?? context.sessions.create(key, ''));
+    const isResumed = session !== undefined && session === kept;
+    const temporaryPath = partialPath(target.path, session === undefined ? process.pid : undefined);
+    const file = await open(temporaryPath, isResumed ? await existingMode(temporaryPath) : 'w+').catch(
+      (error: unknown) => {
+        if (!isResumed) session?.remove();
+        throw error;
+      },
     );
-    let session: Session | undefined;
     try {
-      if (kept !== undefined && kept !== 'busy') await this.#adopt(kept, file);
-      session = kept === 'busy' ? undefined : (kept ?? context.sessions.create(key, ''));
+      if (isResumed) await this.#adopt(session, file);
       await file.truncate(source.sizeBytes);
       const missing = this.#ranges.filter((range) => !this.#digests.has(range.number));
       await forEachParallel(missing, context.partParallel, (range) =>
@@ -252,7 +254,10 @@ class RangedReceive {
       session?.remove();
     } catch (error) {
       await file.close();
-      if (context.signal.aborted || session === undefined || !isTransient(error) || error instanceof ShortBody) {
+      const isResumable = context.signal.aborted
+        ? this.#digests.size > 0
+        : isTransient(error) && !(error instanceof ShortBody);
+      if (session === undefined || !isResumable) {
         await rm(temporaryPath, { force: true });
         session?.remove();
       }

@@ -55,7 +55,7 @@ const EMPTY_MD5 = hash('md5', '');
 
 /**
  * Stores all of `source` as `target` with the given headers and resolves to the ETag. Verifies the length, and the MD5
- * if the ETag is one. The signal aborts the upload on the server. If retries of a network or server failure run out,
+ * if the ETag is one. If the signal fires after a part was stored, or retries of a network or server failure run out,
  * the upload and its session are kept for the next run.
  */
 export async function sendObject(
@@ -229,7 +229,7 @@ class MultipartSend {
       session?.remove();
       return etag;
     } catch (error) {
-      if (signal.aborted || !isTransient(error) || session === undefined) {
+      if (session === undefined || (signal.aborted ? this.#finished.size === 0 : !isTransient(error))) {
         await this.target.s3.dropUpload(this.target.bucket, this.target.key, uploadId);
         session?.remove();
       }

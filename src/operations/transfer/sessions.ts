@@ -3,7 +3,8 @@
  * Each transfer has one small file in `<config directory>/transfers/`.
  *
  * The format is JSON Lines. The first line describes the transfer (`SessionHead`); each further line is one finished
- * part (`SessionPart`). A last line truncated by a crash is ignored.
+ * part (`SessionPart`). A last line truncated by a crash is ignored. If the directory is read-only or full, transfers
+ * work but cannot be resumed.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync, appendFileSync, renameSync } from 'node:fs';
@@ -46,12 +47,12 @@ export class Session {
   ) {}
 
   add(part: SessionPart): void {
-    appendFileSync(this.path, `${JSON.stringify(part)}\n`);
+    succeeds(() => appendFileSync(this.path, `${JSON.stringify(part)}\n`));
   }
 
   /** The transfer is complete or given up. */
   remove(): void {
-    rmSync(this.path, { force: true });
+    succeeds(() => rmSync(this.path, { force: true }));
   }
 }
 
@@ -76,14 +77,14 @@ export class SessionStore {
     if (!isHead(head)) return undefined;
     if (head.pid !== process.pid && isAlive(head.pid)) return 'busy';
     const finished = new Map(parts.filter(isPart).map((part) => [part.number, part]));
-    this.#write(path, { ...head, pid: process.pid }, finished.values());
+    if (!succeeds(() => this.#write(path, { ...head, pid: process.pid }, finished.values()))) return undefined;
     return new Session(path, head.uploadId, finished);
   }
 
-  /** Starts a session, replacing any earlier one. */
-  create(key: SessionKey, uploadId: string): Session {
+  /** Starts a session, replacing any earlier one. Returns undefined if it cannot be stored. */
+  create(key: SessionKey, uploadId: string): Session | undefined {
     const path = this.#path(key);
-    this.#write(path, { ...key, pid: process.pid, uploadId }, []);
+    if (!succeeds(() => this.#write(path, { ...key, pid: process.pid, uploadId }, []))) return undefined;
     return new Session(path, uploadId, new Map());
   }
 
@@ -93,6 +94,15 @@ export class SessionStore {
     const temporary = `${path}.${process.pid}`;
     writeFileSync(temporary, text, { mode: 0o600 });
     renameSync(temporary, path);
+  }
+}
+
+function succeeds(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -4,10 +4,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
-import { isAscending, type ObjectEntry, type S3, type VersionEntry } from '../../client/index.js';
+import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../client/index.js';
 import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
 import type { NameFilter } from './name-filter.js';
@@ -81,12 +81,7 @@ export async function* walkTree(
       else yield await lookAt(path, prefix + name);
     } catch (error) {
       signal.throwIfAborted();
-      if (!(error instanceof Error)) throw error;
-      const { code } = error as NodeJS.ErrnoException;
-      if (code === 'ENOENT') continue;
-      const isReserved = name === LOST_AND_FOUND && code === 'EACCES';
-      const reason = isReserved ? new NoFile(`\`${path}\` is reserved for the file system.`) : error;
-      yield { kind: 'obstacle', name: prefix + name, reason };
+      yield* obstacleAt(path, prefix + name, error);
     }
   }
 }
@@ -119,16 +114,46 @@ async function readEntries(folder: string): Promise<DirectoryEntry[]> {
 const escapeBytes = (name: Buffer): string =>
   name.toString('latin1').replace(/[\x80-\xff]/g, (byte) => `\uFFFD${byte.charCodeAt(0).toString(16)}`);
 
-/** The first component of the path `name` below `folder` that is not a real directory; undefined if there is none. */
-export async function firstNonDirectory(folder: string, name: string): Promise<WalkEntry | undefined> {
-  let prefix = '';
-  for (const component of name.split('/')) {
-    prefix = join(prefix, component);
-    const stats = await lstat(join(folder, prefix)).catch(absent);
-    if (stats === undefined) return undefined;
-    if (!stats.isDirectory()) return lookAt(join(folder, prefix), prefix);
+/**
+ * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link to a directory is on
+ * the path, yields only that.
+ */
+export async function* walkPath(
+  folder: string,
+  name: string,
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<WalkEntry> {
+  let reached = '';
+  try {
+    for (const component of name.split(/(?<=\/)/)) {
+      reached += component;
+      const path = resolve(folder, reached);
+      const link = await lstat(path);
+      const isFolder = (link.isSymbolicLink() ? await stat(path).catch(absent) : link)?.isDirectory() === true;
+      if (isFolder !== component.endsWith('/')) return;
+      if (link.isDirectory()) continue;
+      yield await lookAt(path, reached);
+      return;
+    }
+    yield* walkTree(join(folder, name), signal, filter, name);
+  } catch (error) {
+    signal.throwIfAborted();
+    yield* obstacleAt(join(folder, reached), reached, error);
   }
-  return undefined;
+}
+
+/** Yields nothing for an entry that was deleted or replaced during the walk. */
+function* obstacleAt(path: string, name: string, error: unknown): Generator<Obstacle> {
+  if (!(error instanceof Error)) throw error;
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === 'ENOENT' || code === 'ENOTDIR') return;
+  const isReserved = `/${name}`.endsWith(`/${LOST_AND_FOUND}`) && code === 'EACCES';
+  yield {
+    kind: 'obstacle',
+    name,
+    reason: isReserved ? new NoFile(`\`${path}\` is reserved for the file system.`) : error,
+  };
 }
 
 async function lookAt(path: string, name: string): Promise<WalkEntry> {
@@ -177,16 +202,29 @@ export async function* walkObjects(
 
 /**
  * Like `walkObjects`, for comparison with another listing. Throws if keys are not in the byte order that S3 documents,
- * because existing objects would then appear to be missing.
+ * because existing objects would then appear to be missing. Omits most pages of the prefixes that `filter` skips.
  */
 export async function* walkObjectsInOrder(
   s3: S3,
   bucket: string,
   prefix: string,
   signal: AbortSignal,
+  filter?: DirectoryFilter,
 ): AsyncGenerator<ObjectEntry> {
   let last: string[] = [];
-  for await (const { entries } of pages((marker) => s3.listObjects(bucket, { prefix, marker, signal }))) {
+  const fetch = async (marker: Page<ObjectEntry>['next']): Promise<Page<ObjectEntry>> => {
+    const [key = ''] = last;
+    const directories = [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index + 1));
+    const skipped = directories.find((each) => each.length > prefix.length && filter?.skipsDirectory(each));
+    const startAfter = `${skipped}\u{10FFFF}`;
+    if (skipped !== undefined && compareKeys(key, startAfter) < 0) {
+      // Not every server supports `start-after`.
+      const page = await s3.listObjects(bucket, { prefix, startAfter, signal }).catch(absent);
+      if (page?.entries.every((entry) => compareKeys(entry.key, startAfter) > 0) === true) return page;
+    }
+    return s3.listObjects(bucket, { prefix, marker, signal });
+  };
+  for await (const { entries } of pages(fetch)) {
     const keys = entries.map(({ key }) => key);
     if (!isAscending([...last, ...keys]))
       throw new UsageError(

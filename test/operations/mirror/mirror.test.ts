@@ -85,7 +85,7 @@ async function mirror(
   target: Place,
   own: Partial<MirrorRunOptions> = {},
   told = emptyReport(),
-  run: typeof watchMirror | typeof runMirror = runMirror,
+  run: (...given: Parameters<typeof watchMirror>) => Promise<unknown> = runMirror,
 ): Promise<Report> {
   const { signal = new AbortController().signal } = own;
   setMaxListeners(0, signal);
@@ -110,6 +110,7 @@ async function mirror(
     onRemove: (place) => told.removed.push(nameOf(place)),
     onRemoveFailed: (_place, error) => told.failed.push(String(error)),
     onConflict: (_place, reason) => told.passed.push(reason),
+    onInterrupted: (error) => told.failed.push(String(error)),
     onObstacle: (_place, reason) => told.passed.push(String(reason)),
   });
   return told;
@@ -160,6 +161,30 @@ describe('contents are compared, not clocks', () => {
     expect((await mirror(folder('src'), remote(), { memoryDir: undefined })).copied).toHaveLength(1);
   });
 
+  it.each([10, MIB])('reads an object of %d bytes whose ETag is not its MD5', async (size) => {
+    const bytes = Buffer.alloc(size, 'x');
+    file('src/f', bytes);
+    await s3.put(bucket, 'f', bytes);
+    const etag = 'a'.repeat(32);
+    const encrypted = <T extends { headers: object }>(response: T): T => ({
+      ...response,
+      headers: { ...response.headers, 'x-amz-server-side-encryption': 'aws:kms' },
+    });
+    const kms = Object.assign(Object.create(s3) as S3, {
+      listObjects: async () => {
+        const page = await s3.listObjects(bucket);
+        return { ...page, entries: page.entries.map((entry) => ({ ...entry, etag })) };
+      },
+      plainUrl: s3.plainUrl.bind(s3),
+      head: async () => encrypted(await s3.head(bucket, 'f')),
+      get: async () => encrypted(await s3.get(bucket, 'f')),
+    });
+    const target = { ...remote(), s3: kms } as Place;
+    expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toEqual([]);
+    file('src/f', bytes.fill('y', size - 1));
+    expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toHaveLength(1);
+  });
+
   it('diff tells other contents of one size', async () => {
     file('a/same', '1');
     file('a/f', 'old');
@@ -171,6 +196,7 @@ describe('contents are compared, not clocks', () => {
       folder('b'),
       path('memory'),
       new AbortController().signal,
+      (error) => expect.unreachable(error.message),
     ))
       found.push([first?.name, second?.name, code]);
     expect(found).toEqual([['f', 'f', 7]]);
@@ -223,7 +249,7 @@ describe('there and back', () => {
     mkdirSync(path('saved/fresh-empty'));
     file('saved/No Bucket/f', '1');
     const alias = { ...remote(''), text: 'loc/' } as Place & { kind: 'remote' };
-    const options = { exclude: [], excludeBuckets: [], signal: new AbortController().signal } as never;
+    const options = { transfer: {}, exclude: [], excludeBuckets: [], signal: new AbortController().signal } as never;
     const made: unknown[] = [];
     for await (const each of mirrorBuckets(folder('saved'), alias, options, 'us-east-1'))
       made.push([each.name, each.error === undefined]);
@@ -327,7 +353,103 @@ describe('there and back', () => {
   });
 });
 
+describe('selection', () => {
+  it('copies and removes only included names', async () => {
+    for (const name of ['a.jpg', 'a.txt', 'd/b.jpg', 'tmp/c.jpg']) file(`src/${name}`, '1');
+    for (const key of ['old.jpg', 'old.txt', 'tmp/old.jpg']) await s3.put(bucket, key, Buffer.from('1'));
+    await mirror(folder('src'), remote(), { include: ['*.jpg'], exclude: ['tmp/*'], isRemoving: true });
+    expect(await keys()).toEqual(['a.jpg', 'd/b.jpg', 'old.txt', 'tmp/old.jpg']);
+  });
+
+  it('does not list the remaining pages of an excluded prefix', async () => {
+    for (const key of ['a', ...'12345678'.split('').map((each) => `tmp/${each}`), 'tmp0', 'y', 'z'])
+      await s3.put(bucket, key, Buffer.from('1'));
+    const listed: string[] = [];
+    const listObjects: S3['listObjects'] = async (name, options) => {
+      const page = await s3.listObjects(name, { ...options, maxKeys: 2 });
+      listed.push(...page.entries.map(({ key }) => key));
+      return page;
+    };
+    const paged = Object.create(s3, { listObjects: { value: listObjects } }) as S3;
+    await mirror({ ...remote(), s3: paged } as Place, folder('down'), { exclude: ['tmp/*'], isDryRun: true });
+    expect(listed).toEqual(['a', 'tmp/1', 'tmp0', 'y', 'z']);
+  });
+
+  it('skips existing entries silently with --no-overwrite', async () => {
+    for (const name of ['src/f', 'src/g']) file(name, 'new');
+    await s3.put(bucket, 'f', Buffer.from('old'));
+    const report = await mirror(folder('src'), remote(), { isOverwriting: false, isKeepingExisting: true });
+    expect([report.passed, await text('f'), await text('g')]).toEqual([[], 'old', 'new']);
+  });
+
+  it('continues after names that are not UTF-8', async () => {
+    file('src/f\uFFFD', '1');
+    for (const byte of [0xfe, 0xff]) writeFileSync(Buffer.concat([Buffer.from(path('src/f')), Buffer.of(byte)]), '1');
+    await s3.put(bucket, 'stale', Buffer.from('1'));
+    const report = await mirror(folder('src'), remote(), { isRemoving: true });
+    expect([report.passed.length, await keys()]).toEqual([2, ['f\uFFFD']]);
+    const codes: number[] = [];
+    const { signal } = new AbortController();
+    for await (const { code } of compareFolders(folder('src'), remote(), path('memory'), signal, () => codes.push(0)))
+      codes.push(code);
+    expect(codes).toEqual([5, 5]);
+  });
+});
+
+describe('watching', () => {
+  it('mirrors buckets that are created later, and the removal of the last object', async () => {
+    await s3.put(bucket, 'first', Buffer.from('1'));
+    const stop = new AbortController();
+    const options = { isRemoving: true, include: [`${bucket}*`], signal: stop.signal };
+    const watching = mirror(remote(''), folder('down'), options, emptyReport(), watchMirror);
+    await expect.poll(() => existsSync(path(`down/${bucket}/first`)), WAIT).toBe(true);
+    await s3.createBucket(`${bucket}-late`);
+    await s3.put(`${bucket}-late`, 'f', Buffer.from('1'));
+    await expect.poll(() => existsSync(path(`down/${bucket}-late/f`)), WAIT).toBe(true);
+    await s3.delete(`${bucket}-late`, 'f');
+    await expect.poll(() => existsSync(path(`down/${bucket}-late/f`)), WAIT).toBe(false);
+    stop.abort();
+    await watching.catch(() => undefined);
+  });
+
+  it('does not follow a new link to a directory, and empties the target when the source is emptied', async () => {
+    file('src/first', '1');
+    file('private/key', '1');
+    const [stop, report] = [new AbortController(), emptyReport()];
+    const watching = mirror(folder('src'), remote(), { isRemoving: true, signal: stop.signal }, report, watchMirror);
+    await expect.poll(keys, WAIT).toEqual(['first']);
+    symlinkSync(path('private'), path('src/link'));
+    await expect.poll(() => report.passed.join(), WAIT).toContain('link to a directory');
+    for (const name of ['src/link', 'src/first']) rmSync(path(name));
+    await expect.poll(keys, WAIT).toEqual([]);
+    stop.abort();
+    await watching.catch(() => undefined);
+    expect(report.copied).toHaveLength(1);
+  });
+});
+
 describe('removal', () => {
+  it('removes nothing beyond --max-delete', async () => {
+    for (const name of ['src/f', 'down/d/a', 'down/d/b']) file(name, '1');
+    const refused = await mirror(folder('src'), folder('down'), { isRemoving: true, deleteMax: 1 });
+    expect(refused).toMatchObject({ removed: [], failed: [expect.stringContaining('2 removals exceed')] });
+    await mirror(folder('src'), folder('down'), { isRemoving: true, deleteMax: 2 });
+    expect(readdirSync(path('down'))).toEqual(['f']);
+  });
+
+  it('removes an object whose file became a directory', async () => {
+    file('src/notes/today', '1');
+    await s3.put(bucket, 'notes', Buffer.from('1'));
+    expect((await mirror(folder('src'), remote(), { isRemoving: true })).failed).toEqual([]);
+    expect(await keys()).toEqual(['notes/today']);
+  });
+
+  it('treats a volume with only lost+found as empty', async () => {
+    folder('src/lost+found');
+    await s3.put(bucket, 'f', Buffer.from('1'));
+    expect((await mirror(folder('src'), remote(), { isRemoving: true })).removed).toEqual([]);
+  });
+
   it('takes what the source lacks, folders too, and makes room for what has its name', async () => {
     await s3.put(bucket, 'a/b', Buffer.from('1'));
     file('down/a', 'in the way');
@@ -352,6 +474,7 @@ describe('removal', () => {
       },
       head: { value: s3.head.bind(s3) },
       get: { value: s3.get.bind(s3) },
+      plainUrl: { value: s3.plainUrl.bind(s3) },
     }) as S3;
     const told = await mirror({ ...remote(), s3: cut } as Place, folder('down'), { isRemoving: true });
     expect(told).toMatchObject({

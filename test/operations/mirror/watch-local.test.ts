@@ -9,24 +9,21 @@ describe('watching a folder', () => {
     const root = await mkdtemp(join(tmpdir(), 'transfers-watch-'));
     await mkdir(join(root, 'old'));
     await writeFile(join(root, 'old/file'), '1');
-    const stop = new AbortController();
-    const watching = await FolderWatch.open(root, () => {});
+    const names = new Set<string>();
+    const listener = { onChange: (name: string) => names.add(name), onShortage: () => {} };
+    const watching = await FolderWatch.open(root, { skipsDirectory: () => false }, listener);
+    const reported = (...expected: string[]): Promise<void> =>
+      expect.poll(() => [...names], { timeout: 20_000 }).toEqual(expect.arrayContaining(expected));
     try {
-      const waiting = new Set(['new', 'deep/er/file', 'old', 'moved/file']);
-      const seen = (async () => {
-        for await (const { name } of watching.changes(stop.signal)) {
-          waiting.delete(name);
-          if (waiting.size === 0) return;
-        }
-      })();
       await writeFile(join(root, 'new'), 'x');
       await mkdir(join(root, 'deep/er'), { recursive: true });
-      await writeFile(join(root, 'deep/er/file'), 'x');
       await rename(join(root, 'old'), join(root, 'moved'));
-      await seen;
-      expect([...waiting]).toEqual([]);
+      await mkdir(join(root, 'old'));
+      await writeFile(join(root, 'last'), 'x');
+      await reported('new', 'deep', 'old', 'moved', 'last');
+      for (const name of ['deep/er/file', 'moved/file', 'old/other']) await writeFile(join(root, name), 'x');
+      await reported('deep/er/file', 'moved/file', 'old/other');
     } finally {
-      stop.abort();
       watching.close();
       await rm(root, { recursive: true });
     }

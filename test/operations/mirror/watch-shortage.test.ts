@@ -17,6 +17,7 @@ it('a folder is followed, and it is said once, where the system has no watches l
     fs.rmSync(root, { recursive: true });
   });
   const said: string[] = [];
-  (await FolderWatch.open(root, (reason) => said.push(reason.message))).close();
+  const listener = { onChange: () => {}, onShortage: (reason: Error) => said.push(reason.message) };
+  (await FolderWatch.open(root, { skipsDirectory: () => false }, listener)).close();
   expect(said).toEqual(['no space left on device, watch']);
 });

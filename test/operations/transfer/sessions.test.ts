@@ -30,7 +30,7 @@ describe('what is kept of a transfer', () => {
   const onlyFile = (): string => join(folder, readdirSync(folder)[0]!);
 
   it('is found again with its finished parts', () => {
-    store.create(key, 'upload-1').add(part);
+    store.create(key, 'upload-1')?.add(part);
     const kept = new SessionStore(folder).resume(key) as Session;
     expect(kept.uploadId).toBe('upload-1');
     expect([...kept.parts.values()]).toEqual([part]);
@@ -44,7 +44,7 @@ describe('what is kept of a transfer', () => {
   });
 
   it('survives a last line that was cut off', () => {
-    store.create(key, 'upload-1').add(part);
+    store.create(key, 'upload-1')?.add(part);
     appendFileSync(onlyFile(), '{"number":2,"md5":"d41d8');
     expect((store.resume(key) as Session).parts.size).toBe(1);
   });
@@ -56,7 +56,7 @@ describe('what is kept of a transfer', () => {
   });
 
   it('is left alone while its process lives, and taken over when it does not', () => {
-    store.create(key, 'upload-1').add(part);
+    store.create(key, 'upload-1')?.add(part);
     const text = readFileSync(onlyFile(), 'utf8');
     writeFileSync(onlyFile(), text.replace(`"pid":${process.pid}`, `"pid":${process.ppid}`));
     expect(store.resume(key)).toBe('busy');
@@ -64,8 +64,17 @@ describe('what is kept of a transfer', () => {
     expect((store.resume(key) as Session).parts.size).toBe(1);
   });
 
+  it('is optional if the directory cannot be written', () => {
+    const session = store.create(key, 'upload-1') as Session;
+    expect(new SessionStore(join(onlyFile(), 'below-a-file')).create(key, 'upload-2')).toBeUndefined();
+    rmSync(folder, { recursive: true });
+    writeFileSync(folder, '');
+    expect(() => session.add(part)).not.toThrow();
+    expect(() => session.remove()).not.toThrow();
+  });
+
   it('is gone when the transfer is complete', () => {
-    store.create(key, 'upload-1').remove();
+    store.create(key, 'upload-1')?.remove();
     expect(readdirSync(folder)).toEqual([]);
   });
 });
