@@ -1,15 +1,19 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import { expect, it } from 'vitest';
 import { listen } from '../../src/net/listener.js';
+import { one } from './test-certificates.js';
 
-it('serves requests with unencoded UTF-8 in the target, and keeps their connection', async () => {
+it.each(['HTTP', 'HTTPS'])('serves unencoded UTF-8 in a target over %s, and keeps the connection', async (scheme) => {
   const listener = await listen({
     address: { host: '127.0.0.1', port: 0 },
+    certificate: scheme === 'HTTPS' ? { cert: Buffer.from(one.cert), key: Buffer.from(one.key) } : undefined,
     handler: (request, response) => void text(request).then((body) => response.end(`${request.url} ${body.length}`)),
   });
-  const socket = connect(listener.port, '127.0.0.1').setEncoding('utf8');
+  const address = { host: '127.0.0.1', port: listener.port };
+  const socket = scheme === 'HTTPS' ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address);
   const exchange = async (target: string, body = ''): Promise<string> => {
     socket.write(`PUT ${target} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
     return String((await once(socket, 'data'))[0]);
