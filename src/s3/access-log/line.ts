@@ -86,9 +86,9 @@ function signatureFields(
 ): readonly string[] {
   const cipher = bare(socket.getCipher?.()?.name);
   const { authorization } = message.headers;
-  const isInQuery = query.has('X-Amz-Signature') || query.has('Signature');
+  const isInQuery = query.has('X-Amz-Credential') || query.has('AWSAccessKeyId');
   if (requester === undefined || (authorization === undefined && !isInQuery)) return ['-', cipher, '-'];
-  const isOld = authorization?.startsWith('AWS ') ?? query.has('Signature');
+  const isOld = authorization?.startsWith('AWS ') ?? !query.has('X-Amz-Credential');
   return [isOld ? 'SigV2' : 'SigV4', cipher, authorization === undefined ? 'QueryString' : 'AuthHeader'];
 }
 
