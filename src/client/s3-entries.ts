@@ -1,5 +1,5 @@
 /** Converts the rows of S3 listing documents to entries. */
-import { UsageError } from '../base/index.js';
+import { compareKeys, UsageError } from '../base/index.js';
 import type { ObjectEntry, PartEntry, UploadEntry, VersionEntry } from './s3-types.js';
 import { childrenOf, textOf, type XmlElement } from './xml.js';
 
@@ -50,6 +50,29 @@ export function versionEntry(row: XmlElement, decode: Decoder): VersionEntry {
     isLatest: textOf(row, 'IsLatest') === 'true',
     isDeleteMarker: row.name === 'DeleteMarker',
   };
+}
+
+/** Orders the versions of one key: the latest first, then by descending time. */
+const newestFirst = (a: VersionEntry, b: VersionEntry): number =>
+  Number(b.isLatest) - Number(a.isLatest) || b.modifiedAt.getTime() - a.modifiedAt.getTime() || 0;
+
+/**
+ * Groups a page's rows by key, newest first. S3 does not define how versions and delete markers are interleaved, and
+ * some services list all rows of one kind before those of the other.
+ */
+export function inVersionOrder(rows: readonly VersionEntry[]): VersionEntry[] {
+  const byKey = new Map<string, VersionEntry[]>();
+  let kindChanges = 0;
+  for (const [index, row] of rows.entries()) {
+    if (index > 0 && row.isDeleteMarker !== rows[index - 1]?.isDeleteMarker) kindChanges += 1;
+    const versions = byKey.get(row.key);
+    if (versions === undefined) byKey.set(row.key, [row]);
+    else versions.push(row);
+  }
+  const groups = [...byKey];
+  // Otherwise the server's key order is kept, because the next page continues it.
+  if (kindChanges === 1) groups.sort(([a], [b]) => compareKeys(a, b));
+  return groups.flatMap(([, versions]) => versions.sort(newestFirst));
 }
 
 export function uploadEntry(row: XmlElement, decode: Decoder): UploadEntry {

@@ -5,7 +5,7 @@
 import { LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { isS3Error } from './errors.js';
 import { S3Connection, type S3Request } from './s3-connection.js';
-import { keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
+import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
 import type {
   BucketEntry,
   ListOptions,
@@ -87,9 +87,11 @@ export class S3Listings extends S3Connection {
         'Omit the flags that require versions.',
       );
     const decode = keyDecoder(root);
-    const entries = root.children
-      .filter(({ name }) => name === 'Version' || name === 'DeleteMarker')
-      .map((row) => versionEntry(row, decode));
+    const entries = inVersionOrder(
+      root.children
+        .filter(({ name }) => name === 'Version' || name === 'DeleteMarker')
+        .map((row) => versionEntry(row, decode)),
+    );
     const page = this.#page(root, options, entries);
     const after = (key: string, versionId: string): Query => ({
       'key-marker': key,

@@ -22,12 +22,18 @@ export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGene
   const { count, isRecursive, action, isDryRun, signal } = options;
   const isMeant = isRecursive ? await namedKeys(place, signal, true) : (key: string) => key === place.key;
   for await (const versions of byKey(list(place, { isRecursive: true, withVersions: true, signal }))) {
-    if (!isMeant(versions[0]?.key ?? '')) {
+    const [latest] = versions;
+    if (latest === undefined || !isMeant(latest.key)) {
       // The key itself comes first.
       if (isRecursive) continue;
       return;
     }
-    const last = versions[0]?.isDeleteMarker === true ? 'DELETE' : 'PUT';
+    if (!isOrderCertain(versions, count)) {
+      const message = 'The listing does not show which versions are the newest. Remove one with `mts rm --version-id`';
+      yield { version: latest, error: { code: 'AmbiguousOrder', message } };
+      continue;
+    }
+    const last = latest.isDeleteMarker === true ? 'DELETE' : 'PUT';
     if (action !== undefined && action !== last) continue;
     const made = versions.slice(0, count);
     const items = made.map(({ key, versionId }) => ({ key, versionId }));
@@ -35,6 +41,18 @@ export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGene
     for (const version of made)
       yield { version, error: outcomes.find(({ versionId }) => versionId === version.versionId)?.error };
   }
+}
+
+/** True if the first `count` versions are certainly the newest. A listing does not order equal times across kinds. */
+function isOrderCertain(versions: readonly Listed[], count: number): boolean {
+  const [removed, kept] = [versions.slice(0, count), versions.slice(count)];
+  const timeOf = ({ modifiedAt }: Listed): number => modifiedAt?.getTime() ?? NaN;
+  const isOlder = (older: Listed, newer: Listed): boolean =>
+    timeOf(older) < timeOf(newer) || (timeOf(older) === timeOf(newer) && older.isDeleteMarker === newer.isDeleteMarker);
+  return (
+    removed[0]?.isLatest === true &&
+    kept.every((older) => older.isLatest !== true && removed.slice(1).every((newer) => isOlder(older, newer)))
+  );
 }
 
 /** The versions of each key, newest first. */
