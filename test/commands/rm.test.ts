@@ -32,7 +32,10 @@ describe('rm', () => {
       code: 1,
       stderr: expect.stringContaining('Bucket `nosuchbucket` does not exist.') as string,
     });
-    expect(await h.run('rm', 'loc/bkt')).toMatchObject({ code: 0, stdout: '' });
+    expect(await h.run('rm', 'loc/bkt')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('is a bucket') as string,
+    });
   });
 
   it.each([

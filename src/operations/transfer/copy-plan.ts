@@ -65,11 +65,33 @@ export async function* planCopies(
       'Add a trailing slash to the target.',
     );
   }
-  for (const source of sources) {
-    for await (const item of planSource(source, target, targetIsFolder, options)) {
-      if (passesAge(item.modifiedMs, options)) yield item;
+  async function* plan(): AsyncGenerator<CopyItem> {
+    for (const source of sources) {
+      for await (const item of planSource(source, target, targetIsFolder, options)) {
+        if (passesAge(item.modifiedMs, options)) yield item;
+      }
     }
   }
+  yield* options.isMove === true && sources.length > 1 ? await withDistinctTargets(plan()) : plan();
+}
+
+/** Completes the plan before the first transfer. Throws UsageError if one source would overwrite another's copy. */
+async function withDistinctTargets(plan: AsyncIterable<CopyItem>): Promise<CopyItem[]> {
+  const items: CopyItem[] = [];
+  const sourceOf = new Map<string, Place>();
+  for await (const item of plan) {
+    items.push(item);
+    if (item.refusal !== undefined || (item.sizeBytes === 0 && item.target.text.endsWith('/'))) continue;
+    const name = placeName(item.target);
+    const other = sourceOf.get(name);
+    if (other !== undefined)
+      throw new UsageError(
+        `\`${sourceName(other)}\` and \`${sourceName(item.source)}\` would both be moved to \`${name}\`.`,
+        'Nothing was moved. Move them to different targets.',
+      );
+    sourceOf.set(name, item.source);
+  }
+  return items;
 }
 
 /** True if the modification time is within the requested range. */

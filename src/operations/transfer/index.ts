@@ -17,3 +17,4 @@ export {
   type TransferTotals,
 } from './run.js';
 export type { TransferContext } from './send.js';
+export { ServerUnreachable, untilUnreachable } from './unreachable.js';

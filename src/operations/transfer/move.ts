@@ -2,12 +2,13 @@
 import { open, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
+import { isS3Error } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
 import { placeName, type LocalPlace, type RemotePlace } from './place.js';
 
 /** Runs `copy`, then removes the source. Resolves to the result of `copy`. */
 export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => Promise<string>): Promise<string> {
-  const { source, target, versionId, refusal } = item;
+  const { source, target, refusal } = item;
   if (refusal !== undefined) throw refusal;
   if (source.kind === 'local') return moveFile(source, item, copy);
   const hasSameName = target.kind === 'remote' && target.bucket === source.bucket && target.key === source.key;
@@ -17,8 +18,27 @@ export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => 
   // Different URLs can lead to the same server.
   if (hasSameName && (await listedState(source, signal)) === (await listedState(target, signal)))
     throw ontoItself(item);
-  await source.s3.delete(source.bucket, source.key, { versionId, signal });
+  await removeCopied(source, item, signal);
   return state;
+}
+
+/** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
+async function removeCopied({ s3, bucket, key }: RemotePlace, item: CopyItem, signal: AbortSignal): Promise<void> {
+  const { versionId, etag, sizeBytes, modifiedMs } = item;
+  const headers = etag === '' ? {} : { 'if-match': `"${etag}"` };
+  const changed = (): Error =>
+    new Error(`\`${placeName(item.source)}\` changed while it was copied, so it was not removed. Move it again.`);
+  try {
+    const head = await s3.head(bucket, key, { versionId, headers, signal });
+    // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
+    if (head.sizeBytes !== sizeBytes || head.modifiedAt.getTime() >= modifiedMs + 1000) throw changed();
+    await s3.delete(bucket, key, { versionId, headers, signal }).catch((error: unknown) => {
+      if (!isS3Error(error) || error.status !== 501) throw error;
+      return s3.delete(bucket, key, { versionId, signal });
+    });
+  } catch (error) {
+    if (!isS3Error(error, 'NoSuchKey')) throw isS3Error(error) && error.status === 412 ? changed() : error;
+  }
 }
 
 async function moveFile(source: LocalPlace, item: CopyItem, copy: () => Promise<string>): Promise<string> {

@@ -61,6 +61,11 @@ export async function* removePlace(place: Place, options: RemovalOptions): Async
   else if (place.bucket === '') {
     for (const bucket of await place.s3.listBuckets(options.signal))
       yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(place, bucket.name, ''), options);
+  } else if (place.key === '' && !options.isRecursive) {
+    throw new UsageError(
+      `\`${placeName(place)}\` is a bucket, not an object.`,
+      'Use --recursive --force to remove its contents, or `mts rb` to remove the bucket.',
+    );
   } else if (options.isIncomplete) yield* removeUploads(place, options);
   else if (options.isRecursive || options.isVersions || options.rewindMs !== undefined)
     yield* removeMany(place, options);
@@ -84,8 +89,6 @@ export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): 
 }
 
 async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
-  // Buckets are removed by `rb`, never here.
-  if (place.key === '') return;
   const { s3, bucket, key } = place;
   const { versionId, signal } = options;
   try {
