@@ -213,3 +213,20 @@ test('an address without http or https is told how to go on', () => {
     }) as Error,
   );
 });
+
+test("mc's aliases stay current after mts has stored its own, and can be overridden or removed", () => {
+  vi.stubEnv('HOME', dir);
+  const [mc, mts] = [new AliasConfig(join(dir, '.mc')), new AliasConfig(join(dir, '.mts'))];
+  mc.set({ ...mine, name: 'work' });
+  mts.set(mine);
+  for (const name of ['work', 'added', 'mine', 'local']) mc.set({ ...mine, name, url: 'http://new:9000' });
+  expect(mts.remove('added')).toBe(true);
+  expect(mts.list().map(({ name, url }) => `${name} ${url}`)).toEqual([
+    'local http://new:9000',
+    'mine http://h:9000',
+    'work http://new:9000',
+  ]);
+  expect(mc.find('added')).toBeDefined();
+  writeFileSync(mc.file, '{');
+  expect(mts.find('mine')).toBeDefined();
+});

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Session } from '../../src/operations/session/session.js';
-import type { PlaceUse } from '../../src/operations/session/place-guard.js';
+import { refuseForeignSyntax, type PlaceUse } from '../../src/operations/session/place-guard.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mts-test-places-'));
 const session = new Session({ configDir: folder });
@@ -64,4 +64,11 @@ test('a whole server is cleared by who says that it is dangerous, but never by a
 
 test('who only looks may write a slash too many before the bucket, as with mc', () => {
   expect(session.place('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
+});
+
+test('the remote paths of other tools do not become local names', () => {
+  const check = (text: string) => () => refuseForeignSyntax(text, 'target', (name) => name === 'm');
+  for (const text of ['s3://bkt/', 'http://h:9000/bkt', 'm:bkt', 'other:bkt/x', 'other:', 'me@host:file', '-'])
+    expect(check(text), text).toThrow('is not a valid');
+  for (const text of ['./s3://bkt', '12:30.log', 'logs/12:30/x', './-']) expect(check(text), text).not.toThrow();
 });

@@ -1,11 +1,12 @@
 /**
  * Aliases are named servers with credentials, stored in mc's config.json format (version 10) in `--config-dir`.
- * `MC_HOST_<alias>` and `MTS_HOST_<alias>` variables override the file. If the default directory has no config.json,
- * mc's aliases are read but never written.
+ * `MC_HOST_<alias>` and `MTS_HOST_<alias>` variables override the file. The default directory also inherits the
+ * aliases in mc's file, which is never written or copied.
  */
 import { copyFileSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../base/index.js';
 import { ALIAS_NAME, parseAlias, type Alias } from '../../client/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
@@ -18,6 +19,8 @@ interface StoredConfig {
   readonly version: string;
   /** The raw entries, including fields that only mc uses. */
   readonly aliases: Record<string, unknown>;
+  /** Aliases of mc that were removed with `mts alias remove`. */
+  readonly hiddenAliases?: readonly string[] | undefined;
 }
 
 /** MTS_CONFIG_DIR, MC_CONFIG_DIR or `~/.mts`. */
@@ -50,8 +53,7 @@ export class AliasConfig {
   /** All aliases, sorted by name; the environment overrides the file. Throws UsageError if the file is invalid. */
   list(): Alias[] {
     const byName = new Map<string, Alias>();
-    const { config, file } = this.#read();
-    for (const [name, stored] of Object.entries(config.aliases)) byName.set(name, fromStored(name, stored, file));
+    for (const [name, { stored, file }] of this.#entries()) byName.set(name, fromStored(name, stored, file));
     for (const alias of aliasesFromEnvironment()) byName.set(alias.name, alias);
     return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
@@ -60,13 +62,12 @@ export class AliasConfig {
     if (!ALIAS_NAME.test(name)) return undefined;
     const fromEnvironment = aliasFromEnvironment(name);
     if (fromEnvironment !== undefined) return fromEnvironment;
-    const { config, file } = this.#read();
-    const stored = Object.hasOwn(config.aliases, name) ? config.aliases[name] : undefined;
-    return stored === undefined ? undefined : fromStored(name, stored, file);
+    const entry = this.#entries().get(name);
+    return entry && fromStored(name, entry.stored, entry.file);
   }
 
   set(alias: Omit<Alias, 'source'>): void {
-    const { config } = this.#read();
+    const config = this.#own() ?? this.#initial();
     const { name, url, accessKey, secretKey, sessionToken, api, path } = alias;
     config.aliases[name] = {
       url,
@@ -79,22 +80,51 @@ export class AliasConfig {
     this.#write(config);
   }
 
-  /** False when the file has no such alias. */
+  /** False when there is no such alias. An alias of mc is hidden, because its file is never written. */
   remove(name: string): boolean {
-    const { config } = this.#read();
-    if (!Object.hasOwn(config.aliases, name)) return false;
+    if (!this.#entries().has(name)) return false;
+    const config = this.#own() ?? this.#initial();
     delete config.aliases[name];
-    this.#write(config);
+    const isInherited = Object.hasOwn(this.#inherited(true)?.aliases ?? {}, name);
+    const hiddenAliases = isInherited ? [...new Set(config.hiddenAliases).add(name)] : config.hiddenAliases;
+    this.#write({ ...config, hiddenAliases });
     return true;
   }
 
-  #read(): { config: StoredConfig; file: string } {
-    for (const folder of settingsFolders(this.dir)) {
-      const file = join(folder, 'config.json');
-      const text = readSettings(file);
-      if (text !== undefined) return { config: parseConfig(text, file), file };
+  /** The stored aliases by name. Those of this directory override mc's, except for the untouched default alias. */
+  #entries(): Map<string, { readonly stored: unknown; readonly file: string }> {
+    const own = this.#own();
+    const inherited = this.#inherited(own !== undefined);
+    const entries = new Map<string, { stored: unknown; file: string }>();
+    for (const [name, stored] of Object.entries(inherited?.aliases ?? {}))
+      if (own?.hiddenAliases?.includes(name) !== true) entries.set(name, { stored, file: inherited?.file ?? '' });
+    for (const [name, stored] of Object.entries((own ?? (inherited ? undefined : FIRST_CONFIG))?.aliases ?? {})) {
+      const isDefault = name === 'local' && isDeepStrictEqual(stored, FIRST_CONFIG.aliases[name]);
+      if (!isDefault || !entries.has(name)) entries.set(name, { stored, file: this.file });
     }
-    return { config: structuredClone(FIRST_CONFIG), file: this.file };
+    return entries;
+  }
+
+  #own(): StoredConfig | undefined {
+    return readConfig(this.file);
+  }
+
+  /** @param isOptional ignores an invalid file, which must not disable the aliases of this directory */
+  #inherited(isOptional: boolean): (StoredConfig & { readonly file: string }) | undefined {
+    const [, folder] = settingsFolders(this.dir);
+    if (folder === undefined) return undefined;
+    const file = join(folder, 'config.json');
+    try {
+      const config = readConfig(file);
+      return config && { ...config, file };
+    } catch (error) {
+      if (isOptional) return undefined;
+      throw error;
+    }
+  }
+
+  #initial(): StoredConfig {
+    return this.#inherited(true) === undefined ? structuredClone(FIRST_CONFIG) : { version: '10', aliases: {} };
   }
 
   #write(config: StoredConfig): void {
@@ -105,6 +135,11 @@ export class AliasConfig {
     if (existsSync(this.file)) copyFileSync(this.file, `${this.file}.old`);
     renameSync(fresh, this.file);
   }
+}
+
+function readConfig(file: string): StoredConfig | undefined {
+  const text = readSettings(file);
+  return text === undefined ? undefined : parseConfig(text, file);
 }
 
 function parseConfig(text: string, file: string): StoredConfig {
@@ -126,7 +161,8 @@ function parseConfig(text: string, file: string): StoredConfig {
     version: given,
     aliases,
     hosts,
-  } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown };
+    hiddenAliases,
+  } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown; hiddenAliases?: unknown };
   const version = typeof given === 'number' ? String(given) : given;
   // Until 2020 aliases were called hosts; until 2016 credentials belonged to host name patterns.
   const table = aliases ?? hosts;
@@ -147,7 +183,11 @@ function parseConfig(text: string, file: string): StoredConfig {
       'Remove the file and set the aliases again, or replace it with a valid configuration.',
     );
   }
-  return { version: '10', aliases: table as Record<string, unknown> };
+  return {
+    version: '10',
+    aliases: table as Record<string, unknown>,
+    hiddenAliases: Array.isArray(hiddenAliases) ? hiddenAliases.map(String) : undefined,
+  };
 }
 
 const fromStored = (name: string, stored: unknown, file: string): Alias =>

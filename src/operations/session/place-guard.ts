@@ -23,6 +23,24 @@ export function refuseUnsafeTarget(place: Place, use: PlaceUse, isDangerous = fa
   else if (use !== 'look') refuseRemote(place, use, isDangerous);
 }
 
+/** Rejects the remote paths of other tools, and `-`, which would otherwise become local names. */
+export function refuseForeignSyntax(text: string, use: PlaceUse, isAlias: (name: string) => boolean): void {
+  if (use === 'look') return;
+  const forLocal = `For a local path, use \`./${text}\`.`;
+  if (text === '-' && use === 'target')
+    throw new UsageError('`-` is not a valid target.', `To write to standard output, use \`mts cat\`. ${forLocal}`);
+  const [first = ''] = text.split('/');
+  const colonAt = first.indexOf(':');
+  if (colonAt <= 0 || first.includes('\\') || (process.platform === 'win32' && colonAt === 1)) return;
+  const isUrl = /^[a-z][a-z0-9+.-]*:\/\//i.test(text);
+  const looksRemote = first !== text || first.endsWith(':') || first.includes('@') || isAlias(first.slice(0, colonAt));
+  if (isUrl || (looksRemote && !existsSync(first)))
+    throw new UsageError(
+      `\`${text}\` is not a valid path: objects are addressed as ALIAS/BUCKET/KEY.`,
+      `To see the aliases, run \`mts alias list\`. ${forLocal}`,
+    );
+}
+
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
 function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, isDangerous: boolean): void {

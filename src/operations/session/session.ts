@@ -1,7 +1,7 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
 import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
-import { refuseUnsafeTarget, type PlaceUse } from './place-guard.js';
+import { refuseForeignSyntax, refuseUnsafeTarget, type PlaceUse } from './place-guard.js';
 import type { Place } from '../transfer/place.js';
 
 export interface SessionOptions extends S3Options {
@@ -40,6 +40,7 @@ export class Session {
    */
   place(text: string, use: PlaceUse, isDangerous = false): Place {
     const place = this.#parse(text, use);
+    if (place.kind === 'local') refuseForeignSyntax(text, use, (name) => this.aliases.find(name) !== undefined);
     refuseUnsafeTarget(place, use, isDangerous);
     return place;
   }
