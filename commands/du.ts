@@ -11,7 +11,7 @@ import {
   type RemotePlace,
   type Usage,
 } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, formatTightSize, MtsCommand, targetArguments } from '../src/view/index.js';
+import { EXIT_HELP, Failure, formatTightSize, MtsCommand, printable, targetArguments } from '../src/view/index.js';
 
 export default class Du extends MtsCommand<typeof Du> {
   static override summary = 'Show the disk usage of a bucket, prefix or directory.';
@@ -36,7 +36,13 @@ export default class Du extends MtsCommand<typeof Du> {
   async run(): Promise<void> {
     const { rewind, versions, recursive, depth } = this.flags;
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
-    const options: ListingOptions = { isRecursive: true, withVersions: versions, rewindTo, signal: this.signal };
+    const options: ListingOptions = {
+      isRecursive: true,
+      withVersions: versions,
+      rewindTo,
+      followsLinks: false,
+      signal: this.signal,
+    };
     for (const target of await this.given(1)) {
       const place = this.place(target);
       try {
@@ -90,7 +96,7 @@ export default class Du extends MtsCommand<typeof Du> {
     const word = `${isVersions ? 'version' : 'object'}${count === 1 ? '' : 's'}`;
     this.say(
       { prefix, size: sizeBytes, objects: count, status: 'success', isVersions },
-      `${formatTightSize(sizeBytes)}\t${count} ${word}\t${prefix}`,
+      `${formatTightSize(sizeBytes)}\t${count} ${word}\t${printable(prefix)}`,
     );
   }
 }

@@ -19,6 +19,7 @@ import {
   formatSize,
   formatTime,
   MtsCommand,
+  printable,
   refuseEmptyFlags,
   targetArguments,
 } from '../src/view/index.js';
@@ -31,15 +32,16 @@ const OBJECT_FILTERS = ['ignore', 'larger', 'smaller', 'older-than', 'newer-than
 export default class Find extends MtsCommand<typeof Find> {
   static override summary = 'Find objects and files by name, size, age, metadata and tags.';
   static override description =
-    'Patterns support * (any characters, including slashes) and ?. In --exec and --print, {} is replaced by the ' +
+    'Patterns support * (any characters, including slashes) and ?. They apply to the path below the target, or to the ' +
+    'full path if they start with ALIAS/BUCKET/. In --exec and --print, {} is replaced by the ' +
     'key, {base} by its last path element and {dir} by its parent. {size}, {time}, {version} and {url} (a ' +
     `presigned URL) are also available. ${EXIT_HELP}`;
   static override args = targetArguments;
   static override flags = {
-    name: Flags.string({ description: 'match the last path element against this pattern' }),
-    path: Flags.string({ description: 'match the full path, including the alias, against this pattern' }),
-    regex: Flags.string({ description: 'search the full path for this regular expression' }),
-    ignore: Flags.string({ description: 'exclude full paths that match this pattern' }),
+    name: Flags.string({ description: 'match the last path element against this pattern, or any element exactly' }),
+    path: Flags.string({ description: 'match the path below the target against this pattern' }),
+    regex: Flags.string({ description: 'search the path below the target for this regular expression' }),
+    ignore: Flags.string({ description: 'exclude paths that match this pattern, in full or below the target' }),
     larger: Flags.string({ description: 'larger than this size, e.g. 64MiB' }),
     smaller: Flags.string({ description: 'smaller than this size' }),
     'older-than': Flags.string({ description: 'modified longer ago than this duration or time, e.g. 7d10h' }),
@@ -54,9 +56,13 @@ export default class Find extends MtsCommand<typeof Find> {
     metadata: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'match metadata: key=regex',
+      description: 'match metadata: key=regex, or key= for objects without a value',
     }),
-    tags: Flags.string({ multiple: true, multipleNonGreedy: true, description: 'match tags: key=regex' }),
+    tags: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description: 'match tags: key=regex, or key= for objects without a value',
+    }),
     exec: Flags.string({ description: 'run this command for each match (without a shell)' }),
     print: Flags.string({ description: 'print this template for each match' }),
   };
@@ -77,7 +83,7 @@ export default class Find extends MtsCommand<typeof Find> {
     if (flags.exec !== undefined) refuseEmptyFlags(flags, ['name', 'path', 'regex', 'ignore']);
     const ago = (text: string | undefined, flag: string): Date | undefined =>
       text === undefined ? undefined : parseCutoff(text, flag, Date.now());
-    const fits = makeFilter({
+    const filter = {
       name: flags.name,
       path: flags.path,
       ignore: flags.ignore,
@@ -86,17 +92,23 @@ export default class Find extends MtsCommand<typeof Find> {
       smallerThan: flags.smaller === undefined ? undefined : parseSize(flags.smaller, '--smaller'),
       before: ago(flags['older-than'], '--older-than'),
       after: ago(flags['newer-than'], '--newer-than'),
-    });
+    };
     const [metadata, tags] = [
       makePairTests(flags.metadata ?? [], '--metadata'),
       makePairTests(flags.tags ?? [], '--tags'),
     ];
-    const isDetailed = metadata.size + tags.size > 0;
+    const isDetailed = metadata.length + tags.length > 0;
     if (isDetailed && place.kind === 'local')
       throw new UsageError('--metadata and --tags apply only to objects on a server.', 'Omit them for a local path.');
     try {
-      await this.#check(place);
-      const found = this.#walk(place, fits);
+      const isFile = await this.#isFile(place);
+      const top = place.kind === 'local' ? resolve(place.text) : place.text.replace(/\/+$/, '');
+      const fits = makeFilter(filter, {
+        prefix: `${isFile ? posix.dirname(top) : top}/`,
+        anchor: place.kind === 'local' ? '/' : posix.join(place.alias, place.bucket, '/'),
+        hasLeadingSlash: isFile || place.kind === 'local' || place.text.endsWith('/'),
+      });
+      const found = this.#walk(place, top, isFile, fits);
       for await (const item of isDetailed && place.kind === 'remote'
         ? withDetails(found, place, { metadata, tags })
         : found)
@@ -106,18 +118,22 @@ export default class Find extends MtsCommand<typeof Find> {
     }
   }
 
-  async #check(place: Place): Promise<void> {
+  async #isFile(place: Place): Promise<boolean> {
     const kind = await kindOf(place, this.signal).catch((error: unknown) => {
       throw new Failure(`Unable to stat \`${place.text}\`.`, error);
     });
     if (kind === 'nothing') throw new Failure(`Unable to stat \`${place.text}\`.`, new Error('Object does not exist'));
+    return kind === 'file';
   }
 
-  async *#walk(place: Place, fits: (key: string, entry: Listed) => boolean): AsyncGenerator<Found> {
+  async *#walk(
+    place: Place,
+    top: string,
+    isFile: boolean,
+    fits: (key: string, entry: Listed) => boolean,
+  ): AsyncGenerator<Found> {
     const { maxdepth, versions, exec } = this.flags;
     const hasObjectFilter = OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
-    const top = place.kind === 'local' ? resolve(place.text) : place.text.replace(/\/+$/, '');
-    const isFile = (await kindOf(place, this.signal)) === 'file';
     const inside =
       place.kind === 'remote' && place.key !== '' && !isFile && !place.key.endsWith('/')
         ? { ...place, key: `${place.key}/` }
@@ -130,9 +146,10 @@ export default class Find extends MtsCommand<typeof Find> {
       followsLinks: false,
       signal: this.signal,
     })) {
-      const full = isFile ? top : `${top}/${entry.name.replace(/\/$/, '')}`;
+      // An object whose key ends with a slash keeps it; without it, the path would name another object.
+      const full = isFile ? top : `${top}/${entry.type === 'folder' ? entry.name.replace(/\/$/, '') : entry.name}`;
       if (isFile && entry.name !== posix.basename(top)) break;
-      if (!fits(full, entry)) continue;
+      if (entry.isDeleteMarker === true || !fits(full, entry)) continue;
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
       // A command on a prefix also affects the objects in it that do not match.
       if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
@@ -165,7 +182,7 @@ export default class Find extends MtsCommand<typeof Find> {
         const code = await runCommand(splitCommand(exec).map((word) => expandFormat(word, values)));
         if (code !== EXIT.ok) throw new Failure(`\`${exec}\` failed for \`${key}\` with exit code ${code}.`);
       } else {
-        this.print(expandFormat(print ?? '', values));
+        this.print(expandFormat(print ?? '', values, printable));
       }
       return;
     }
@@ -180,7 +197,10 @@ export default class Find extends MtsCommand<typeof Find> {
       ...(metadata === undefined || Object.keys(metadata).length === 0 ? {} : { metadata }),
       ...(tags === undefined || Object.keys(tags).length === 0 ? {} : { tags }),
     };
-    this.say(object, versions && entry.versionId !== undefined ? `${key} (${entry.versionId})` : key);
+    this.say(
+      object,
+      versions && entry.versionId !== undefined ? `${printable(key)} (${entry.versionId})` : printable(key),
+    );
     await this.outputReady();
   }
 }

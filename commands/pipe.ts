@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { contentTypeOf, UsageError } from '../src/base/index.js';
 import { loadTransfers, type Place } from '../src/operations/index.js';
 import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
@@ -58,7 +58,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
         isGrowing: flags['part-size'] === undefined,
         parallel: flags.concurrent,
         headers: {
-          'content-type': 'application/octet-stream',
+          'content-type': contentTypeOf(target.key),
           ...(tags === undefined ? {} : { 'x-amz-tagging': tags }),
           ...(flags['storage-class'] === undefined ? {} : { 'x-amz-storage-class': flags['storage-class'] }),
           ...parseAttributes(flags.attr),

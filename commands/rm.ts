@@ -1,7 +1,15 @@
 import { createInterface } from 'node:readline';
 import { Flags } from '@oclif/core';
 import { loadTransfers, type Place, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
-import { ageFlags, EXIT_HELP, Failure, formatTime, targetArguments, TransferCommand } from '../src/view/index.js';
+import {
+  ageFlags,
+  EXIT_HELP,
+  Failure,
+  formatTime,
+  printable,
+  targetArguments,
+  TransferCommand,
+} from '../src/view/index.js';
 
 const IRREVERSIBLE =
   'This operation is *IRREVERSIBLE*. Please review carefully before performing this *DANGEROUS* operation.';
@@ -117,7 +125,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
         modTime: isDryRun && modifiedAt ? modifiedAt.toISOString() : null,
         dryRun: isDryRun,
       },
-      `${verb} \`${name}\`${version}${modified}.`,
+      `${verb} \`${printable(name)}\`${version}${modified}.`,
     );
   }
 }

@@ -1,7 +1,15 @@
 import { resolve } from 'node:path';
 import { Flags } from '@oclif/core';
 import { kindOf, list, parseRewind, type Listed, type Place } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, listingObject, MtsCommand, placeUrl, targetArguments } from '../src/view/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  listingObject,
+  MtsCommand,
+  placeUrl,
+  printable,
+  targetArguments,
+} from '../src/view/index.js';
 
 export default class Tree extends MtsCommand<typeof Tree> {
   static override summary = 'Show buckets, prefixes and directories as a tree.';
@@ -58,7 +66,7 @@ export default class Tree extends MtsCommand<typeof Tree> {
     }
     for (const [index, entry] of entries.entries()) {
       const isLast = index === entries.length - 1;
-      const name = entry.name.replace(/\/$/, '');
+      const name = printable(entry.name.replace(/\/$/, ''));
       this.print(`${indent}${isLast ? '└─ ' : '├─ '}${entry.type === 'folder' ? this.paint.folder(name) : name}`);
       await this.outputReady();
       if (entry.type === 'folder' && depth > 0)

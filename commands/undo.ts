@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadUndo } from '../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, Failure, failWith, MtsCommand } from '../src/view/index.js';
+import { argument, asBucket, EXIT_HELP, Failure, failWith, MtsCommand, printable } from '../src/view/index.js';
 
 export default class Undo extends MtsCommand<typeof Undo> {
   static override summary = 'Undo the last upload or deletion of objects in a versioned bucket.';
@@ -54,7 +54,7 @@ export default class Undo extends MtsCommand<typeof Undo> {
       const url = place.s3.plainUrl(place.bucket, whole);
       this.say(
         { status: 'success', url, key, versionId, ...(isDeleteMarker && { isDeleteMarker }) },
-        `✓ Last ${isDeleteMarker ? `delete of \`${key}\`` : `upload of \`${key}\` (vid=${versionId})`} is reverted.`,
+        `✓ Last ${isDeleteMarker ? `delete of \`${printable(key)}\`` : `upload of \`${printable(key)}\` (vid=${versionId})`} is reverted.`,
       );
     }
     if (isEmpty) throw new Failure('Unable to find any object version to undo.');

@@ -70,7 +70,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
     const { clusterObject, clusterText } = await loadClusterView();
     const text = this.flags.json ? undefined : clusterText(state, this.terminal.columns, this.paint);
     // On a terminal, each refresh replaces the previous one.
-    if (this.flags.watch && this.terminal.isTty && !this.flags.json) this.print(`\u001b[H\u001b[2J${text ?? ''}`);
+    if (this.flags.watch && this.terminal.isTty && !this.flags.json) this.replaceScreen(text ?? '');
     else this.say(clusterObject(state), this.flags.watch ? `${text ?? ''}\n` : text);
     this.flushOutput();
   }

@@ -26,8 +26,11 @@ interface SanitizeOptions {
 export function sanitize(text: string, { name = '', isJsonValue = false }: SanitizeOptions = {}): string {
   if (SECRET_NAME.test(name)) return REDACTED;
   const redacted = redactParameters(text).replace(URL_PASSWORD, `$1${REDACTED}@`);
-  return isJsonValue ? redacted : redacted.replace(CONTROL, escapeControl);
+  return isJsonValue ? redacted : escapeControls(redacted);
 }
+
+/** Replaces control characters with their JSON escapes. */
+export const escapeControls = (text: string): string => text.replace(CONTROL, escapeControl);
 
 /** The scheme, host and port of a URL. Webhook services put their tokens into the path, the query or the user name. */
 export function redactedUrl(text: string): string {

@@ -42,6 +42,7 @@ export const loadProgress = () => import('./output/progress.js');
 export { Failure, failureSentence, failWith, parserMessage } from './cli/failure.js';
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, placeUrl } from './objects/listing.js';
+export { printable } from './output/printable.js';
 export { renderTable, type TableOptions } from './output/table.js';
 export { describeTerminal, type Palette, type Terminal } from './output/terminal.js';
 export { formatCallTime, formatRemaining, formatRoughDuration, plural } from './output/short-time.js';

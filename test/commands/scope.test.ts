@@ -44,7 +44,7 @@ test('find --maxdepth does not run a command on a prefix because one object in i
   const exec = async (...filter: string[]): Promise<string> =>
     (await h.run('find', 'loc/bkt', '--maxdepth', '2', ...filter, '--exec', 'echo {}')).stdout;
   expect(await exec('--name', '*.tmp')).toBe('loc/bkt/a.tmp\n');
-  expect(await exec('--path', '*/pub/*')).toBe('loc/bkt/pub/\n');
+  expect(await exec('--path', 'pub/*')).toBe('loc/bkt/pub/\n');
 });
 
 test('find does not descend into a symbolic link', async () => {

@@ -89,17 +89,18 @@ test('a pattern of many stars does not hang', () => {
 
 test('find filters by base name, whole name, size and age', () => {
   const entry = file('d/a.txt', 100, new Date(1000));
-  const fits = (filter: Parameters<typeof makeFilter>[0]): boolean => makeFilter(filter)('loc/b/d/a.txt', entry);
+  const root = { prefix: 'loc/b/', anchor: 'loc/b/', hasLeadingSlash: false };
+  const fits = (filter: Parameters<typeof makeFilter>[0]): boolean => makeFilter(filter, root)('loc/b/d/a.txt', entry);
   expect(fits({ name: 'a.*' })).toBe(true);
   expect(fits({ name: 'd*' })).toBe(false);
-  expect(fits({ path: 'loc/*/d/*' })).toBe(true);
+  expect(fits({ path: 'loc/b/d/*' })).toBe(true);
   expect(fits({ ignore: '*.txt' })).toBe(false);
   expect(fits({ regex: 'd/a' })).toBe(true);
   expect(fits({ largerThan: 100 })).toBe(false);
   expect(fits({ smallerThan: 101 })).toBe(true);
   expect(fits({ before: new Date(1000) })).toBe(false);
   expect(fits({ after: new Date(999) })).toBe(true);
-  expect(() => makeFilter({ regex: '(' })).toThrow('not a valid regular expression');
+  expect(() => fits({ regex: '(' })).toThrow('not a valid regular expression');
 });
 
 test('commands are split as a shell splits them', () => {

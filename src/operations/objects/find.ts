@@ -1,18 +1,14 @@
 /** `find`: filters listing entries and formats the matches. */
 import { spawn } from 'node:child_process';
-import { posix } from 'node:path';
-import { matchesWildcard, UsageError } from '../../base/index.js';
+import { UsageError } from '../../base/index.js';
+import { compileRegex, makePathTest, type PathPatterns, type SearchRoot } from './find-patterns.js';
 import type { Listed } from './list.js';
 import type { RemotePlace } from '../transfer/place.js';
 
 /** Concurrent metadata requests. */
 const HEADS_PARALLEL = 16;
 
-export interface FindFilter {
-  readonly name?: string | undefined;
-  readonly path?: string | undefined;
-  readonly ignore?: string | undefined;
-  readonly regex?: string | undefined;
+export interface FindFilter extends PathPatterns {
   readonly largerThan?: number | undefined;
   readonly smallerThan?: number | undefined;
   /** Only entries modified before this time. */
@@ -29,66 +25,59 @@ export interface Found {
 }
 
 /** A test for `key` and its entry. Throws UsageError for a broken regular expression. */
-export function makeFilter(filter: FindFilter): (key: string, entry: Listed) => boolean {
-  const { name, path, ignore, largerThan, smallerThan, before, after } = filter;
-  const regex = filter.regex === undefined ? undefined : compile(filter.regex);
+export function makeFilter(filter: FindFilter, root: SearchRoot): (key: string, entry: Listed) => boolean {
+  const { largerThan, smallerThan, before, after } = filter;
+  const matchesPath = makePathTest(filter, root);
   return (key, entry) => {
-    const base = posix.basename(key);
     const changedAt = entry.modifiedAt ?? new Date(0);
-    if (ignore !== undefined && matchesWildcard(ignore, key)) return false;
-    if (name !== undefined && name !== '' && !matchesWildcard(name, base)) return false;
-    if (path !== undefined && path !== '' && !matchesWildcard(path, key)) return false;
-    if (regex !== undefined && !regex.test(key)) return false;
+    if (!matchesPath(key)) return false;
     if (largerThan !== undefined && entry.sizeBytes <= largerThan) return false;
     if (smallerThan !== undefined && entry.sizeBytes >= smallerThan) return false;
     return !(before !== undefined && changedAt >= before) && !(after !== undefined && changedAt <= after);
   };
 }
 
-/** `key=regex` pairs as tests. Throws UsageError. */
-export function makePairTests(pairs: readonly string[], flag: string): ReadonlyMap<string, RegExp> {
-  return new Map(
-    pairs.map((text) => {
-      const at = text.indexOf('=');
-      if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, 'Expected format: key=regex.');
-      return [text.slice(0, at).toLowerCase(), compile(text.slice(at + 1))];
-    }),
-  );
-}
+/** A key and a test of its value, which is undefined if the key is absent. */
+type PairTest = readonly [key: string, test: (value: string | undefined) => boolean];
 
-function compile(text: string): RegExp {
-  try {
-    return new RegExp(text);
-  } catch (error) {
-    throw new UsageError(`\`${text}\` is not a valid regular expression: ${(error as Error).message}.`);
-  }
+/** `key=regex` pairs as tests. `key=` requires that the key is absent or empty. Throws UsageError. */
+export function makePairTests(pairs: readonly string[], flag: string): PairTest[] {
+  return pairs.map((text) => {
+    const at = text.indexOf('=');
+    if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, 'Expected format: key=regex.');
+    const regex = at === text.length - 1 ? undefined : compileRegex(text.slice(at + 1));
+    return [text.slice(0, at), (value) => (regex === undefined ? !value : value !== undefined && regex.test(value))];
+  });
 }
 
 /** Adds metadata and tags to each found object, in order, and omits those that do not match. */
 export async function* withDetails(
   found: AsyncIterable<Found>,
   place: RemotePlace,
-  wanted: { readonly metadata: ReadonlyMap<string, RegExp>; readonly tags: ReadonlyMap<string, RegExp> },
+  wanted: { readonly metadata: readonly PairTest[]; readonly tags: readonly PairTest[] },
 ): AsyncGenerator<Found> {
-  const fits = (values: Readonly<Record<string, string>>, tests: ReadonlyMap<string, RegExp>): boolean =>
-    [...tests].every(([name, test]) =>
-      Object.entries(values).some(
-        ([key, value]) => key.toLowerCase().replace(/^x-amz-meta-/, '') === name && test.test(value),
-      ),
+  const fits = ({ metadata = {}, tags = {} }: Found): boolean => {
+    const headers = new Map(Object.entries(metadata).map(([name, value]) => [name.toLowerCase(), value]));
+    const header = (name: string): string | undefined => headers.get(`x-amz-meta-${name}`) ?? headers.get(name);
+    return (
+      wanted.metadata.every(([name, test]) => test(header(name.toLowerCase()))) &&
+      wanted.tags.every(([name, test]) => test(Object.hasOwn(tags, name) ? tags[name] : undefined))
     );
+  };
   const detail = async (item: Found): Promise<Found> => {
     const { bucket, key, versionId } = item.entry;
     const head = await place.s3.head(bucket, key, { versionId });
-    const tags = head.headers['x-amz-tagging-count'] === undefined ? {} : await place.s3.tagsOf(bucket, key, versionId);
+    // HEAD omits the count on some services, and for callers who may not read tags. That must not pass as "no tags".
+    const isUntagged =
+      head.headers['x-amz-tagging-count'] === undefined && !wanted.tags.some(([, test]) => test(undefined));
+    const tags = isUntagged ? {} : await place.s3.tagsOf(bucket, key, versionId);
     return { ...item, metadata: shownMetadata(head.headers), tags };
   };
   const select = async (batch: readonly Found[]): Promise<Found[]> =>
-    (await Promise.all(batch.map(detail))).filter(
-      (item) => fits(item.metadata ?? {}, wanted.metadata) && fits(item.tags ?? {}, wanted.tags),
-    );
+    (await Promise.all(batch.map(detail))).filter(fits);
   let batch: Found[] = [];
   for await (const item of found) {
-    if (item.entry.isDeleteMarker === true) continue;
+    if (item.entry.type === 'folder') continue;
     batch.push(item);
     if (batch.length < HEADS_PARALLEL) continue;
     yield* await select(batch);
@@ -114,10 +103,14 @@ export function shownMetadata(
 }
 
 /** Expands `{}` (the key), `{base}`, `{dir}`, `{size}`, `{time}`, `{version}` and `{url}`. `{"base"}` adds quotes. */
-export function expandFormat(format: string, values: Readonly<Record<string, string>>): string {
+export function expandFormat(
+  format: string,
+  values: Readonly<Record<string, string>>,
+  show: (value: string) => string = String,
+): string {
   return format.replace(/\{("?)([a-z]*)\1\}/g, (all, quote: string, name: string) => {
     const value = values[name];
-    return value === undefined ? all : `${quote}${value}${quote}`;
+    return value === undefined ? all : `${quote}${show(value)}${quote}`;
   });
 }
 

@@ -9,7 +9,9 @@ import type { Encryption } from '../../client/index.js';
 import { defaultConfigDir, Session, type Place, type PlaceUse } from '../../operations/index.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
+import { refuseUnsupportedFlags } from './unsupported-flags.js';
 import { Output } from '../output/output.js';
+import { terminalText } from '../output/printable.js';
 import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
 
 /** Time limit for cleanup after Ctrl-C. */
@@ -108,10 +110,14 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const parsed = await this.parse(
       { flags: lenient(flags), baseFlags: lenient(globalFlags), args: this.ctor.args, strict: false },
       spellBooleans(this.argv, all),
-    );
+    ).catch((error: unknown) => {
+      refuseUnsupportedFlags(this.words, this.argv);
+      throw error;
+    });
     this.flags = withEnvironment({ ...unsetBooleans(flags), ...lastValues(parsed.flags, all) } as FlagsOf<T>);
     const unknown = (parsed as { nonExistentFlags?: string[] }).nonExistentFlags ?? [];
     if (unknown[0] !== undefined) {
+      refuseUnsupportedFlags(this.words, unknown);
       throw new UsageError(
         `Invalid command usage, flag provided but not defined: ${unknown[0].replace(/^--/, '-')}`,
         `See \`mts ${this.words} --help\`.`,
@@ -121,7 +127,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
     this.#flagNames = new Set(parsed.raw.flatMap((token) => (token.type === 'flag' ? [token.flag] : [])));
     this.terminal = describeTerminal(this.flags['no-color']);
-    this.paint = await loadPalette(this.terminal.hasColour && !this.flags.json);
+    this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
+    this.paint = await loadPalette(this.#output.hasColors);
     this.session = new Session(this.#sessionOptions());
   }
 
@@ -170,6 +177,12 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   /** A line of a result that has no JSON form of its own. */
   protected print(line: string): void {
     this.#output.line(line);
+  }
+
+  /** Clears the terminal and prints `text` at its top. */
+  protected replaceScreen(text: string): void {
+    process.stdout.write('\u001b[H\u001b[2J');
+    this.print(text);
   }
 
   /** To be awaited in long loops of `say`: resolves when the reader has caught up. */
@@ -247,10 +260,11 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       return;
     }
     this.#output.flush();
-    const sentence = `mts: <ERROR> ${failureSentence(error)}`;
+    const sentence = forStandardError(`mts: <ERROR> ${failureSentence(error)}`);
     const paint = type === 'fatal' ? this.paint?.fatalError : this.paint?.itemError;
     process.stderr.write(`${process.stderr.isTTY === true && paint !== undefined ? paint(sentence) : sentence}\n`);
-    if (this.flags?.debug === true && error instanceof Error) process.stderr.write(`${error.stack ?? ''}\n`);
+    if (this.flags?.debug === true && error instanceof Error)
+      process.stderr.write(`${forStandardError(error.stack ?? '')}\n`);
   }
 
   /** The server-side encryption options, for commands that have encryption flags. */
@@ -267,7 +281,10 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
       customHeaders: Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
       ...(debug
-        ? { trace: (text: string) => void process.stderr.write(text.replace(/^/gm, 'mts: <DEBUG> ') + '\n') }
+        ? {
+            trace: (text: string) =>
+              void process.stderr.write(forStandardError(text).replace(/^/gm, 'mts: <DEBUG> ') + '\n'),
+          }
         : {}),
     };
   }
@@ -297,6 +314,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     process.exit(code);
   }
 }
+
+const forStandardError = (text: string): string => (process.stderr.isTTY === true ? terminalText(text, false) : text);
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 

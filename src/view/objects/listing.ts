@@ -1,5 +1,6 @@
 /** Rows of listings, as `ls`, `tree` and `find` show them. */
 import type { Listed, Place } from '../../operations/index.js';
+import { printable } from '../output/printable.js';
 import { formatListingSize } from '../output/size.js';
 import type { Palette } from '../output/terminal.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
@@ -9,7 +10,7 @@ const timeOf = (entry: Listed): Date => entry.modifiedAt ?? new Date();
 
 /** `[2026-11-22 18:55:35 UTC] 2.9KiB STANDARD b.bin`; with versions also the id and `v3 PUT`. */
 export function listingLine(entry: Listed, paint: Palette, clock = formatTime): string {
-  const name = entry.type === 'folder' ? paint.folder(entry.name) : entry.name;
+  const name = entry.type === 'folder' ? paint.folder(printable(entry.name)) : printable(entry.name);
   const time = paint.time(`[${clock(timeOf(entry))}]`);
   const size = paint.size(formatListingSize(entry.sizeBytes));
   const storageClass = entry.storageClass === '' ? '' : ` ${paint.storageClass(entry.storageClass)}`;

@@ -1,6 +1,7 @@
 /** How `stat` shows objects and buckets. */
 import { accessOf, type BucketDetails, type BucketPolicy, type ObjectStat } from '../../operations/index.js';
 import { ACCESS_RULES } from '../buckets/anonymous.js';
+import { printable } from '../output/printable.js';
 import { formatSize } from '../output/size.js';
 import { formatJsonTime, formatTime } from '../output/time.js';
 
@@ -21,7 +22,7 @@ export function statBlock(stat: ObjectStat): string {
     restore,
     replicationStatus,
   } = stat;
-  const lines = [row('Name', name)];
+  const lines = [row('Name', printable(name))];
   if (modifiedAt !== undefined) lines.push(row('Date', `${formatTime(modifiedAt)} `));
   if (type === 'file') lines.push(row('Size', `${formatSize(sizeBytes).padEnd(6)} `));
   if (etag !== '') lines.push(row('ETag', `${etag} `));
@@ -34,7 +35,10 @@ export function statBlock(stat: ObjectStat): string {
   const names = Object.keys(metadata);
   if (names.length > 0) {
     const width = Math.max(...names.map(({ length }) => length));
-    lines.push(row('Metadata', '').trimEnd(), ...names.map((key) => `  ${key.padEnd(width)}: ${metadata[key] ?? ''} `));
+    lines.push(
+      row('Metadata', '').trimEnd(),
+      ...names.map((key) => `  ${key.padEnd(width)}: ${printable(metadata[key] ?? '')} `),
+    );
   }
   return `${lines.join('\n')}\n`;
 }

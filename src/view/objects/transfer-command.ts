@@ -17,6 +17,7 @@ import {
 import { MtsCommand } from '../cli/command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../cli/failure.js';
+import { printable } from '../output/printable.js';
 import type { ProgressDisplay } from '../output/progress.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 
@@ -154,12 +155,13 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     context: Omit<TransferContext, 'onBytes'>,
     view: RunView,
   ): Promise<void> {
-    const { runTransfers } = await loadTransfers();
+    const { runTransfers, ServerUnreachable, untilUnreachable } = await loadTransfers();
     const display = await this.openDisplay(view);
     let totals: TransferTotals;
     try {
-      totals = await this.untilDone(runTransfers(items, options, context, display.listener));
+      totals = await this.untilDone(runTransfers(items, options, context, untilUnreachable(display.listener)));
     } catch (error) {
+      if (error instanceof ServerUnreachable) throw error;
       throw new Failure('Unable to prepare URL for copying.', error);
     } finally {
       display.close();
@@ -184,7 +186,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       listener: {
         onStart: (item, totals) => {
           const [source, target] = [sourceName(item.source), placeName(item.target)];
-          caption = source;
+          caption = printable(source);
           show(totals);
           isDataOnStdout ||= item.target.kind === 'local' && ownStream(item.target.text) === process.stdout;
           if (hasBar || view.isSummary || isDataOnStdout) return;

@@ -1,6 +1,7 @@
 /**
  * Transfer output: a line per object, the totals table, and their JSON equivalents.
  */
+import { printable } from '../output/printable.js';
 import { formatPreciseSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 
@@ -19,7 +20,7 @@ export interface TransferSummary {
 }
 
 export function transferLine(source: string, target: string): string {
-  return `\`${source}\` -> \`${target}\``;
+  return `\`${printable(source)}\` -> \`${printable(target)}\``;
 }
 
 /** Total, Transferred, Duration and Speed in a box. */

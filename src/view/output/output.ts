@@ -1,15 +1,18 @@
 /** Buffered standard output, so that a listing of a million lines is not a million system calls. */
+import { terminalText } from './printable.js';
 
 /** Characters buffered before a write. */
 const PIECE_CHARACTERS = 32 * 1024;
 
 export class Output {
+  /** True if lines may contain the palette's colors. */
+  hasColors = false;
   #held: string[] = [];
   #heldCharacters = 0;
   #mustWait = false;
 
   line(text: string): void {
-    this.#held.push(text, '\n');
+    this.#held.push(process.stdout.isTTY === true ? terminalText(text, this.hasColors) : text, '\n');
     this.#heldCharacters += text.length + 1;
     if (this.#heldCharacters >= PIECE_CHARACTERS || process.stdout.isTTY === true) this.flush();
   }
