@@ -49,6 +49,14 @@ export async function runHistory({ seed, rounds, minio }: HistoryOptions): Promi
   }
 }
 
+/** MinIO treats a peer that has returned as offline until its next health check. */
+async function untilPeersAreSeenOnline(minio: Member): Promise<void> {
+  await vi.waitFor(async () => {
+    const targets = await minio.admin('GET', 'list-remote-targets', { bucket: 'vault', type: '' });
+    expect(targets).not.toMatch(/"isOnline":\s*false/);
+  }, SETTLED);
+}
+
 class History {
   readonly #random: () => number;
   readonly #log: string[] = [];
@@ -197,6 +205,7 @@ class History {
     grant: async (site) => {
       // MinIO sends a key to a site that missed it only by chance, in one of its later healing rounds.
       if (!site.isMts && this.members.some(({ isOnline }) => !isOnline)) return undefined;
+      if (!site.isMts) await untilPeersAreSeenOnline(site);
       const key = keyOf(`key-${this.#counter++}`);
       await site.iam.accessKeys.create({ ...key, targetUser: 'anna' });
       this.#keys.set(key.accessKey, true);
