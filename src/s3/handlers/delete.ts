@@ -1,7 +1,7 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, closest, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
+import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
 import { removalEvent } from '../../bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../store/index.js';
 import {
@@ -180,7 +180,10 @@ const OBJECT_ELEMENTS: XmlChildren = {
   VersionPurgeStatuses: 'text',
 };
 const DELETE_ELEMENTS: XmlChildren = { Quiet: 'boolean', 'Object*': OBJECT_ELEMENTS };
-const CHECKED_NAME = new RegExp(`^(?:Quiet|Objects?|${Object.keys(OBJECT_ELEMENTS).join('|')})$|version`, 'i');
+const CHECKED_NAME = new RegExp(
+  `^(?:Quiet|Objects?|${Object.keys(OBJECT_ELEMENTS).join('|')})$|^vers|sion.?id$|^v.{4,8}id$|version`,
+  'i',
+);
 
 /**
  * Unknown elements are ignored, as on MinIO, unless they are known ones that are misspelt or misplaced. Without its
@@ -188,7 +191,7 @@ const CHECKED_NAME = new RegExp(`^(?:Quiet|Objects?|${Object.keys(OBJECT_ELEMENT
  */
 function withoutUnrelated(parent: XmlElement): XmlElement {
   const children = parent.children
-    .filter(({ name }) => CHECKED_NAME.test(name) || closest(name.toLowerCase(), ['versionid']) !== undefined)
+    .filter(({ name }) => CHECKED_NAME.test(name))
     .map((entry) => (entry.name === 'Object' ? withoutUnrelated(entry) : entry));
   return { ...parent, children };
 }
