@@ -284,8 +284,7 @@ class HttpListener implements Listener, ConnectionServer {
   #parseFailed(error: ParseError, socket: Socket): void {
     // While a request is in progress, the packet may start inside its body.
     const packet = this.#exchanges.get(socket) === undefined ? withEncodedTarget(error) : undefined;
-    if (packet === undefined) return refuseMalformed(error, socket);
-    detachParser(socket);
+    if (packet === undefined || !detachParser(socket)) return refuseMalformed(error, socket);
     this.#parseAgain(socket, packet);
   }
 

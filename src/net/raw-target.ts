@@ -2,7 +2,6 @@
  * Request targets with unencoded bytes above ASCII, which MinIO accepts and Node's parser rejects. The request is parsed
  * again with those bytes percent-encoded, which names the same object and has the same Signature Version 4.
  */
-import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 
 export interface ParseError extends NodeJS.ErrnoException {
@@ -22,15 +21,22 @@ export function withEncodedTarget({ code, rawPacket }: ParseError): Buffer | und
   return encoded === line ? undefined : Buffer.concat([Buffer.from(encoded), rawPacket.subarray(line.length)]);
 }
 
-/** Takes the failed parser off a connection, as Node does for an upgrade. There is no public interface for it. */
-export function detachParser(socket: Socket): void {
-  const { freeParser } = createRequire(import.meta.url)('node:_http_common') as {
-    readonly freeParser: (parser: unknown, request: null, socket: Socket) => void;
-  };
+interface HttpInternals {
+  readonly freeParser?: (parser: unknown, request: null, socket: Socket) => void;
+}
+
+/**
+ * Takes the failed parser off a connection, as Node does for an upgrade. There is no public interface for it, so this
+ * returns false in a version of Node.js that lacks the internal one.
+ */
+export function detachParser(socket: Socket): boolean {
+  const { freeParser } = (process.getBuiltinModule('node:_http_common') ?? {}) as HttpInternals;
+  if (freeParser === undefined) return false;
   for (const event of socket.eventNames())
     for (const listener of socket.listeners(event))
       if (OF_THE_PARSER.test(listener.name)) socket.off(event, listener as () => void);
   // Bytes that are put back must wait for the next parser.
   Object.assign(socket, { readableFlowing: null });
   freeParser((socket as Socket & { readonly parser: unknown }).parser, null, socket);
+  return true;
 }

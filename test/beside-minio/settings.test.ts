@@ -29,10 +29,12 @@ async function values(settings: Configuration, place: string): Promise<Record<st
   return Object.fromEntries(target?.kv.map(({ key, value }) => [key, value]) ?? []);
 }
 
-it.each([
-  ...(IS_SOAK ? [['in the clear', {}] as const] : []),
+const ENVIRONMENTS: [string, Record<string, string>][] = [
   ['sealed', { MINIO_KMS_SECRET_KEY: `key:${randomBytes(32).toString('base64')}` }],
-])('%s', async (_, env) => {
+  ['in the clear', {}],
+];
+
+it.each(ENVIRONMENTS.slice(0, IS_SOAK ? 2 : 1))('%s', async (_, env) => {
   using folder = temporaryFolder('settings');
   const deployment = {
     manifest: {
