@@ -40,10 +40,11 @@ export default class Cp extends TransferCommand<typeof Cp> {
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
       ...this.ages(flags),
+      filter: await this.nameFilter(flags),
       signal: this.signal,
     });
     const lock = await this.#lockHeaders();
-    const options = await this.runOptions(flags, false);
+    const options = { ...(await this.runOptions(flags, false)), keepsExisting: flags['no-overwrite'] };
     await this.copyAll(plan, { ...options, metadata: { ...options.metadata, ...lock } }, await this.context(flags), {
       failureWords: (source) => `Failed to copy \`${source}\`.`,
       isSummary: false,

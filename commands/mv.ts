@@ -36,9 +36,11 @@ export default class Mv extends TransferCommand<typeof Mv> {
       isRecursive: flags.recursive,
       isMove: true,
       ...this.ages(flags),
+      filter: await this.nameFilter(flags),
       signal: this.signal,
     });
-    await this.copyAll(plan, await this.runOptions(flags, true), await this.context(flags), {
+    const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };
+    await this.copyAll(plan, options, await this.context(flags), {
       failureWords: (source) => `Failed to move \`${source}\`.`,
       isSummary: false,
       isMirror: false,

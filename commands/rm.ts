@@ -5,6 +5,7 @@ import {
   ageFlags,
   EXIT_HELP,
   Failure,
+  filterFlags,
   formatTime,
   printable,
   targetArguments,
@@ -32,6 +33,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
   static override args = targetArguments;
   static override flags = {
     ...ageFlags,
+    ...filterFlags,
     recursive: Flags.boolean({ char: 'r', description: 'remove everything under a prefix or directory' }),
     force: Flags.boolean({ description: 'confirm the removal of multiple objects' }),
     dangerous: Flags.boolean({ description: 'confirm the removal of everything on a server' }),
@@ -62,6 +64,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
       ...this.ages(flags),
+      filter: await this.nameFilter(flags),
       signal: this.signal,
     };
     const places = texts.map((text) => this.#checked(text));

@@ -54,7 +54,14 @@ export * from './buckets/versioning.js';
 export { dueObject, dueText, ruleFlags, ruleTables, ruleOptions } from './buckets/lifecycle.js';
 export { perfCells, PERF_COLUMNS, perfRowJson } from './objects/perf.js';
 export { transferLine } from './objects/transfer.js';
-export { ageFlags, bulkFlags, copyFlags, TransferCommand, writeFlags } from './objects/transfer-command.js';
+export {
+  ageFlags,
+  bulkFlags,
+  copyFlags,
+  filterFlags,
+  TransferCommand,
+  writeFlags,
+} from './objects/transfer-command.js';
 export { taggableArgument, TagCommand, tagFlags } from './objects/tag-command.js';
 export { unknownAlias } from './cli/unknown-alias.js';
 export { shareBlock, shareObject } from './objects/share.js';

@@ -5,6 +5,7 @@ import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
+import type { NameFilter } from './name-filter.js';
 import {
   baseName,
   hasPrefix,
@@ -15,6 +16,7 @@ import {
   refuseOtherKey,
   placeInside,
   placeName,
+  relativeName,
   remoteAt,
   sourceName,
   type Place,
@@ -40,6 +42,7 @@ interface CopyPlanOptions {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
+  readonly filter?: NameFilter | undefined;
   readonly versionId?: string | undefined;
   /** Objects as they were at this time, milliseconds since 1970. */
   readonly rewindMs?: number | undefined;
@@ -68,7 +71,11 @@ export async function* planCopies(
   async function* plan(): AsyncGenerator<CopyItem> {
     for (const source of sources) {
       for await (const item of planSource(source, target, targetIsFolder, options)) {
-        if (passesAge(item.modifiedMs, options)) yield item;
+        const isFilteredOut =
+          source.kind === 'remote' &&
+          item.source.kind === 'remote' &&
+          options.filter?.selects(relativeName(source, item.source.bucket, item.source.key)) === false;
+        if (!isFilteredOut && passesAge(item.modifiedMs, options)) yield item;
       }
     }
   }
@@ -127,6 +134,7 @@ async function* planLocal(
   });
   if (!stats.isDirectory()) {
     if (!stats.isFile()) throw new UsageError(`\`${path}\` is neither a file nor a directory.`);
+    if (options.filter?.selects(baseName(source)) === false) return;
     yield { source, sizeBytes: stats.size, modifiedMs: stats.mtimeMs, etag: '', target: single };
     return;
   }
@@ -134,8 +142,10 @@ async function* planLocal(
   // `data/` means the directory's contents, `data` the directory itself.
   const root = source.text.endsWith('/') || source.text === '.' || source.text.endsWith('/.') ? path : dirname(path);
   const leading = path.slice(root.length).replace(/^\//, '');
-  for await (const entry of walkTree(path, options.signal)) {
+  for await (const entry of walkTree(path, options.signal, options.filter)) {
     if (entry.kind === 'folder') continue;
+    // An unreadable directory may contain selected files, so it is reported.
+    if (!entry.name.endsWith('/') && options.filter?.selects(entry.name) === false) continue;
     const name = leading === '' ? entry.name : `${leading}/${entry.name}`;
     const facts =
       entry.kind === 'file'

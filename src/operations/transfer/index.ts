@@ -3,6 +3,7 @@ export { parseChecksum } from './checksum.js';
 export { planCopies, type CopyItem } from './copy-plan.js';
 export { parseAttributes, parseTags } from './attributes.js';
 export { ownStream } from './local-target.js';
+export { NameFilter } from './name-filter.js';
 export { parseSize } from './parts.js';
 export { pipeToFile, pipeToObject } from './pipe.js';
 export { baseName, isFolder, placeInside, placeName, sourceName } from './place.js';

@@ -1,7 +1,7 @@
 /**
  * Both ends of a transfer as values: a local path, or a bucket and key on a server.
  */
-import { stat } from 'node:fs/promises';
+import { lstat, stat } from 'node:fs/promises';
 import { join, normalize, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
@@ -50,6 +50,26 @@ export function placeInside(folder: Place, name: string): Place {
 
 export function remoteAt(place: RemotePlace, bucket: string, key: string): RemotePlace {
   return { ...place, bucket, key, text: `${place.alias}/${bucket}/${key}` };
+}
+
+/** The name that --include and --exclude match: relative to the prefix that `argument` names, or else to its parent. */
+export function relativeName(argument: RemotePlace, bucket: string, key: string): string {
+  if (argument.bucket === '') return `${bucket}/${key}`;
+  const isInside = argument.key !== '' && !argument.key.endsWith('/') && key.startsWith(`${argument.key}/`);
+  return key.slice(isInside ? argument.key.length + 1 : argument.key.lastIndexOf('/') + 1);
+}
+
+/** True if a file, link or object has this name. */
+export async function exists(place: Place, signal: AbortSignal): Promise<boolean> {
+  try {
+    await (place.kind === 'local' ? lstat(place.text) : place.s3.head(place.bucket, place.key, { signal }));
+    return true;
+  } catch (error) {
+    if (isS3Error(error) ? error.status === 404 : (error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    // HEAD without the key of an SSE-C object fails with 400.
+    if (place.kind === 'remote' && isS3Error(error) && error.status === 400) return isObject(place, signal);
+    throw error;
+  }
 }
 
 /** The name after the last slash. */

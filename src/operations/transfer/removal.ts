@@ -8,12 +8,15 @@ import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
 import { isS3Error, type DeleteItem, type S3, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
+import type { NameFilter } from './name-filter.js';
 import {
+  baseName,
   hasPrefix,
   refuseOtherKey,
   namedKeys,
   prefixOnlyError,
   placeName,
+  relativeName,
   remoteAt,
   type LocalPlace,
   type Place,
@@ -30,11 +33,17 @@ export interface RemovalOptions {
   readonly isIncomplete: boolean;
   readonly isDryRun: boolean;
   readonly isBypassing: boolean;
+  readonly filter?: NameFilter | undefined;
   readonly versionId?: string | undefined;
   readonly rewindMs?: number | undefined;
   readonly beforeMs?: number | undefined;
   readonly afterMs?: number | undefined;
   readonly signal: AbortSignal;
+}
+
+interface RemoteRemoval extends RemovalOptions {
+  /** The result of `filter` for an object. */
+  readonly selects: (bucket: string, key: string) => boolean;
 }
 
 /** One thing removed, or that would be (`isDryRun`), or that could not be (`error`). */
@@ -57,8 +66,17 @@ interface Victim extends DeleteItem {
 
 /** Removes what `place` names. Failures of single keys are results; a listing that fails is thrown. */
 export async function* removePlace(place: Place, options: RemovalOptions): AsyncGenerator<RemovalResult> {
-  if (place.kind === 'local') yield* removeLocal(place, options);
-  else if (place.bucket === '') {
+  if (place.kind === 'local') {
+    yield* removeLocal(place, options);
+    return;
+  }
+  const selects = (bucket: string, key: string): boolean =>
+    options.filter?.selects(relativeName(place, bucket, key)) ?? true;
+  yield* removeRemote(place, { ...options, selects });
+}
+
+async function* removeRemote(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  if (place.bucket === '') {
     for (const bucket of await place.s3.listBuckets(options.signal))
       yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(place, bucket.name, ''), options);
   } else if (place.key === '' && !options.isRecursive) {
@@ -88,9 +106,10 @@ export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): 
   }
 }
 
-async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+async function* removeOne(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   const { s3, bucket, key } = place;
   const { versionId, signal } = options;
+  if (!options.selects(bucket, key)) return;
   try {
     await refuseOtherKey(place, signal);
     const head = await s3.head(bucket, key, { versionId, signal });
@@ -114,7 +133,7 @@ async function* removeOne(place: RemotePlace, options: RemovalOptions): AsyncGen
   yield* removeBatch(place, [{ key, versionId }], options);
 }
 
-async function* removeMany(place: RemotePlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+async function* removeMany(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   let batch: Victim[] = [];
   for await (const victim of victimsOf(place, options)) {
     batch.push(victim);
@@ -125,7 +144,7 @@ async function* removeMany(place: RemotePlace, options: RemovalOptions): AsyncGe
   yield* removeBatch(place, batch, options);
 }
 
-async function* victimsOf(place: RemotePlace, options: RemovalOptions): AsyncGenerator<Victim> {
+async function* victimsOf(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<Victim> {
   const { s3, bucket, key } = place;
   const { signal, rewindMs } = options;
   const withVersions = options.isVersions || rewindMs !== undefined;
@@ -145,7 +164,7 @@ async function* victimsOf(place: RemotePlace, options: RemovalOptions): AsyncGen
       continue;
     }
     isThere = true;
-    if (!passesAge(entry.modifiedAt.getTime(), options)) continue;
+    if (!options.selects(bucket, entry.key) || !passesAge(entry.modifiedAt.getTime(), options)) continue;
     if (options.isVersions) {
       const version = entry as VersionEntry;
       if (options.isNonCurrent && version.isLatest && !version.isDeleteMarker) continue;
@@ -186,13 +205,13 @@ async function* removeBatch(
   }
 }
 
-async function* removeUploads(place: RemotePlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+async function* removeUploads(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
   const { s3, bucket, key } = place;
   const { signal } = options;
   const isNamed = options.isRecursive ? await namedKeys(place, signal) : (candidate: string) => candidate === key;
   for await (const page of pages((marker) => s3.listUploads(bucket, { prefix: key, marker, signal }))) {
     for (const upload of page.entries) {
-      if (!isNamed(upload.key)) continue;
+      if (!isNamed(upload.key) || !options.selects(bucket, upload.key)) continue;
       if (!passesAge(upload.startedAt.getTime(), options)) continue;
       if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
       yield {
@@ -217,6 +236,7 @@ async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGe
     return { name, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };
   if (!stats.isDirectory()) {
+    if (options.filter?.selects(baseName(place)) === false) return;
     const result = await remove(path, placeName(place), stats.mtimeMs);
     if (result) yield result;
     return;
@@ -224,10 +244,12 @@ async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGe
   if (!options.isRecursive) {
     throw new UsageError(`\`${place.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
   }
-  for await (const file of walkFiles(path, options.signal)) {
+  for await (const file of walkFiles(path, options.signal, options.filter)) {
+    if (options.filter?.selects(file.name) === false) continue;
     const result = await remove(file.path, join(placeName(place), file.name), file.modifiedMs);
     if (result) yield result;
   }
-  const isWhole = !options.isDryRun && options.beforeMs === undefined && options.afterMs === undefined;
+  const isWhole =
+    !options.isDryRun && [options.beforeMs, options.afterMs, options.filter].every((each) => each === undefined);
   if (isWhole) await rm(path, { recursive: true, force: true });
 }

@@ -2,13 +2,14 @@
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
 import { join } from 'node:path';
-import { RETRY_DEFAULT } from '../../client/index.js';
+import { isS3Error, RETRY_DEFAULT } from '../../client/index.js';
 import { Concurrency } from './concurrency.js';
 import type { CopyItem } from './copy-plan.js';
 import { moveItem } from './move.js';
 import { Slots } from '../../base/index.js';
 import { forEachParallel, readAhead } from './parallel.js';
 import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize, SMALL_BYTES_MAX } from './parts.js';
+import { exists } from './place.js';
 import type { TransferContext } from './send.js';
 import { SessionStore } from './sessions.js';
 import { transferItem, type TransferOptions } from './transfer.js';
@@ -45,6 +46,8 @@ export interface RunOptions extends TransferOptions {
   readonly itemParallel?: number | undefined;
   /** Remove each source after its copy. */
   readonly isMove: boolean;
+  /** Skip items whose target exists; a move keeps their sources. */
+  readonly keepsExisting?: boolean;
 }
 
 export function emptyTotals(): TransferTotals {
@@ -64,6 +67,7 @@ export async function runTransfers(
 ): Promise<TransferTotals> {
   const shared: TransferContext = {
     ...context,
+    writeCondition: options.keepsExisting === true ? { 'if-none-match': '*' } : undefined,
     onBytes: (count) => {
       totals.movedBytes += count;
       listener.onBytes(totals);
@@ -73,16 +77,26 @@ export async function runTransfers(
     totals.itemCount += 1;
     totals.sizeBytes += item.sizeBytes;
   });
+  const skip = (item: CopyItem): void => {
+    totals.itemCount -= 1;
+    totals.sizeBytes -= item.sizeBytes;
+  };
   const transfer = async (item: CopyItem): Promise<void> => {
     context.signal.throwIfAborted();
-    if (item.refusal === undefined) listener.onStart(item, totals);
     try {
+      if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
+      if (item.refusal === undefined) listener.onStart(item, totals);
       const copy = (): Promise<string> => transferItem(item, options, shared);
       const state = await (options.isMove ? moveItem(item, context.signal, copy) : copy());
       totals.doneCount += 1;
       listener.onDone?.(item, state);
     } catch (error) {
       context.signal.throwIfAborted();
+      const isCreatedMeanwhile =
+        options.keepsExisting === true &&
+        isS3Error(error, 'PreconditionFailed') &&
+        (await exists(item.target, context.signal).catch(() => false));
+      if (isCreatedMeanwhile) return skip(item);
       totals.failedCount += 1;
       listener.onFailed(item, error);
     }

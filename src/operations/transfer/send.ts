@@ -45,6 +45,8 @@ export interface TransferContext {
   readonly uploadLimit?: RateLimit | undefined;
   readonly downloadLimit?: RateLimit | undefined;
   readonly checksum?: Checksum | undefined;
+  /** Headers for the request that creates an object. */
+  readonly writeCondition?: Readonly<Record<string, string>> | undefined;
   readonly retry: RetryPolicy;
   /** Reports transferred bytes; a negative count means they must be transferred again. */
   readonly onBytes: (count: number) => void;
@@ -79,7 +81,7 @@ async function sendSmall(
   source: ByteSource,
   { s3, bucket, key }: ObjectPlace,
   headers: Readonly<Record<string, string>>,
-  { checksum, onBytes, retry, signal }: TransferContext,
+  { checksum, onBytes, retry, signal, writeCondition = {} }: TransferContext,
 ): Promise<string> {
   const attempt = async (): Promise<string> => {
     const bytes = source.sizeBytes === 0 ? Buffer.alloc(0) : await source.read(signal);
@@ -87,7 +89,7 @@ async function sendSmall(
     const all = { ...headers, ...(await checksum?.compute([bytes]))?.headers };
     const send = (proof: Readonly<Record<string, string>>): Promise<Written> =>
       s3.put(bucket, key, bytes, { headers: { ...all, ...proof }, signal });
-    const { etag } = await verified(s3, await send({}), md5, send);
+    const { etag } = await verified(s3, await send(writeCondition), md5, send);
     onBytes(bytes.length);
     return etag;
   };
@@ -112,7 +114,8 @@ async function sendWhole(
       const checksum = await context.checksum?.compute(await openRange(source, range, context.signal));
       const { written } = await attemptSend(target.s3, source, range, context, (body, proof) =>
         target.s3.put(target.bucket, target.key, body, {
-          headers: { ...headers, ...checksum?.headers, ...proof },
+          // A repetition with Content-MD5 replaces this upload's own object.
+          headers: { ...headers, ...checksum?.headers, ...('content-md5' in proof ? proof : context.writeCondition) },
           signal: context.signal,
         }),
       );
@@ -317,7 +320,7 @@ class MultipartSend {
     const parts = [...this.#finished.values()].sort((a, b) => a.partNumber - b.partNumber);
     const { signal } = context;
     const options = {
-      headers: context.checksum?.completeHeaders,
+      headers: { ...context.checksum?.completeHeaders, ...context.writeCondition },
       sizeBytes: source.sizeBytes,
       startedMs: Date.now(),
       signal,

@@ -34,7 +34,7 @@ export async function copyOnServer(
   const { etag } = await context.slots.run(() =>
     copyUnchanged(source, facts, target, context, (condition) =>
       target.s3.copy(source, target.bucket, target.key, {
-        headers: { ...headers, ...condition },
+        headers: { ...headers, ...condition, ...context.writeCondition },
         signal: context.signal,
       }),
     ),
@@ -127,7 +127,7 @@ async function copyParts(
       }),
     );
     parts.sort((a, b) => a.partNumber - b.partNumber);
-    const options = { sizeBytes: facts.sizeBytes, startedMs: Date.now(), signal };
+    const options = { sizeBytes: facts.sizeBytes, startedMs: Date.now(), headers: context.writeCondition, signal };
     const { etag } = await withRetry(
       () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, options),
       signal,

@@ -9,6 +9,7 @@ import {
   parseCutoff,
   parseRewind,
   type CopyItem,
+  type RemovalOptions,
   type RunOptions,
   type TransferContext,
   type TransferListener,
@@ -54,8 +55,23 @@ export const bulkFlags = {
   }),
 };
 
+export const filterFlags = {
+  exclude: Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'exclude names that match this pattern, e.g. "*.tmp"',
+  }),
+  include: Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'include only names that match this pattern and no --exclude pattern, e.g. "*.jpg"',
+  }),
+};
+
 export const copyFlags = {
   ...bulkFlags,
+  ...filterFlags,
+  'no-overwrite': Flags.boolean({ description: 'skip sources whose target exists' }),
   recursive: Flags.boolean({ char: 'r', description: 'include everything under a directory or prefix' }),
   tags: Flags.string({
     multiple: true,
@@ -101,6 +117,19 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       beforeMs: older === undefined ? undefined : parseCutoff(older, '--older-than', Date.now()).getTime(),
       afterMs: newer === undefined ? undefined : parseCutoff(newer, '--newer-than', Date.now()).getTime(),
     };
+  }
+
+  /** `--include` and `--exclude`; undefined if neither is given. */
+  protected async nameFilter(flags: {
+    readonly include?: string[] | undefined;
+    readonly exclude?: string[] | undefined;
+  }): Promise<RemovalOptions['filter']> {
+    const { include = [], exclude = [] } = flags;
+    if (include.length + exclude.length === 0) return undefined;
+    if ([...include, ...exclude].includes(''))
+      throw new UsageError('A pattern of --include or --exclude is empty.', 'Check for an unset shell variable.');
+    const { NameFilter } = await loadTransfers();
+    return new NameFilter({ include, exclude });
   }
 
   protected rewindMs(text: string | undefined): number | undefined {
