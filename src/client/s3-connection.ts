@@ -47,6 +47,8 @@ const REQUEST_RETRY: RetryPolicy = {
 const REROUTES_MAX = 3;
 /** Health checks need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
+/** A smaller body is sent before a refusal can close the connection. */
+const LARGE_BODY_BYTES = 256 * 1024;
 const THROTTLING_STATUS = new Set([429, 503]);
 
 /**
@@ -105,6 +107,11 @@ export class S3Connection {
   readonly #routes: Routes;
   /** The buckets that refused a request without a checksum. */
   readonly #checksumBuckets = new Set<string>();
+  /**
+   * A server that refuses an upload may close the connection while the body is sent, which loses its response. After
+   * that, large uploads ask first.
+   */
+  #expectsContinue = false;
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
     this.alias = alias;
@@ -204,6 +211,8 @@ export class S3Connection {
         try {
           return await once(sent, isRepeated);
         } catch (error) {
+          if (isLarge(body) && error instanceof ConnectionError && isInterruptedCode(error.code))
+            this.#expectsContinue = true;
           if (!(error instanceof S3Error)) throw error;
           if (THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
           if (reroutes === REROUTES_MAX || !(await this.#adapt(sent, route, error))) throw error;
@@ -258,6 +267,7 @@ export class S3Connection {
       headers,
       signal: request.signal,
       isSlow: request.isSlow,
+      expectsContinue: this.#expectsContinue && isLarge(body),
       body: isStream
         ? openBody(body, isChunked ? new ChunkSigner(context, seed, chunkBytesOf(body.isFast === true)) : undefined)
         : body,
@@ -352,6 +362,9 @@ export class S3Connection {
 /** The region for the text of a LocationConstraint. */
 export const regionOfLocation = (text: string): string =>
   text === '' ? 'us-east-1' : text === 'EU' ? 'eu-west-1' : text;
+
+const isLarge = (body: S3Body | undefined): boolean =>
+  body !== undefined && (body instanceof Uint8Array ? body.length : body.sizeBytes) >= LARGE_BODY_BYTES;
 
 function openBody(body: { open(): Readable }, signer: ChunkSigner | undefined): Readable {
   const source = body.open();

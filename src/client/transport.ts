@@ -30,6 +30,8 @@ const PROBE_AFTER_MS = 15_000;
 
 /** The time for a proxy to accept a connection and to reach the server. */
 const PROXY_TIMEOUT_MS = 30_000;
+/** The body is sent after this long if the server ignores `Expect: 100-continue`. */
+const CONTINUE_MS = 1_000;
 const TLS_PROBE_MS = 2_000;
 
 const READ_BYTES = 512 * 1024;
@@ -71,6 +73,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
   /** The server may take a long time to respond. */
   readonly isSlow?: boolean | undefined;
+  /** Lets the server refuse the request before the body is sent. */
+  readonly expectsContinue?: boolean;
 }
 
 export interface HttpResponse {
@@ -154,7 +158,9 @@ export class Transport {
     const link = this.#linkTo(target.origin);
     const { proxy } = link;
     const encoded = encodeHeaders(texts);
-    const headers = encoded ?? texts;
+    // With Expect, Node.js would encode headers outside ASCII twice.
+    const waits = request.expectsContinue === true && encoded === undefined;
+    const headers = encoded ?? (waits ? { ...texts, expect: '100-continue' } : texts);
     const options: RequestOptions = {
       method,
       host: link.host,
@@ -194,16 +200,10 @@ export class Transport {
           body: incoming,
         });
       });
-      if (body === undefined) outgoing.end();
-      else if (!(body instanceof Uint8Array)) {
-        body.once('error', (error) => outgoing.destroy(error));
-        body.pipe(outgoing);
-      } else if (encoded === undefined) outgoing.end(body);
-      else {
-        // `end(body)` would reveal the length before the headers are written; see encodeHeaders.
-        outgoing.write(body);
-        outgoing.end();
-      }
+      // The stream can fail before it is piped; writeBody finds the error.
+      if (waits && !(body instanceof Uint8Array)) body?.on('error', () => undefined);
+      if (waits) afterContinue(outgoing, () => writeBody(outgoing, body, true));
+      else writeBody(outgoing, body, encoded === undefined);
     });
   }
 
@@ -281,6 +281,35 @@ export class Transport {
       },
     };
   }
+}
+
+function writeBody(outgoing: http.ClientRequest, body: HttpRequest['body'], hasAsciiHeaders: boolean): void {
+  if (body === undefined) outgoing.end();
+  else if (!(body instanceof Uint8Array)) {
+    if (body.errored !== null) outgoing.destroy(body.errored);
+    body.once('error', (error) => outgoing.destroy(error));
+    body.pipe(outgoing);
+  } else if (hasAsciiHeaders) outgoing.end(body);
+  else {
+    // `end(body)` would reveal the length before the headers are written; see encodeHeaders.
+    outgoing.write(body);
+    outgoing.end();
+  }
+}
+
+/** Calls `send` when the server asks for the body or stays silent, but not if it has responded. */
+function afterContinue(outgoing: http.ClientRequest, send: () => void): void {
+  let timer = setTimeout(() => {
+    outgoing.off('continue', onContinue);
+    send();
+  }, CONTINUE_MS);
+  const cancel = (): void => clearTimeout(timer);
+  const onContinue = (): void => {
+    cancel();
+    // A refusal can follow in the same packet.
+    timer = setTimeout(send);
+  };
+  outgoing.once('continue', onContinue).once('response', cancel).once('close', cancel);
 }
 
 /** TLS is loaded only when it is needed, because that takes as long as a request. */

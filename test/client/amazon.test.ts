@@ -1,8 +1,12 @@
 /** What Amazon S3 documents, and MinIO does not need. No test here connects to anything but its own server. */
 import { hash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { S3Error } from '../../src/client/errors.js';
+import { S3 } from '../../src/client/index.js';
 import { Routes } from '../../src/client/routes.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
@@ -72,4 +76,22 @@ test('a request that is refused with a checksum too fails', async () => {
     await expect(s3.put('vault', 'a', data)).rejects.toMatchObject({ code: 'InvalidRequest' });
     expect(asked).toHaveLength(2);
   });
+});
+
+test('an upload whose refusal is lost with the connection asks before it sends the body again', async () => {
+  const received: number[] = [];
+  const server = createServer((request) => request.socket.destroy()).on('checkContinue', (request, response) => {
+    if (!('content-md5' in request.headers))
+      return void response.writeHead(400).end('<Error><Code>MissingContentMD5</Code></Error>');
+    response.writeContinue();
+    void request.toArray().then((chunks: Buffer[]) => response.end(void received.push(Buffer.concat(chunks).length)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const s3 = new S3({ name: 'x', url, accessKey: '', secretKey: '', api: 's3v4', path: 'auto', source: '' });
+  const large = Buffer.alloc(1 << 20);
+  await s3.put('vault', 'a', { sizeBytes: large.length, open: () => Readable.from([large]) });
+  await s3.put('vault', 'b', large);
+  expect(received).toEqual([large.length, large.length]);
 });
