@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../src/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Place } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
+import { EXIT_HELP, Failure, MtsCommand, printable, targetArguments } from '../src/view/index.js';
 
 export default class Diff extends MtsCommand<typeof Diff> {
   static override summary = 'List differences in name, size and content between two directories or buckets.';
@@ -42,7 +42,7 @@ export default class Diff extends MtsCommand<typeof Diff> {
               : this.paint.time('!');
         this.say(
           { status: 'success', first: firstUrl, second: secondUrl, diff: code },
-          `${sign} ${secondUrl || firstUrl}`,
+          `${sign} ${printable(secondUrl || firstUrl)}`,
         );
         await this.outputReady();
       }

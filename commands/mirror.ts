@@ -18,6 +18,7 @@ import {
   EXIT_HELP,
   Failure,
   formatSize,
+  printable,
   refuseEmptyFlags,
   transferLine,
   TransferCommand,
@@ -207,7 +208,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         const [from, to] = [sourceName(source), placeName(target)];
         tell(from, to, sizeBytes, transferLine(from, to));
       },
-      onRemove: (place) => tell('', placeName(place), 0, `Removing \`${placeName(place)}\``),
+      onRemove: (place) => tell('', placeName(place), 0, `Removing \`${printable(placeName(place))}\``),
     };
   }
 
@@ -228,7 +229,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
             totalSize: totals.sizeBytes,
             ...this.#event(isWatching, 's3:ObjectRemoved:Delete'),
           },
-          `${isWatching ? `${stamp()} ` : ''}Removed \`${name}\``,
+          `${isWatching ? `${stamp()} ` : ''}Removed \`${printable(name)}\``,
         );
         this.flushOutput();
       },
