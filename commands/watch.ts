@@ -63,21 +63,21 @@ export default class Watch extends MtsCommand<typeof Watch> {
   }
 
   async #watchFolder(path: string): Promise<void> {
-    const { listenEvents, FolderWatch } = await loadEvents();
+    const { listenEvents, watchFiles } = await loadEvents();
     const { events, prefix, suffix } = this.flags;
     const wanted = listenEvents(events);
     const root = resolve(path);
-    const watching = await FolderWatch.open(root, (reason) =>
-      this.itemFailed('Unable to watch all directories', reason),
+    const names = await watchFiles(root, this.signal, (reason) =>
+      this.itemFailed('Some changes are not reported.', reason),
     ).catch(failWith(`Unable to watch ${path}.`));
-    for await (const { name } of watching.changes(this.signal)) {
+    for await (const name of names) {
       const full = join(root, name);
       const now = await stat(full).catch(() => undefined);
       const [event, pattern] =
         now === undefined
           ? ['s3:ObjectRemoved:Delete', 's3:ObjectRemoved:*']
           : ['s3:ObjectCreated:Put', 's3:ObjectCreated:*'];
-      if (name === '' || !wanted.includes(pattern) || !name.startsWith(prefix) || !name.endsWith(suffix)) continue;
+      if (!wanted.includes(pattern) || !name.startsWith(prefix) || !name.endsWith(suffix)) continue;
       this.#show({ name: event, time: new Date().toISOString(), path: full, sizeBytes: now?.size ?? 0, source: {} });
     }
   }
