@@ -147,10 +147,10 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const durationMs = performance.now() - startedMs;
     const { detail } = step.value;
     this.say(
-      view.healSummaryObject(live.tally, durationMs, detail),
+      view.healSummaryObject(live.tally, durationMs, detail, flags['dry-run']),
       view.healSummary(live.tally, { durationMs, isDryRun: flags['dry-run'], detail, paint: this.paint }),
     );
-    if (detail !== '' || live.tally.failed > 0) process.exitCode = EXIT.failed;
+    if (detail !== '' || !live.tally.isSuccess(flags['dry-run'])) process.exitCode = EXIT.failed;
   }
 
   #line(live: LiveHeal, line: string): void {

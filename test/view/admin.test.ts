@@ -145,6 +145,16 @@ describe('a heal', () => {
     });
   });
 
+  it('fails if a drive is offline, without calling its items missing', () => {
+    const states = ['ok', 'ok', 'ok', 'offline'];
+    const tally = new HealTally();
+    tally.add(item(states, states));
+    const summary = healSummary(tally, { durationMs: 1000, isDryRun: false, detail: '', paint });
+    expect(summary.split('\n').slice(1)).toEqual(['  ✖ /d4: offline, 1 item not checked']);
+    expect(healSummaryObject(tally, 1000, '')).toMatchObject({ status: 'error', items_incomplete: 1 });
+    expect(healSummaryObject(tally, 1000, '', true)).toMatchObject({ status: 'success' });
+  });
+
   it('does not say of drives that they lack what was put into the quarantine', () => {
     const tally = new HealTally();
     tally.add(

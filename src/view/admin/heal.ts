@@ -118,8 +118,10 @@ export class HealTally {
   bytes = 0;
   bytesHealed = 0;
   current = '';
-  /** By endpoint: the items that were missing or corrupted on the drive, and how many still are. */
-  readonly drives = new Map<string, { bad: number; left: number }>();
+  /** Items that a drive still lacks, or that could not be checked on an offline drive. */
+  incomplete = 0;
+  /** By endpoint: the items that were missing or corrupted, how many still are, and those skipped while offline. */
+  readonly drives = new Map<string, { bad: number; left: number; skipped: number }>();
 
   add(item: HealResultItem): void {
     const isObject = item.type === 'object';
@@ -140,13 +142,26 @@ export class HealTally {
       this.quarantined++;
       return;
     }
+    // It was written or deleted during the heal, so the drives may differ for a moment.
+    if (item.mts?.outcome === 'skipped') return;
+    // The remains of a deleted item are healed by removing them from every drive.
+    if (goodOf(after(item)) > 0 && goodOf(after(item)) < after(item).length) this.incomplete++;
     before(item).forEach((drive, index) => {
       const name = drive.endpoint === undefined || drive.endpoint === '' ? `drive ${index + 1}` : drive.endpoint;
-      const tally = this.drives.get(name) ?? { bad: 0, left: 0 };
-      if (drive.state !== 'ok') tally.bad++;
-      if ((after(item)[index]?.state ?? drive.state) !== 'ok') tally.left++;
+      const tally = this.drives.get(name) ?? { bad: 0, left: 0, skipped: 0 };
+      const state = after(item)[index]?.state ?? drive.state;
+      if (state === 'offline') tally.skipped++;
+      else {
+        if (drive.state !== 'ok') tally.bad++;
+        if (state !== 'ok') tally.left++;
+      }
       this.drives.set(name, tally);
     });
+  }
+
+  /** A dry run is not expected to heal anything. */
+  isSuccess(isDryRun: boolean): boolean {
+    return this.failed === 0 && (isDryRun || this.incomplete === 0);
   }
 }
 
@@ -182,8 +197,8 @@ export function healProgressLine(tally: HealTally, facts: ProgressFacts): string
 
 /** One block per drive: green if nothing was missing, yellow if all was healed, red if something is still missing. */
 export function healDrivesLine(tally: HealTally, paint: Palette): string {
-  const blocks = [...tally.drives.values()].map(({ bad, left }) =>
-    bad === 0 ? paint.good('●') : left === 0 ? paint.size('◐') : paint.bad('✖'),
+  const blocks = [...tally.drives.values()].map(({ bad, left, skipped }) =>
+    skipped > 0 ? paint.bad('✖') : bad === 0 ? paint.good('●') : left === 0 ? paint.size('◐') : paint.bad('✖'),
   );
   return blocks.length === 0 ? '' : `  drives ${blocks.join('')}`;
 }
@@ -206,6 +221,11 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
         `  ${left === 0 || isDryRun ? paint.size('◐') : paint.bad('✖')} ${endpoint}: ${plural(bad, 'item')} ` +
         `missing or corrupted${isDryRun ? '' : left === 0 ? ', all healed' : `, ${left} not healed`}`,
     );
+  const offline = [...tally.drives]
+    .filter(([, { skipped }]) => skipped > 0)
+    .map(
+      ([endpoint, { skipped }]) => `  ${paint.bad('✖')} ${endpoint}: offline, ${plural(skipped, 'item')} not checked`,
+    );
   const head = isDryRun
     ? `Would heal:\t${healable}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytes)} in ${formatRemaining(durationMs)}`
     : `Healed:\t${tally.objectsHealed}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytesHealed)} in ${formatRemaining(durationMs)}`;
@@ -217,12 +237,13 @@ export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, pa
       ? [`In quarantine:\t${plural(tally.quarantined, 'version')}; see \`mts admin quarantine list\``]
       : []),
     ...drives,
+    ...offline,
   ].join('\n');
 }
 
-export function healSummaryObject(tally: HealTally, durationMs: number, detail: string): object {
+export function healSummaryObject(tally: HealTally, durationMs: number, detail: string, isDryRun = false): object {
   return {
-    status: detail === '' && tally.failed === 0 ? 'success' : 'error',
+    status: detail === '' && tally.isSuccess(isDryRun) ? 'success' : 'error',
     error: detail,
     type: 'summary',
     objects_scanned: tally.objects,
@@ -230,6 +251,7 @@ export function healSummaryObject(tally: HealTally, durationMs: number, detail: 
     items_scanned: tally.items,
     items_healed: tally.itemsHealed,
     items_failed: tally.failed,
+    items_incomplete: tally.incomplete,
     items_quarantined: tally.quarantined,
     size: tally.bytes,
     size_healed: tally.bytesHealed,
