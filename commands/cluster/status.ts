@@ -47,15 +47,17 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
 
   async #serverLook(target: string): Promise<() => Promise<ClusterState>> {
     const { admin } = await this.target(target);
-    const { clusterState } = await loadCluster();
+    const { clusterState, detailSignal } = await loadCluster();
     return async () => {
+      const requested = admin.info(this.signal);
+      const details = detailSignal(requested, this.signal);
       const [info, storage, background] = await Promise.all([
-        admin.info(this.signal).catch((error: unknown) => {
+        requested.catch((error: unknown) => {
           throw new Failure('Unable to get the cluster status.', error);
         }),
         // Optional: a single-drive server has no background healing, and old servers have no storage info.
-        admin.storageInfo(this.signal).catch(() => undefined),
-        admin.backgroundHeal(this.signal).catch(() => undefined),
+        admin.storageInfo(details).catch(() => undefined),
+        admin.backgroundHeal(details).catch(() => undefined),
       ]);
       return clusterState({ info, storage, background, nowMs: Date.now() });
     };

@@ -4,6 +4,7 @@
  * names.
  */
 export { createAdminHandler, isAdminPath, type AdminHandler } from './handler.js';
+export { WaitingApi, type WaitingApiOptions } from './waiting.js';
 export { HealSequences } from './heal-sequences.js';
 export { logEntry } from './calls/streams.js';
 export { RecentLog } from './recent-log.js';

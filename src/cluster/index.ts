@@ -3,7 +3,13 @@
  * into pools and sets, `identity/` interprets each drive's format.json, `pools/` assigns drives to slots and monitors
  * them, and `locks/` has the distributed locks. It knows nothing about objects.
  */
-export { openDeployment, type OpenDeploymentOptions, type OpenedDeployment } from './pools/bootstrap.js';
+export {
+  openDeployment,
+  type OpenDeploymentOptions,
+  type OpenedDeployment,
+  type WaitingState,
+} from './pools/bootstrap.js';
+export type { WaitingDrive } from './pools/waiting-drives.js';
 export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';
 export { UnresolvedHostError, type Hosts, type NodeAddress } from './layout/node-addresses.js';
 export type * from './locks/locker.js';

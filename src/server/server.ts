@@ -2,7 +2,7 @@
  * The composition root: opens each service after its dependencies, and closes them in reverse order. Several servers
  * can run in one process; nothing here is global.
  */
-import { RecentLog } from '../admin/index.js';
+import { RecentLog, WaitingApi, type WaitingApiOptions } from '../admin/index.js';
 import { SystemClock, Tracer, systemRandom, type Log } from '../base/index.js';
 import {
   ListedLocker,
@@ -11,6 +11,7 @@ import {
   type Deployment,
   type DriveStatus,
   type OpenedDeployment,
+  type WaitingState,
 } from '../cluster/index.js';
 import { kmsSettings, type Kms } from '../content/index.js';
 import { EventTargets, type EventDispatcher } from '../events/index.js';
@@ -64,6 +65,7 @@ import {
   formerRoot,
   hasConsole,
   hasDefaultClasses,
+  isRootDisabled,
   lifecycleDayMs,
   policyRules,
   publicUrls,
@@ -191,13 +193,14 @@ async function openServices(
   const { workers, listener } = await startListening(count, listening, { ...tools, layout, front, peers });
 
   const fs = fsDrive && fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
-  const opened = fs ?? (await openNodeDeployment(config, { ...tools, layout, drives, peers }));
+  const served = new ServedSettings(s3.environment, log);
+  const onWaiting = peers && serveWhileWaiting(front, s3, served, { ...tools, layout, peers: peers.all });
+  const opened = fs ?? (await openNodeDeployment(config, { ...tools, layout, drives, peers, onWaiting }));
   services.defer(opened.close);
   // Other nodes see this one leave before its drives close.
   services.defer(leave);
 
   const { deployment } = opened;
-  const served = new ServedSettings(s3.environment, log);
   followClasses(served, opened, log);
   const locker = new ListedLocker(peers?.lockGroup(deployment) ?? new LocalLocker(), tools.clock);
   /** Filled in before anything expires. */
@@ -286,6 +289,18 @@ async function openServices(
       if (!fsDrive) await logUnsupportedRules(store, documents, log, { ...options, targets, onPolicy, sites });
     },
   };
+}
+
+/** Lets the root user query a node that waits for others. */
+function serveWhileWaiting(
+  front: RequestRouter,
+  { accessKey, secretKey }: S3Settings,
+  served: ServedSettings,
+  tools: Omit<WaitingApiOptions, 'root' | 'version'>,
+): (state: WaitingState | undefined) => void {
+  const root = { accessKey, secretKey, isDisabled: () => isRootDisabled(served.latest) };
+  const api = new WaitingApi({ ...tools, root, version: VERSION });
+  return (state) => front.showWaiting(api, state);
 }
 
 /** How the admin API asks for a restart or a stop. */

@@ -106,7 +106,12 @@ it('reports a server that waits for nodes, a slow node, a clock that is a little
   // With the default timeout, which is shorter than the time for which a starting server holds requests.
   await expect
     .poll(async () => (await findingsOf(slow, { timeoutMs: 4000 })).map(lineOf), WAIT)
-    .toEqual(['critical nodes srv: the server is still waiting for other nodes or drives']);
+    .toEqual([
+      'critical nodes srv: the server is still waiting for other nodes or drives',
+      `critical nodes ${slow.host}:${cluster.port}: the node is initializing`,
+      expect.stringContaining(`critical nodes ${behind.host}:${cluster.port}: the node is offline`),
+      expect.stringContaining(`critical nodes ${queried.host}:${cluster.port}: the node is offline`),
+    ]);
 
   queried.launch({ env: preloading(throughProxy(cluster.port, line.port)) });
   behind.launch({ env: minuteBehind });

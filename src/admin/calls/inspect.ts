@@ -2,7 +2,7 @@
  * `inspect-data`: a zip of each drive's copy of a file (an object's `xl.meta`, or `format.json`). The response is
  * MinIO's container: a byte 1, an AES-256 key, then the zip encrypted with it.
  */
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, type Random } from '../../base/index.js';
 import { allSets } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { sealChunks } from '../../wire/index.js';
@@ -17,7 +17,18 @@ const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 export async function inspectData(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
   if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify a volume and a file.');
-  const files = await Promise.all(drivesOf(context).map((drive) => readFrom(drive, volume, file)));
+  return inspectDrives(drivesOf(context), volume, file, context.random);
+}
+
+type InspectedDrive = Pick<Drive, 'endpoint' | 'readFile'>;
+
+export async function inspectDrives(
+  drives: readonly InspectedDrive[],
+  volume: string,
+  file: string,
+  random: Random,
+): Promise<{ readonly bytes: Buffer; readonly contentType: string }> {
+  const files = await Promise.all(drives.map((drive) => readFrom(drive, volume, file)));
   const found = files.flatMap((read) => ('bytes' in read ? [read] : []));
   if (found.reduce((sum, { bytes }) => sum + bytes.length, 0) > ANSWER_SIZE_MAX)
     throw new AdminError('XMinioAdminInvalidArgument', 'The files are too large to inspect.');
@@ -32,7 +43,7 @@ export async function inspectData(context: AdminContext, request: AdminRequest):
     ),
     { name: 'manifest.json', bytes: Buffer.from(JSON.stringify({ volume, file, files: manifest }, undefined, 1)) },
   ]);
-  const key = context.random.bytes(32);
+  const key = random.bytes(32);
   return {
     bytes: Buffer.concat([Uint8Array.of(1), key, sealChunks(key, zip)]),
     contentType: 'application/octet-stream',
@@ -58,7 +69,7 @@ function drivesOf({ statuses, deployment }: AdminContext): Drive[] {
 type Read =
   { readonly drive: string; readonly bytes: Uint8Array } | { readonly drive: string; readonly reason: string };
 
-async function readFrom(drive: Drive, volume: string, file: string): Promise<Read> {
+async function readFrom(drive: InspectedDrive, volume: string, file: string): Promise<Read> {
   try {
     return { drive: drive.endpoint, bytes: await drive.readFile(volume, file) };
   } catch (error) {

@@ -197,7 +197,12 @@ export interface ServerInfo {
   readonly deploymentID?: string;
   readonly region?: string;
   /** Only from an mts server. */
-  readonly mts?: { readonly warnings?: readonly string[]; readonly replication?: readonly ReplicationLag[] };
+  readonly mts?: {
+    readonly warnings?: readonly string[];
+    readonly replication?: readonly ReplicationLag[];
+    /** Only from a node that has not started: the nodes that it cannot reach. */
+    readonly waitingFor?: readonly string[];
+  };
   readonly buckets?: { readonly count?: number };
   /** Has `error` if the objects were not counted. */
   readonly objects?: { readonly count?: number; readonly error?: string };

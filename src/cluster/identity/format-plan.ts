@@ -171,7 +171,7 @@ function refuseQuorum(layout: NamedLayout, answers: readonly FormatResponse[], a
 }
 
 /** A short clause about a drive that has no readable format. */
-function stateOf(answer: FormatResponse): string {
+export function stateOf(answer: FormatResponse): string {
   switch (answer.kind) {
     case 'formatted':
       return 'formatted';

@@ -9,6 +9,7 @@ import { DriveMonitor, type MonitorOptions } from './drive-monitor.js';
 import type { PoolContext } from './pool-context.js';
 import { PoolDrives } from './pool-drives.js';
 import type { DriveStatus } from './pool-slots.js';
+import type { WaitingDrive } from './waiting-drives.js';
 
 export interface OpenDeploymentOptions extends PoolContext {
   readonly layouts: readonly PoolLayout[];
@@ -31,6 +32,18 @@ export interface WaitingOptions {
   readonly pause: (waitedMs: number) => Promise<void>;
   /** User-facing text: which nodes are not responding, and why; empty if all respond. */
   readonly missingNodes: () => string;
+  /** Called after each failed attempt to start, and with undefined when the wait is over. */
+  readonly onState?: (state: WaitingState | undefined) => void;
+}
+
+export interface WaitingState {
+  readonly waitedMs: number;
+  /** User-facing text: why each pool cannot start. */
+  readonly obstacles: readonly string[];
+  /** In the order of the arguments. */
+  readonly drives: readonly WaitingDrive[];
+  /** Of the STANDARD storage class, without the stored settings. */
+  readonly parity: number;
 }
 
 export interface OpenedDeployment {
@@ -56,7 +69,7 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
   const classes = storageClasses({ setSizes, standard: options.standardClass, reduced: options.reducedClass });
   const pools = layouts.map((layout, index) => new PoolDrives(index, layout, options));
   try {
-    await planAll(pools, options);
+    await planAll(pools, options, classes.standard).finally(() => options.waiting?.onState?.(undefined));
     const id = commonDeploymentId(pools) ?? random.uuid();
     const started = [];
     for (const pool of pools) started.push(await pool.start(id, classes));
@@ -91,7 +104,7 @@ const REPEAT_MS = 30_000;
 const PAUSES_BEFORE_REFUSAL = 10;
 
 /** Plans every pool, retrying until the other nodes are ready, and logs what it is waiting for. */
-async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOptions): Promise<void> {
+async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOptions, parity: number): Promise<void> {
   const { waiting, clock, log } = options;
   const startedMs = clock.monotonicMs();
   let said = '';
@@ -101,6 +114,8 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
     if (obstacles.length === 0) return;
     if (waiting === undefined) throw new Error('assertion failed: only other nodes are waited for');
     const nowMs = clock.monotonicMs();
+    const drives = pools.flatMap((pool) => pool.waitingDrives());
+    waiting.onState?.({ waitedMs: nowMs - startedMs, obstacles, drives, parity });
     const what = [waiting.missingNodes(), ...obstacles].filter((text) => text !== '').join('; ');
     if (nowMs - startedMs >= SILENT_MS && nowMs - saidMs >= (what === said ? REPEAT_MS : CHANGED_MS)) {
       log.info(`waiting for the other nodes (${Math.round((nowMs - startedMs) / 1000)} s): ${what}`);

@@ -12,6 +12,7 @@ import { FormatWriter } from './format-writer.js';
 import { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
 import { isUsable, PoolSlots, type DriveStatus } from './pool-slots.js';
+import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
 
 /** How long the first node may take to format all drives of a new pool. */
 const FORMATTING_MS = 5000;
@@ -22,6 +23,8 @@ export class PoolDrives {
   readonly #slots: PoolSlots;
   readonly #named: NamedLayout;
   #plan: PoolPlan | undefined;
+  /** Those of the last attempt to plan the pool. */
+  #responses: readonly FormatResponse[] = [];
   /** Directories created for new drives that are not formatted yet. */
   #made: readonly DriveEndpoint[] = [];
   /** When unformatted drives were first seen alongside empty formatted ones. */
@@ -61,6 +64,11 @@ export class PoolDrives {
     return this.#poolOf(sets, format);
   }
 
+  /** The drives before the pool is started. */
+  waitingDrives(): WaitingDrive[] {
+    return waitingDrives(this.index, this.layout, this.drives, this.#responses);
+  }
+
   get drives(): readonly Drive[] {
     return this.#drives.all;
   }
@@ -72,6 +80,7 @@ export class PoolDrives {
    */
   async plan(isFirst: boolean): Promise<string | undefined> {
     const answers = await this.#drives.ask();
+    this.#responses = answers;
     try {
       await this.#planFrom(answers);
     } catch (error) {

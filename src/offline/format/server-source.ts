@@ -1,5 +1,5 @@
 /** Fetches the format.json of all drives of a deployment through one server's admin API. */
-import { loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
+import { isS3Error, loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveCondition } from './findings.js';
@@ -33,8 +33,9 @@ export async function seeServer(
     const { Admin } = await loadAdmin();
     const admin = new Admin(session.s3Of(alias));
     const files = await admin.inspect(SYSTEM_VOLUME, 'format.json', stop);
-    const drives = ((await admin.info(stop)).servers ?? []).flatMap((server) => server.drives ?? []);
-    const all = sightingsOf(files, drives);
+    const { servers, mode } = await admin.info(stop);
+    const drives = (servers ?? []).flatMap((server) => server.drives ?? []);
+    const all = sightingsOf(files, drives, mode === 'initializing');
     const sightings =
       drive === undefined ? all : all.filter(({ path }) => path === drive || path === place || path.endsWith(drive));
     return {
@@ -47,30 +48,30 @@ export async function seeServer(
       : error instanceof Error
         ? error.message
         : String(error);
-    return {
-      sightings: [
-        unseen(
-          place,
-          'offline',
-          `the server request failed: ${reason}; credentials are read from the alias or from MINIO_ROOT_USER ` +
-            'and MINIO_ROOT_PASSWORD',
-        ),
-      ],
-    };
+    const hint = isS3Error(error, 'XMinioServerNotInitialized')
+      ? 'it is still starting: use the credentials of its root user, or read its drives over SSH'
+      : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
+    return { sightings: [unseen(place, 'offline', `the server request failed: ${reason}; ${hint}`)] };
   }
 }
 
 /** MinIO omits drives without the file, so those are taken from the server info. */
-function sightingsOf(files: readonly InspectedFile[], drives: readonly WireDrive[]): FormatObservation[] {
+function sightingsOf(
+  files: readonly InspectedFile[],
+  drives: readonly WireDrive[],
+  isWaiting: boolean,
+): FormatObservation[] {
   const told = new Set<WireDrive>();
   const seen = files.map(({ drive: name, bytes, error }) => {
     const folder = name.endsWith(FORMAT_FILE) ? name.slice(0, -FORMAT_FILE.length) : name;
     const drive = drives.find(({ endpoint }) => endpoint.replace(/^https?:\/\//, '') === folder || endpoint === folder);
     if (drive !== undefined) told.add(drive);
     const path = drive?.endpoint ?? folder;
-    return bytes === undefined
-      ? unseen(path, conditionOf(error), `the server reports: ${error ?? 'no details'}`)
-      : observationOf(path, bytes);
+    if (bytes !== undefined) return observationOf(path, bytes);
+    const awaited = isWaiting ? drive?.mts?.remark : undefined;
+    const remark =
+      awaited === undefined ? `the server reports: ${error ?? 'no details'}` : `the server is waiting: ${awaited}`;
+    return unseen(path, conditionOf(error), remark);
   });
   const silent = drives
     .filter((drive) => !told.has(drive))

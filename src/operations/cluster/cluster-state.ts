@@ -48,6 +48,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
     buckets: info.buckets?.count,
     objects: isCounted ? info.objects?.count : undefined,
     usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
+    ...(info.mts?.waitingFor !== undefined && { waitingFor: info.mts.waitingFor }),
     ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
     ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
     ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
@@ -70,7 +71,7 @@ export function summarize(
     ...parts,
     drivesOnline,
     drivesOffline: slots.length - drivesOnline,
-    health: order[worst] ?? 'healthy',
+    health: parts.waitingFor === undefined ? (order[worst] ?? 'healthy') : 'no-reads',
     rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
     rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
   };

@@ -110,6 +110,8 @@ export interface ClusterState {
   readonly usedByObjectsBytes: number | undefined;
   readonly rawTotalBytes: number;
   readonly rawUsedBytes: number;
+  /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */
+  readonly waitingFor?: readonly string[];
   /** About the configuration; they do not affect `health`. Absent where there are none. */
   readonly warnings?: readonly string[];
   /** It does not affect `health` either. Absent where no bucket is replicated. */

@@ -15,6 +15,7 @@ import {
 } from '../../client/index.js';
 import { clusterState } from './cluster-state.js';
 import type { ClusterState } from './cluster-views.js';
+import { detailSignal } from './detail-signal.js';
 import type { TrafficRates } from './prometheus.js';
 import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from './traffic-meter.js';
 
@@ -134,16 +135,18 @@ export class DashboardFeed {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(POLL_LIMIT_MS)]);
     const startedMs = this.#now();
     try {
+      const requested = this.#admin.info(signal);
+      const details = detailSignal(requested, signal);
       const [info, storage, background, metrics, usage, jobs] = await Promise.all([
-        this.#admin.info(signal),
-        this.#admin.storageInfo(signal).catch(() => undefined),
+        requested,
+        this.#admin.storageInfo(details).catch(() => undefined),
         // Servers with a single drive have nothing to heal from.
-        this.#admin.backgroundHeal(signal).catch(() => undefined),
-        this.#admin.metrics('cluster', signal).catch(() => undefined),
+        this.#admin.backgroundHeal(details).catch(() => undefined),
+        this.#admin.metrics('cluster', details).catch(() => undefined),
         startedMs - this.#usageAtMs >= USAGE_EVERY_MS
-          ? this.#admin.dataUsage(signal).catch(() => undefined)
+          ? this.#admin.dataUsage(details).catch(() => undefined)
           : undefined,
-        this.#listJobs(startedMs, signal).catch(() => undefined),
+        this.#listJobs(startedMs, details).catch(() => undefined),
       ]);
       if (usage !== undefined) this.#usageAtMs = startedMs;
       const atMs = this.#now();

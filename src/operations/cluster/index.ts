@@ -17,6 +17,7 @@ export {
   type FeedOptions,
   type SeenRequest,
 } from './dashboard-feed.js';
+export { detailSignal } from './detail-signal.js';
 export { runHeal, type HealEnd, type HealRun } from './heal-run.js';
 export { parseMetrics, type MetricFamily, type TrafficRates } from './prometheus.js';
 export { isWanted, type TraceFilter } from './trace-filter.js';

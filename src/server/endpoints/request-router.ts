@@ -1,12 +1,15 @@
 /** Routes requests in the node's main process: health probes immediately, all others once the server has started. */
-import { isAdminPath } from '../../admin/index.js';
-import type { Deployment } from '../../cluster/index.js';
+import { isAdminPath, type WaitingApi } from '../../admin/index.js';
+import type { Deployment, WaitingState } from '../../cluster/index.js';
 import type { Listener, RequestHandler } from '../../net/index.js';
 import { isForConsole } from '../../web/index.js';
 import type { OpenAdmin } from './admin.js';
 import { FreezeGate } from './gate.js';
 import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
+
+/** Nodes that start together need less, and their clients should get the response of the started server. */
+const USUAL_WAIT_MS = 2000;
 
 interface Endpoints {
   /** The deployment that health probes check. */
@@ -41,6 +44,12 @@ export class RequestRouter {
       else if (gate.isOpen) s3(request, response);
       else gate.pass(() => s3(request, response));
     });
+  }
+
+  /** Serves the recovery calls while the node waits for others; `state` is undefined when the wait is over. */
+  showWaiting(api: WaitingApi, state: WaitingState | undefined): void {
+    const isShown = state !== undefined && state.waitedMs >= USUAL_WAIT_MS;
+    this.#starting.offerTo(isShown ? (request, response) => api.handle(request, response, state) : undefined);
   }
 
   /** Sets the listener that its requests come from. */

@@ -8,6 +8,7 @@ import {
   type DriveEndpoint,
   type NodeAddress,
   type OpenedDeployment,
+  type WaitingState,
 } from '../../cluster/index.js';
 import { DriveClaims } from '../../drive/index.js';
 import { readPoolList } from '../../store/index.js';
@@ -35,6 +36,7 @@ interface DeploymentTools {
   readonly drives: NodeDrives;
   /** undefined for a single-node server. */
   readonly peers: Peers | undefined;
+  readonly onWaiting?: ((state: WaitingState | undefined) => void) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -46,7 +48,7 @@ export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleOnce };
 /** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(
   { standardClass, reducedClass, allowRootDrive, isReadOnly = false, withoutPools, stopped }: DeploymentSettings,
-  { layout, drives, peers, ...tools }: DeploymentTools,
+  { layout, drives, peers, onWaiting, ...tools }: DeploymentTools,
 ): Promise<OpenedDeployment> {
   const folders = new NewDirectories();
   return openDeployment({
@@ -62,6 +64,7 @@ export function openNodeDeployment(
       isReachable: (node: NodeAddress) => peers.isReachable(node),
       waiting: {
         isFirst: isFirst(layout),
+        onState: (state: WaitingState | undefined) => onWaiting?.(state),
         missingNodes: () => peers.missing(),
         pause: (waitedMs: number) => pauseUnless(stopped, waitedMs < 5000 ? 200 : 1000),
       },

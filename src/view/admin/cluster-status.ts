@@ -70,7 +70,9 @@ function nodeLines(nodes: readonly NodeView[], width: number, paint: Palette): s
     dot(node.state === 'online' ? 'online' : node.state === 'initializing' ? 'healing' : 'offline', paint),
     node.endpoint,
     node.state,
-    node.state === 'online' ? `up ${formatRoughDuration(node.uptimeMs)}` : '',
+    node.state === 'online' && (node.uptimeMs > 0 || node.version !== '')
+      ? `up ${formatRoughDuration(node.uptimeMs)}`
+      : '',
     `${node.drivesOnline}/${node.drivesTotal} drives`,
     node.version,
     clockText(node, paint),

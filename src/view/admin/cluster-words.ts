@@ -9,7 +9,11 @@ export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): s
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function verdict({ sets, health }: ClusterState): string {
+export function verdict({ sets, health, waitingFor }: ClusterState): string {
+  if (waitingFor !== undefined) {
+    const more = waitingFor.length > 2 ? ` and ${waitingFor.length - 2} more` : '';
+    return `Not started: waiting for ${waitingFor.slice(0, 2).join(', ') || 'usable drives'}${more}.`;
+  }
   if (sets.length === 0) return 'The server did not report its erasure set layout.';
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
