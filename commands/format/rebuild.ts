@@ -79,7 +79,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       drives,
       from,
       slots: slot,
-      layout,
+      layout: layout.flatMap((text) => text.split(/\s+/)),
       host,
       access: this.access(this.flags),
       environment: process.env,

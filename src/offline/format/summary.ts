@@ -24,10 +24,11 @@ export function summarize({ drives, deploymentId, pools, missing, isWhole }: Omi
     return `${drives.length === 1 ? 'The drive belongs to' : `All ${drives.length} drives agree: they belong to`} ${name}, ${shape(pools)}, and none is missing.`;
   const good = drives.filter(({ condition }) => condition === 'ok').length;
   const total = pools.reduce((sum, { setCount, drivesPerSet }) => sum + setCount * drivesPerSet, 0);
+  const unlisted = missing.length - drives.filter(({ condition }) => condition === 'offline').length;
   const absent =
-    missing.length === 0
+    unlisted <= 0
       ? []
-      : [`${missing.length} of its drives ${missing.length === 1 ? 'is' : 'are'} not among the specified directories`];
+      : [`${unlisted} of its drives ${unlisted === 1 ? 'is' : 'are'} not among the specified directories`];
   return (
     `${capital(name)} (${shape(pools)}) is incomplete: ${good} of its ${counted(total, 'drive')} agree, ` +
     `${listed([...absent, ...faults(drives)])}.`

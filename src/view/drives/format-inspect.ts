@@ -19,7 +19,9 @@ export async function formatReportText(
     drive.generation ?? '',
     drive.remark,
   ]);
-  const absent = missing.map((slot) => [
+  // Offline drives already have a row, although their IDs could not be read.
+  const offline = drives.filter(({ condition }) => condition === 'offline').length;
+  const absent = (missing.length > offline ? missing : []).map((slot) => [
     '-',
     paint.bad('absent'),
     positionText(slot),

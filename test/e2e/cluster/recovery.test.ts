@@ -30,6 +30,7 @@ it('shows only root what a waiting node waits for, and rebuilds format.json of t
   expect(status.code).not.toBe(0);
   const inspected = await mtsOn(survivor, ['format', 'inspect', 'srv']);
   expect(inspected.stdout).toContain(`node ${names[0] ?? ''} is not responding`);
+  expect(inspected.stdout).not.toContain('not among the specified directories');
 
   for (const call of ['info', 'inspect-data?volume=.minio.sys&file=format.json'])
     expect((await fetch(`${survivor.url}/minio/admin/v3/${call}`)).status).toBe(403);
