@@ -9,7 +9,7 @@ import { startServer } from '../../src/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { clientOf, countVersions, expectEverything, writeTimes } from '../fixtures/served.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
-import { scaled } from '../soak.js';
+import { IS_SOAK, scaled } from '../soak.js';
 import { MTS, temporaryFolder } from './server-process.js';
 
 interface Report {
