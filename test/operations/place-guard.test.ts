@@ -68,7 +68,17 @@ test('who only looks may write a slash too many before the bucket, as with mc', 
 
 test('the remote paths of other tools do not become local names', () => {
   const check = (text: string) => () => refuseForeignSyntax(text, 'target', (name) => name === 'm');
-  for (const text of ['s3://bkt/', 'http://h:9000/bkt', 'm:bkt', 'other:bkt/x', 'other:', 'me@host:file', '-'])
+  for (const text of [
+    's3://bkt/',
+    'http://h:9000/bkt',
+    'm:bkt',
+    'other:bkt/x',
+    '10.0.0.10:80/bkt',
+    'other:',
+    'me@host:file',
+    '-',
+  ])
     expect(check(text), text).toThrow('is not a valid');
-  for (const text of ['./s3://bkt', '12:30.log', 'logs/12:30/x', './-']) expect(check(text), text).not.toThrow();
+  for (const text of ['./s3://bkt', '12:30.log', 'logs/12:30/x', 'backup-2026-01-31T12:30:00+00:00/', './-'])
+    expect(check(text), text).not.toThrow();
 });

@@ -33,7 +33,9 @@ export function refuseForeignSyntax(text: string, use: PlaceUse, isAlias: (name:
   const colonAt = first.indexOf(':');
   if (colonAt <= 0 || first.includes('\\') || (process.platform === 'win32' && colonAt === 1)) return;
   const isUrl = /^[a-z][a-z0-9+.-]*:\/\//i.test(text);
-  const looksRemote = first !== text || first.endsWith(':') || first.includes('@') || isAlias(first.slice(0, colonAt));
+  const hasTime = /(?<![\d.])\d\d:\d\d(?!\d)/.test(first);
+  const looksRemote =
+    (first !== text && !hasTime) || first.endsWith(':') || first.includes('@') || isAlias(first.slice(0, colonAt));
   if (isUrl || (looksRemote && !existsSync(first)))
     throw new UsageError(
       `\`${text}\` is not a valid path: objects are addressed as ALIAS/BUCKET/KEY.`,
