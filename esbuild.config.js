@@ -147,6 +147,14 @@ const selfContained = {
   },
 };
 
+/** For `export *`, esbuild does not wait for a lazily evaluated module that has a top-level await. */
+function awaitAsyncModules(text) {
+  const names = new Set([...text.matchAll(/^var (init_\w+) = __esm\(\{\n +async /gm)].map(([, name]) => name));
+  return text.replace(/^( *)(init_\w+)\(\);$/gm, (call, indent, name) =>
+    names.has(name) ? `${indent}await ${name}();` : call,
+  );
+}
+
 const common = {
   outdir: 'dist',
   outbase: '.',
@@ -201,7 +209,7 @@ const $moduleUrl = (file) => require('node:url').pathToFileURL(require('node:pat
 await rm('dist/bundles', { recursive: true, force: true });
 mkdirSync('dist/bundles');
 for (const { path, text } of everyday.outputFiles)
-  writeFileSync(path, text.replace(/(?<![\w$.])import\(/g, '$$import('));
+  writeFileSync(path, awaitAsyncModules(text).replace(/(?<![\w$.])import\(/g, '$$import('));
 writeCaches();
 
 /** The licences of bundled packages must be distributed with their code. */

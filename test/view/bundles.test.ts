@@ -38,3 +38,10 @@ it('runs a command whose code cache is missing or from another version of V8', a
   expect((await mts('cat', 'files/a.txt')).stdout).toBe('text');
   expect((await mts('ls', 'files')).stdout).toMatch(/ a\.txt\n$/);
 });
+
+it('waits for every module that is evaluated asynchronously', () => {
+  const text = readFileSync(join(ROOT, 'dist/bundles/cp.js'), 'utf8');
+  const names = [...text.matchAll(/(init_\w+) = __esm\(\{\s+async /g)].map(([, name]) => name);
+  expect(names).toContain('init_digest');
+  expect(names.filter((name) => new RegExp(`^ *${name}\\(\\);`, 'm').test(text))).toEqual([]);
+});
