@@ -238,7 +238,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     client.destroy();
   });
 
-  it('by being full: reads and writes go on, and what was refused nowhere is kept', { tags: ['long'] }, async () => {
+  it('by being full: reads and writes go on, and what was refused nowhere is kept', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
     await load.goesOn(20);
     writeFileSync(join(mounts.paths[0]!, 'ballast'), Buffer.alloc(1));

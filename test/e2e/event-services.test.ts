@@ -141,21 +141,25 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['long'], t
     );
   });
 
-  it(`miss none of ${KEYS.length * CHANGES} events while they are away and the server is killed, and none out of order`, async () => {
-    const away = Promise.all([...services.values()].map((service) => service.end())).then(() => sleep(AWAY_MS));
-    for (let size = 1; size <= CHANGES; size++) {
-      await Promise.all(KEYS.map((key) => put(key, size)));
-      if (size !== CHANGES / 2) continue;
-      await server.end('SIGKILL');
-      await server.start();
-    }
-    await away;
-    await Promise.all([...services.values()].map((service) => service.listen()));
-    await allHear(
-      sizesInOrder,
-      Object.fromEntries(KEYS.map((key) => [key, Array.from({ length: CHANGES }, (_, i) => i + 1)])),
-    );
-  });
+  it(
+    `miss none of ${KEYS.length * CHANGES} events while they are away and the server is killed, and none out of order`,
+    { tags: ['soak'] },
+    async () => {
+      const away = Promise.all([...services.values()].map((service) => service.end())).then(() => sleep(AWAY_MS));
+      for (let size = 1; size <= CHANGES; size++) {
+        await Promise.all(KEYS.map((key) => put(key, size)));
+        if (size !== CHANGES / 2) continue;
+        await server.end('SIGKILL');
+        await server.start();
+      }
+      await away;
+      await Promise.all([...services.values()].map((service) => service.listen()));
+      await allHear(
+        sizesInOrder,
+        Object.fromEntries(KEYS.map((key) => [key, Array.from({ length: CHANGES }, (_, i) => i + 1)])),
+      );
+    },
+  );
 });
 
 /** By object: the sizes that it had, each once, as they were told first. */
