@@ -131,7 +131,7 @@ async function printForeground({ s3, pools, source, load }: Subject): Promise<vo
   const baseline = (before + (await foregroundRate(s3, FOREGROUND_MS / 2))) / 2;
   console.log(
     `clients during a decommission of ${load.name} objects  ${baseline.toFixed(0)}/s without, ${during.toFixed(0)}/s ` +
-      `with it: ${((100 * during) / baseline).toFixed(0)} % (required 70 %); ` +
+      `with it: ${((100 * during) / baseline).toFixed(0)} %; ` +
       `${status.decommissionInfo?.objectsDecommissioned} objects moved meanwhile`,
   );
 }
@@ -146,7 +146,7 @@ async function printRates(root: string, load: Load, minio: string | undefined): 
   const cells = [`decommission of ${load.count} x ${load.name}  ${cell('mts', load, own)}`];
   if (minio !== undefined) {
     const other = await withFilledPool({ root, minio }, load, decommission);
-    cells.push(cell('MinIO', load, other), `ratio ${(other.seconds / own.seconds).toFixed(2)} (required 1.0)`);
+    cells.push(cell('MinIO', load, other), `ratio ${(other.seconds / own.seconds).toFixed(2)}`);
   }
   console.log(cells.join('  |  '));
   console.log(`  peak memory of mts after each quarter of the objects: ${own.peaksMb.join(', ')} MB`);

@@ -133,7 +133,8 @@ export async function workers(context: BenchContext): Promise<string[]> {
   for (const [load, id, serialId] of wanted) {
     const row = await compareWarm(subjects, load, context);
     const measurement = measurementOf(row);
-    table.add(id, measurement);
+    // The `node` rows have the figures of one worker.
+    table.add(id, { ...measurement, comparedWith: 'One worker' });
     const [cpu, single] = row.processor;
     if (serialId === undefined || cpu === undefined || single === undefined) continue;
     table.add(serialId, {
@@ -148,8 +149,8 @@ export async function workers(context: BenchContext): Promise<string[]> {
   return [
     `Projection to ${PROJECTED_CORES} cores by Amdahl's law, from ${availableParallelism()} cores. It is not a ` +
       'measurement, and assumes that drives and network keep up.\n',
-    `| Workload | Serial share | CPU time per request | Projected speedup over one core | Projected CPU limit |`,
-    '|---|---|---|---|---|',
+    `| Workload | Projected speedup over one core | Projected CPU limit |`,
+    '|---|---|---|',
     ...projections,
   ];
 }
@@ -159,11 +160,6 @@ const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 function projection({ op, sizeBytes }: Load, { loopShare, requestMs }: CpuUse): string {
   const speedup = 1 / (loopShare + (1 - loopShare) / PROJECTED_CORES);
   const mibPerSecond = (sizeBytes / MIB) * (1000 / requestMs) * speedup;
-  const cells = [
-    percent(loopShare),
-    `${requestMs.toFixed(1)} ms`,
-    speedup.toFixed(1),
-    `${mibPerSecond.toFixed(0)} MiB/s`,
-  ];
+  const cells = [speedup.toFixed(1), `${mibPerSecond.toFixed(0)} MiB/s`];
   return `| ${op.toUpperCase()} ${sizeBytes / MIB} MiB | ${cells.join(' | ')} |`;
 }

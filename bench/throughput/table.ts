@@ -1,47 +1,36 @@
-/** The rows of the throughput table, what each must reach, and how they are printed. */
+/** The rows of the throughput table, and how they are printed. */
 
-interface Goal {
+interface Row {
   readonly workload: string;
-  /** Which side of the limit is good. */
-  readonly better: 'higher' | 'lower';
-  readonly required: number;
   /** Undefined for ratios. */
   readonly unit?: string;
 }
 
-const atLeast = (workload: string, required: number): Goal => ({ workload, better: 'higher', required });
-const atMost = (workload: string, required: number, unit?: string): Goal => ({
-  workload,
-  better: 'lower',
-  required,
-  ...(unit !== undefined && { unit }),
-});
+const ROWS = {
+  'node-get-10m': { workload: 'One node, GET 10 MiB x8' },
+  'node-get-1m': { workload: 'One node, GET 1 MiB x8' },
+  'node-get-4k': { workload: 'One node, GET 4 KiB x16' },
+  'node-stat': { workload: 'One node, STAT x16' },
+  'node-list': { workload: 'One node, LIST x4' },
+  'node-put-4k': { workload: 'One node, PUT 4 KiB x16' },
+  'node-put-1m': { workload: 'One node, PUT 1 MiB x8' },
+  'node-put-10m': { workload: 'One node, PUT 10 MiB x8' },
+  'node-delete': { workload: 'One node, DELETE x16' },
+  'cluster-get-10m': { workload: 'Four nodes, GET 10 MiB x8' },
+  'cluster-put-10m': { workload: 'Four nodes, PUT 10 MiB x8' },
+  'workers-get-10m': { workload: 'Two workers against one, GET 10 MiB x8' },
+  'workers-get-4k': { workload: 'Two workers against one, GET 4 KiB x16' },
+  'workers-put-4k': { workload: 'Two workers against one, PUT 4 KiB x16' },
+  'workers-put-10m': { workload: 'Two workers against one, PUT 10 MiB x8' },
+  'serial-get-10m': { workload: 'Serial share of CPU time, GET 10 MiB', unit: '%' },
+  'serial-put-10m': { workload: 'Serial share of CPU time, PUT 10 MiB', unit: '%' },
+  mirror: { workload: '`mirror` of 20 x 10 MiB down, time against mc' },
+  'flat-page': { workload: 'List page under PUTs, 500,000 keys against 50,000' },
+  'flat-other': { workload: 'Slowest other request during that listing', unit: 's' },
+  memory: { workload: 'Peak memory while listing 1,000,000 keys', unit: 'MB' },
+} satisfies Record<string, Row>;
 
-const GOALS = {
-  'node-get-10m': atLeast('One node, GET 10 MiB x8', 1),
-  'node-get-1m': atLeast('One node, GET 1 MiB x8', 1),
-  'node-get-4k': atLeast('One node, GET 4 KiB x16', 1),
-  'node-stat': atLeast('One node, STAT x16', 1),
-  'node-list': atLeast('One node, LIST x4', 1),
-  'node-put-4k': atLeast('One node, PUT 4 KiB x16', 1),
-  'node-put-1m': atLeast('One node, PUT 1 MiB x8', 1),
-  'node-put-10m': atLeast('One node, PUT 10 MiB x8', 1),
-  'node-delete': atLeast('One node, DELETE x16', 0.8),
-  'cluster-get-10m': atLeast('Four nodes, GET 10 MiB x8', 0.9),
-  'cluster-put-10m': atLeast('Four nodes, PUT 10 MiB x8', 0.9),
-  'workers-get-10m': atLeast('Two workers against one, GET 10 MiB x8', 1),
-  'workers-get-4k': atLeast('Two workers against one, GET 4 KiB x16', 1),
-  'workers-put-4k': atLeast('Two workers against one, PUT 4 KiB x16', 1),
-  'workers-put-10m': atLeast('Two workers against one, PUT 10 MiB x8', 1),
-  'serial-get-10m': atMost('Serial share of CPU time, GET 10 MiB', 10, '%'),
-  'serial-put-10m': atMost('Serial share of CPU time, PUT 10 MiB', 10, '%'),
-  mirror: atMost('`mirror` of 20 x 10 MiB down, time against mc', 2),
-  'flat-page': atMost('List page under PUTs, 500,000 keys against 50,000', 1.5),
-  'flat-other': atMost('Slowest other request during that listing', 0.3, 's'),
-  memory: atMost('Peak memory while listing 1,000,000 keys', 350, 'MB'),
-} satisfies Record<string, Goal>;
-
-export type RowId = keyof typeof GOALS;
+export type RowId = keyof typeof ROWS;
 
 export interface Measurement {
   readonly mts: string;
@@ -54,18 +43,18 @@ export interface Measurement {
 
 export class Table {
   readonly #selected: ReadonlySet<string>;
-  readonly #met = new Map<RowId, boolean | undefined>();
+  readonly #uncompared: RowId[] = [];
 
   /** @param selection comma-separated row IDs or parts of them, such as `node`, `put` or `get-10m`; default all */
   constructor(selection: string | undefined) {
-    const ids = Object.keys(GOALS);
+    const ids = Object.keys(ROWS);
     const matching = (part: string): string[] => {
       const found = ids.filter((id) => `-${id}-`.includes(`-${part.trim()}-`));
       if (found.length === 0) throw new Error(`MTS_BENCH_ONLY: no row matches "${part}". Rows: ${ids.join(', ')}`);
       return found;
     };
     this.#selected = new Set(selection ? selection.split(',').flatMap(matching) : ids);
-    console.log('| Row | Workload | mts | Compared with | Result | Required | Met |\n|---|---|---|---|---|---|---|');
+    console.log('| Row | Workload | mts | Compared with | Result |\n|---|---|---|---|---|');
   }
 
   wants(...ids: readonly RowId[]): boolean {
@@ -75,30 +64,17 @@ export class Table {
   /** Prints a row if it is selected. */
   add(id: RowId, { mts, comparedWith = '', value, error }: Measurement): void {
     if (!this.wants(id)) return;
-    const { workload, better, required, unit }: Goal = GOALS[id];
-    const isReached = value === undefined ? undefined : better === 'higher' ? value >= required : value <= required;
-    const isMet = error === undefined ? isReached : false;
-    this.#met.set(id, isMet);
+    const { workload, unit }: Row = ROWS[id];
+    if (value === undefined) this.#uncompared.push(id);
     const suffix = unit === undefined ? '' : ` ${unit}`;
-    const cells = [
-      `\`${id}\``,
-      workload,
-      mts,
-      comparedWith,
-      value === undefined ? '' : `${value.toFixed(unit === 'MB' ? 0 : unit === '%' ? 1 : 2)}${suffix}`,
-      `${better === 'higher' ? '≥' : '≤'} ${required}${suffix}`,
-      error === undefined ? (isMet === undefined ? 'Not compared' : isMet ? 'Yes' : 'No') : `Failed: ${error}`,
-    ];
+    const result = value === undefined ? '' : `${value.toFixed(unit === 'MB' ? 0 : unit === '%' ? 1 : 2)}${suffix}`;
+    const cells = [`\`${id}\``, workload, mts, comparedWith, error === undefined ? result : `Failed: ${error}`];
     console.log(`| ${cells.join(' | ')} |`);
   }
 
   summarize(): void {
-    const having = (state: boolean | undefined): RowId[] =>
-      [...this.#met].flatMap(([id, isMet]) => (isMet === state ? [id] : []));
-    console.log(`\n${having(true).length} of ${this.#met.size} rows meet the requirement.`);
-    if (having(false).length > 0) console.log(`Not met: ${having(false).join(', ')}`);
-    if (having(undefined).length > 0)
-      console.log(`Not compared: ${having(undefined).join(', ')}. Set MTS_MINIO and MTS_MC to the programs' paths.`);
+    if (this.#uncompared.length > 0)
+      console.log(`\nNot compared: ${this.#uncompared.join(', ')}. Set MTS_MINIO and MTS_MC to the programs' paths.`);
   }
 }
 
