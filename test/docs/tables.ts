@@ -41,7 +41,11 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   refused: () => settingRows('refused'),
   'not served': () => settingRows('not served'),
   'no effect': () => settingRows('no effect'),
-  'stored settings': storedRows,
+  'stored settings': () => storedRows((name) => !/^(identity|logger|audit|notify)_/.test(name)),
+  'identity settings': () => storedRows((name) => name.startsWith('identity_')),
+  'log settings': () => storedRows((name) => /^(logger|audit)_/.test(name)),
+  'common target settings': () => targetRows().common,
+  'target settings': () => targetRows().specific,
   'kept settings': keptRows,
 };
 
@@ -101,8 +105,9 @@ function settingRows(treatment: Treatment): Rows {
 }
 
 /** Stored settings that this server applies. */
-function storedRows(): Rows {
-  return (SUBSYSTEMS as readonly Subsystem[]).flatMap(({ name, settings, isLive }) =>
+function storedRows(isIncluded: (subsystem: string) => boolean): Rows {
+  const subsystems = (SUBSYSTEMS as readonly Subsystem[]).filter(({ name }) => isIncluded(name));
+  return subsystems.flatMap(({ name, settings, isLive }) =>
     settings
       .filter(({ isIdle }) => isIdle !== true)
       .map(({ key, default: value, meaning }) => [
@@ -112,6 +117,18 @@ function storedRows(): Rows {
         meaning.replaceAll('|', String.raw`\|`),
       ]),
   );
+}
+
+/** A setting that is the same in every type of notification target is listed once, as `notify_* KEY`. */
+function targetRows(): { readonly common: Rows; readonly specific: Rows } {
+  const isTarget = (name: string): boolean => name.startsWith('notify_');
+  const typeCount = SUBSYSTEMS.filter(({ name }) => isTarget(name)).length;
+  const rows = storedRows(isTarget);
+  const generic = (row: readonly string[]): string[] => row.map((cell) => cell.replace(/^`notify_\w+ /, '`notify_* '));
+  const isCommon = (row: readonly string[]): boolean =>
+    rows.filter((other) => generic(other).join() === generic(row).join()).length === typeCount;
+  const common = new Map(rows.filter(isCommon).map((row) => [generic(row)[0], generic(row)]));
+  return { common: [...common.values()], specific: rows.filter((row) => !isCommon(row)) };
 }
 
 function keptRows(): Rows {
