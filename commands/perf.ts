@@ -67,7 +67,8 @@ export default class Perf extends RowsCommand<typeof Perf> {
     const durationMs = this.durationMs(flags.duration);
     if (flags.network) return this.#network(name, durationMs);
     const ops = flags.op.split(',').map((text) => parseOp(text.trim()));
-    const endpoints = [name, ...(flags.vs === undefined ? [] : [flags.vs])].map((alias) => this.#endpoint(alias));
+    const names = [name, ...(flags.vs === undefined ? [] : [flags.vs])];
+    const endpoints = await Promise.all(names.map((alias) => this.#endpoint(alias)));
     const run = this.#measure(endpoints, {
       ops,
       sizeBytes: parseSize(flags.size, '--size'),
@@ -139,15 +140,16 @@ export default class Perf extends RowsCommand<typeof Perf> {
     if (!this.flags.json) this.print(await renderTable(PERF_COLUMNS, rows));
   }
 
-  #endpoint(name: string): PerfEndpoint {
+  async #endpoint(name: string): Promise<PerfEndpoint> {
     const alias = this.session.aliases.find(name.replace(/\/$/, ''));
     if (!alias) throw new UsageError(`No such alias \`${name}\` found.`, 'See `mts alias list`.');
+    const { accessKey, secretKey, sessionToken } = await this.session.s3(alias).refreshCredentials();
     return {
       name: alias.name,
       url: new URL(alias.url),
-      accessKey: alias.accessKey,
-      secretKey: alias.secretKey,
-      sessionToken: alias.sessionToken,
+      accessKey,
+      secretKey,
+      sessionToken,
       region: process.env['MC_REGION'] ?? process.env['AWS_REGION'] ?? 'us-east-1',
       tls: () => this.session.s3(alias).transport.tlsOptions(),
     };

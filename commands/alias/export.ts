@@ -1,4 +1,5 @@
 import { Args } from '@oclif/core';
+import { aliasDocument } from '../../src/client/index.js';
 import { EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasExport extends MtsCommand<typeof AliasExport> {
@@ -14,9 +15,6 @@ export default class AliasExport extends MtsCommand<typeof AliasExport> {
     const [name = ''] = await this.given(1, 1);
     const alias = this.session.aliases.find(name);
     if (alias === undefined) throw unknownAlias(name);
-    const { url, accessKey, secretKey, sessionToken, api, path } = alias;
-    this.print(
-      JSON.stringify({ url, accessKey, secretKey, ...(sessionToken === undefined ? {} : { sessionToken }), api, path }),
-    );
+    this.print(JSON.stringify(aliasDocument(alias)));
   }
 }

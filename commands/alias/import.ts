@@ -7,7 +7,7 @@ import { aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/inde
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
   static override summary = 'Import an alias from JSON.';
   static override description =
-    'The JSON object requires url, accessKey and secretKey, and can include sessionToken, api and path, as ' +
+    'The JSON object requires url, accessKey and secretKey, and can include the other fields ' +
     `written by \`alias export\`. The server is not contacted. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:i'];
   static override args = {

@@ -16,7 +16,8 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
   static override summary = 'Create or update an alias for a server and its credentials.';
   static override description =
     'The credentials are verified before the alias is saved. If you omit them, they are prompted for or read ' +
-    `from standard input, one per line. ${EXIT_HELP}`;
+    'from standard input, one per line. With --aws-profile or --aws-credentials, no credentials are stored: ' +
+    `each command gets them from the AWS SDK. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:s'];
   static override args = {
     alias: Args.string({ description: 'alias name: a letter followed by letters, digits, - or _', ignoreStdin: true }),
@@ -34,6 +35,13 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
       options: ['auto', 'on', 'off', 'dns'],
       default: 'auto',
     }),
+    'aws-profile': Flags.string({
+      description: 'use the credentials of this profile in ~/.aws',
+      exclusive: ['aws-credentials'],
+    }),
+    'aws-credentials': Flags.boolean({
+      description: "use AWS's default chain: the environment, a profile, or the role of the pod, task or instance",
+    }),
   };
   static override examples = [
     {
@@ -44,23 +52,32 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
       description: 'Create an alias without leaving the credentials in the shell history.',
       command: '<%= config.bin %> alias set mine https://s3.example.com',
     },
+    {
+      description: 'Create an alias that uses an AWS profile.',
+      command: '<%= config.bin %> alias set aws https://s3.amazonaws.com --aws-profile backup',
+    },
   ];
 
   async run(): Promise<void> {
     const [name = '', url = '', ...keys] = await this.given(2, 4);
+    const { api, path, 'aws-profile': awsProfile } = this.flags;
+    const isProvided = awsProfile !== undefined || this.flags['aws-credentials'];
+    if (awsProfile === '') throw new UsageError('--aws-profile is empty.', 'Specify the name of a profile.');
+    if (isProvided && keys.length > 0)
+      throw new UsageError('--aws-profile and --aws-credentials cannot be combined with an access key.');
     if (keys.length === 1)
       throw new UsageError('The secret key is missing.', 'Specify both the access key and the secret key, or neither.');
     const alias = name.replace(/\/$/, '');
     checkAliasName(alias);
     const endpoint = parseEndpoint(url);
     const [accessKey = '', secretKey = ''] =
-      keys.length === 2 ? keys : await ask([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
-    const { api, path } = this.flags;
+      isProvided || keys.length === 2 ? keys : await ask([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
     const wanted: Alias = {
       name: alias,
       url: endpoint,
       accessKey,
       secretKey,
+      ...(isProvided && { credentialProvider: 'aws', awsProfile }),
       api: 's3v4',
       path: path as Alias['path'],
       source: this.session.aliases.file,

@@ -43,11 +43,12 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
         const place = this.place(target, 'source');
         if (place.kind === 'local')
           throw new Failure(`Unable to share \`${target}\`.`, new Error('Local files cannot be shared'));
+        await place.s3.refreshCredentials();
         if (place.bucket !== '') await place.s3.locationOf(place.bucket).catch(() => undefined);
         for await (const { bucket, key } of this.#objects(place)) {
           const link = shareDownload(place.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
           created.push(link);
-          this.say(shareObject(link, expiryMs), shareBlock(link, expiryMs));
+          this.say(shareObject(link, link.expiryMs), shareBlock(link, link.expiryMs));
         }
       }
     } finally {

@@ -36,7 +36,7 @@ export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
       });
       const link = shareUpload(place.s3, { bucket: place.bucket, key: place.key, isPrefix, contentType }, expiryMs);
       links.add([link], Date.now());
-      this.say(shareObject(link, expiryMs), shareBlock(link, expiryMs));
+      this.say(shareObject(link, link.expiryMs), shareBlock(link, link.expiryMs));
     }
   }
 }

@@ -8,6 +8,10 @@ export interface Alias {
   readonly accessKey: string;
   readonly secretKey: string;
   readonly sessionToken?: string | undefined;
+  /** If set, the credentials above are empty, and the AWS SDK provides them when they are needed. */
+  readonly credentialProvider?: 'aws' | undefined;
+  /** Without a profile, the SDK's default chain applies. */
+  readonly awsProfile?: string | undefined;
   readonly api: 's3v4' | 's3v2';
   readonly path: 'auto' | 'on' | 'off' | 'dns';
   /** Where it is defined: a file's path or `env`. */
@@ -71,12 +75,19 @@ export function parseAlias(name: string, stored: unknown, source: string, where:
   } catch (error) {
     throw new UsageError(`${where}: ${(error as Error).message}`, (error as UsageError).hint);
   }
+  const provider = choice('credentialProvider', { '': 'none', aws: 'aws' });
+  if (provider === 'aws' ? field('accessKey') !== '' : field('awsProfile') !== '')
+    throw new UsageError(
+      `${where} must have either "accessKey", or "credentialProvider" with an optional "awsProfile".`,
+      `Set the alias again: mts alias set ${name} URL`,
+    );
   return {
     name,
     url,
     accessKey: field('accessKey'),
     secretKey: field('secretKey'),
     sessionToken: field('sessionToken') || undefined,
+    ...(provider === 'aws' && { credentialProvider: provider, awsProfile: field('awsProfile') || undefined }),
     api: choice('api', { '': 's3v4', s3v4: 's3v4', s3v2: 's3v2' }),
     // Until 2020 it was called lookup.
     path: choice(field('path') === '' ? 'lookup' : 'path', {
@@ -89,6 +100,12 @@ export function parseAlias(name: string, stored: unknown, source: string, where:
     }),
     source,
   };
+}
+
+/** The fields that `parseAlias` reads. Those that are undefined are left out of JSON. */
+export function aliasDocument(alias: Omit<Alias, 'source'>): object {
+  const { url, accessKey, secretKey, sessionToken, credentialProvider, awsProfile, api, path } = alias;
+  return { url, accessKey, secretKey, sessionToken, credentialProvider, awsProfile, api, path };
 }
 
 /** Parses `https://ACCESS:SECRET[:TOKEN]@host`, taking credentials verbatim. Throws a UsageError that omits them. */

@@ -29,6 +29,7 @@ import {
   signHeaders,
   STREAMING_PAYLOAD,
   UNSIGNED_PAYLOAD,
+  type Credentials,
   type Query,
   type SignableRequest,
   type SigningContext,
@@ -105,6 +106,9 @@ export class S3Connection {
   readonly #endpoint: URL;
   readonly #encryption: Encryption | undefined;
   readonly #routes: Routes;
+  readonly #options: S3Options;
+  #provider: Promise<() => Promise<Credentials>> | undefined;
+  #credentials: Credentials;
   /** The buckets that refused a request without a checksum. */
   readonly #checksumBuckets = new Set<string>();
   /**
@@ -115,10 +119,26 @@ export class S3Connection {
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
     this.alias = alias;
+    this.#credentials = alias;
+    this.#options = options;
     this.#endpoint = new URL(alias.url);
     this.#routes = new Routes(this.#endpoint, alias.path);
     this.#encryption = options.encryption;
     this.transport = transport ?? new Transport(options);
+  }
+
+  /** The credentials in use. Those of a provider are empty until the first request or `refreshCredentials`. */
+  get credentials(): Credentials {
+    return this.#credentials;
+  }
+
+  /** Gets the current credentials from the alias's provider, if it has one. Throws UsageError. */
+  async refreshCredentials(): Promise<Credentials> {
+    if (this.alias.credentialProvider === undefined) return this.#credentials;
+    this.#provider ??= import('./aws-credentials.js').then(({ awsCredentials }) =>
+      awsCredentials(this.alias, this.regionFor(''), this.#options),
+    );
+    return (this.#credentials = await (await this.#provider)());
   }
 
   /** The signing region for this bucket, as far as it is known without a request. */
@@ -238,7 +258,7 @@ export class S3Connection {
     const { target, signable, bucketInHost } = this.#address({ method, bucket, key, query }, undefined);
     const signed =
       this.alias.api === 's3v2'
-        ? presignQueryV2(signable, this.alias, new Date(now.getTime() + expirySeconds * 1000), bucketInHost)
+        ? presignQueryV2(signable, this.#credentials, new Date(now.getTime() + expirySeconds * 1000), bucketInHost)
         : presignQuery(signable, this.signingContext(bucket, now), expirySeconds);
     return `${target.origin.origin}${signable.path}?${canonicalQuery(signed)}`;
   }
@@ -252,10 +272,11 @@ export class S3Connection {
   }
 
   signingContext(bucket: string, date: Date): SigningContext {
-    return { credentials: this.alias, region: this.regionFor(bucket), date };
+    return { credentials: this.#credentials, region: this.regionFor(bucket), date };
   }
 
   async #sendOnce(request: S3Request): Promise<S3ClientResponse> {
+    if (this.alias.credentialProvider !== undefined) await this.refreshCredentials();
     const encryption = this.#encryption?.headers(this.alias.name, this.#endpoint.protocol === 'https:', request);
     const { target, signable, bucketInHost } = this.#address(request, encryption);
     const body = request.body;
@@ -289,7 +310,7 @@ export class S3Connection {
     const context = this.signingContext(request.bucket ?? '', new Date());
     const isV2 = this.alias.api === 's3v2';
     const isAnonymous =
-      this.alias.accessKey === '' || (request.plainPath !== undefined && UNSIGNED_PATH.test(request.plainPath));
+      this.#credentials.accessKey === '' || (request.plainPath !== undefined && UNSIGNED_PATH.test(request.plainPath));
     const isStream = body !== undefined && !(body instanceof Uint8Array);
     const isChunked = isStream && !isV2 && !isAnonymous && this.#endpoint.protocol === 'http:';
     const size = body === undefined ? undefined : body instanceof Uint8Array ? body.byteLength : body.sizeBytes;
@@ -302,7 +323,7 @@ export class S3Connection {
     if (isAnonymous) return { headers: { ...signable.headers, ...length }, seed: '', context, isChunked };
     if (isV2) {
       return {
-        headers: { ...signHeadersV2(signable, this.alias, context.date, bucketInHost), ...length },
+        headers: { ...signHeadersV2(signable, this.#credentials, context.date, bucketInHost), ...length },
         seed: '',
         context,
         isChunked,

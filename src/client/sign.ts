@@ -8,6 +8,7 @@ export interface Credentials {
   readonly accessKey: string;
   readonly secretKey: string;
   readonly sessionToken?: string | undefined;
+  readonly expiresAt?: Date | undefined;
 }
 
 export const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855';

@@ -36,7 +36,7 @@ export interface SupportBundle {
 
 /** Throws if the server is unreachable or denies `admin:ServerInfo`. */
 export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promise<SupportBundle> {
-  const { secretKey, sessionToken = '' } = admin.s3.alias;
+  const { secretKey, sessionToken = '' } = await admin.s3.refreshCredentials();
   const secrets = new Set([secretKey, sessionToken]);
   const withhold = (name: string, value: string): string => {
     if (SECRET_NAME.test(name)) secrets.add(value);

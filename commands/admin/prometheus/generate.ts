@@ -34,6 +34,7 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
     const [text = '', type] = await this.given(1, 2);
     const choice = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
+    if (!this.flags.public) await admin.s3.refreshCredentials();
     const facts = {
       ...choice,
       url: new URL(admin.s3.alias.url),

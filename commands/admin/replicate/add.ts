@@ -21,11 +21,13 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
     const sites = clients.map(
       ({
         s3: {
-          alias: { name, url, accessKey, secretKey, sessionToken },
+          alias: { name, url, accessKey, secretKey, sessionToken, credentialProvider },
         },
       }) => {
         if (sessionToken !== undefined)
           throw new UsageError(`The alias ${name} has temporary credentials.`, 'Use those of an administrator.');
+        if (credentialProvider !== undefined)
+          throw new UsageError(`The alias ${name} has no stored credentials.`, "Use an administrator's access key.");
         return { name, endpoints: new URL(url).origin, accessKey, secretKey };
       },
     );

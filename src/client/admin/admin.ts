@@ -214,6 +214,7 @@ export class Admin {
 
   /** Metrics in Prometheus' text format. */
   async metrics(endpoint: MetricsEndpoint, signal?: AbortSignal): Promise<string> {
+    await this.s3.refreshCredentials();
     return this.#text(
       await this.#send(
         'GET',
@@ -226,7 +227,7 @@ export class Admin {
 
   /** The bearer token for scrapers. It lasts a hundred years, as in mc, or until the secret key changes. */
   metricsToken(nowMs = Date.now()): string {
-    const { accessKey, secretKey } = this.s3.alias;
+    const { accessKey, secretKey } = this.s3.credentials;
     const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
     const exp = Math.floor(nowMs / 1000) + 100 * 365 * 24 * 3600;
     const text = `${part({ alg: 'HS512', typ: 'JWT' })}.${part({ exp, sub: accessKey, iss: 'prometheus' })}`;

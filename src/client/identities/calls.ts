@@ -33,6 +33,7 @@ export class IdentityCalls {
 
   /** Encrypts a request body. */
   async seal(value: unknown): Promise<Buffer> {
+    await this.s3.refreshCredentials();
     return sealPayload(this.#secret, Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)));
   }
 
@@ -49,6 +50,6 @@ export class IdentityCalls {
   }
 
   get #secret(): string {
-    return this.s3.alias.secretKey;
+    return this.s3.credentials.secretKey;
   }
 }

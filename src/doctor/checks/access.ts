@@ -55,7 +55,7 @@ export function certificateFinding(url: string, alias: string): Finding {
 export async function checkCredentials({ alias, transport }: S3, signal: AbortSignal): Promise<Finding[]> {
   const keys = { accessKey: DEFAULT_CREDENTIAL, secretKey: DEFAULT_CREDENTIAL, sessionToken: undefined };
   try {
-    await new S3({ ...alias, ...keys }, {}, transport).listBuckets(signal);
+    await new S3({ ...alias, ...keys, credentialProvider: undefined }, {}, transport).listBuckets(signal);
   } catch (error) {
     if (isS3Error(error, 'InvalidAccessKeyId', 'SignatureDoesNotMatch', 'AccessDenied')) return [];
     throw error;

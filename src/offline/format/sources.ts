@@ -140,7 +140,10 @@ function aliasOf(origin: string, { session, credentials }: SourceAccess): Alias 
   const known = session.aliases
     .list()
     .find(
-      ({ url, accessKey }) => accessKey !== '' && URL.canParse(url) && new URL(url).origin === new URL(origin).origin,
+      ({ url, accessKey, credentialProvider }) =>
+        (accessKey !== '' || credentialProvider !== undefined) &&
+        URL.canParse(url) &&
+        new URL(url).origin === new URL(origin).origin,
     );
   return known ?? { name: origin, url: origin, ...credentials, api: 's3v4', path: 'on', source: 'env' };
 }

@@ -15,11 +15,18 @@ export function parseExpiry(text: string): number {
   return expiryMs;
 }
 
+/** A signature is valid no longer than its credentials. */
+function validityMs({ credentials: { expiresAt } }: S3, wantedMs: number): number {
+  const leftMs = (expiresAt?.getTime() ?? Infinity) - Date.now();
+  return Math.min(wantedMs, Math.max(1, Math.floor(leftMs / 1000)) * 1000);
+}
+
 export function shareDownload(
   s3: S3,
   object: { readonly bucket: string; readonly key: string; readonly versionId?: string | undefined },
-  expiryMs: number,
+  wantedMs: number,
 ): ShareLink {
+  const expiryMs = validityMs(s3, wantedMs);
   const { bucket, key, versionId } = object;
   const share = s3.presign('GET', bucket, key, Math.floor(expiryMs / 1000), { versionId });
   return { share, url: s3.plainUrl(bucket, key), versionId: versionId ?? '', createdAt: new Date(), expiryMs };
@@ -34,7 +41,8 @@ export interface UploadShare {
 }
 
 /** A curl command that uploads by a signed POST policy. */
-export function shareUpload(s3: S3, { bucket, key, isPrefix, contentType }: UploadShare, expiryMs: number): ShareLink {
+export function shareUpload(s3: S3, { bucket, key, isPrefix, contentType }: UploadShare, wantedMs: number): ShareLink {
+  const expiryMs = validityMs(s3, wantedMs);
   const createdAt = new Date();
   const conditions = [
     ...(contentType === undefined ? [] : [['eq', '$Content-Type', contentType]]),

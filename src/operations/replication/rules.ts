@@ -56,13 +56,16 @@ export function parseRemoteBucket(text: string, findAlias: (name: string) => Ali
   const [, server = '', targetbucket = ''] = /^(.+)\/([^/@]+)\/?$/s.exec(text) ?? [];
   const isUrl = /^https?:\/\/./i.test(server);
   const alias = isUrl ? parseAliasUrl('remote', server, 'flag', 'The server in --remote-bucket') : findAlias(server);
+  if (alias?.credentialProvider !== undefined || alias?.sessionToken !== undefined)
+    throw new UsageError(
+      'Temporary credentials and credential providers cannot be used for a remote target.',
+      'Use an access key.',
+    );
   if (alias === undefined || alias.accessKey === '' || alias.secretKey === '')
     throw new UsageError(
       '--remote-bucket needs a server with credentials, and a bucket.',
       'Use ALIAS/BUCKET with an existing alias, or https://ACCESSKEY:SECRETKEY@host:port/BUCKET.',
     );
-  if (alias.sessionToken !== undefined)
-    throw new UsageError('Temporary credentials cannot be used for a remote target.', 'Use an access key.');
   const { host, protocol } = new URL(alias.url);
   const credentials = { accessKey: alias.accessKey, secretKey: alias.secretKey };
   return { endpoint: host, secure: protocol === 'https:', credentials, targetbucket };

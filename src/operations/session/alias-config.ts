@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../base/index.js';
-import { ALIAS_NAME, parseAlias, type Alias } from '../../client/index.js';
+import { ALIAS_NAME, aliasDocument, parseAlias, type Alias } from '../../client/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
 
@@ -68,15 +68,7 @@ export class AliasConfig {
 
   set(alias: Omit<Alias, 'source'>): void {
     const config = this.#own() ?? this.#initial();
-    const { name, url, accessKey, secretKey, sessionToken, api, path } = alias;
-    config.aliases[name] = {
-      url,
-      accessKey,
-      secretKey,
-      ...(sessionToken === undefined ? {} : { sessionToken }),
-      api,
-      path,
-    };
+    config.aliases[alias.name] = aliasDocument(alias);
     this.#write(config);
   }
 

@@ -11,13 +11,14 @@ export async function probeAlias(session: Session, alias: Alias, versions: reado
   const failures: unknown[] = [];
   for (const api of versions) {
     const candidate = { ...alias, api };
+    const s3 = session.s3Of(candidate);
     try {
-      await session.s3Of(candidate).locationOf(bucket);
+      await s3.locationOf(bucket);
       return candidate;
     } catch (error) {
       if (
         isS3Error(error) &&
-        (error.code === 'NoSuchBucket' || (error.code === 'AccessDenied' && alias.accessKey === ''))
+        (error.code === 'NoSuchBucket' || (error.code === 'AccessDenied' && s3.credentials.accessKey === ''))
       )
         return candidate;
       // Credentials without access to this bucket are still valid; a bad signature has its own error codes.

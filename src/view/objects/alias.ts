@@ -3,7 +3,7 @@ import type { Alias } from '../../client/index.js';
 
 /** mc's object: empty members are left out. `withSource` adds where the alias is defined. */
 export function aliasObject(alias: Alias, withSource = false): object {
-  const { name, url, accessKey, secretKey, sessionToken, api, path, source } = alias;
+  const { name, url, accessKey, secretKey, sessionToken, credentialProvider, awsProfile, api, path, source } = alias;
   const members = {
     status: 'success',
     alias: name,
@@ -11,6 +11,8 @@ export function aliasObject(alias: Alias, withSource = false): object {
     accessKey,
     secretKey,
     sessionToken,
+    credentialProvider,
+    awsProfile,
     api,
     path,
     src: withSource ? source : '',
@@ -19,14 +21,14 @@ export function aliasObject(alias: Alias, withSource = false): object {
 }
 
 export function aliasBlock(alias: Alias): string {
-  const { name, url, accessKey, secretKey, api, path, source } = alias;
-  const rows = [
-    ['URL', url],
-    ['AccessKey', accessKey],
-    ['SecretKey', secretKey],
-    ['API', api],
-    ['Path', path],
-    ['Src', source],
-  ] as const;
+  const { name, url, accessKey, secretKey, credentialProvider, awsProfile, api, path, source } = alias;
+  const credentials: readonly (readonly [string, string])[] =
+    credentialProvider === undefined
+      ? [
+          ['AccessKey', accessKey],
+          ['SecretKey', secretKey],
+        ]
+      : [['Provider', awsProfile === undefined ? 'AWS default chain' : `AWS profile ${awsProfile}`]];
+  const rows = [['URL', url], ...credentials, ['API', api], ['Path', path], ['Src', source]] as const;
   return [name, ...rows.map(([label, value]) => `  ${label.padEnd(10)}: ${value}`)].join('\n');
 }
