@@ -132,6 +132,8 @@ export interface CompletedPart {
 export interface DeleteItem {
   readonly key: string;
   readonly versionId?: string | undefined;
+  /** Deletes the object only if it has this ETag, on servers that support the condition. */
+  readonly etag?: string | undefined;
 }
 
 export interface DeleteOutcome {

@@ -176,9 +176,10 @@ export class S3 extends S3Listings {
   }
 
   async #deleteBatch(bucket: string, items: readonly DeleteItem[], options: WriteOptions): Promise<DeleteOutcome[]> {
-    const rows = items.map(({ key, versionId }) => {
+    const rows = items.map(({ key, versionId, etag }) => {
       const version = versionId === undefined ? '' : `<VersionId>${escapeXml(versionId)}</VersionId>`;
-      return `<Object><Key>${escapeXml(key)}</Key>${version}</Object>`;
+      const condition = etag === undefined ? '' : `<ETag>${escapeXml(`"${etag}"`)}</ETag>`;
+      return `<Object><Key>${escapeXml(key)}</Key>${version}${condition}</Object>`;
     });
     const body = Buffer.from(`<Delete ${NAMESPACE}>${rows.join('')}</Delete>`);
     const headers = { ...options.headers, ...md5Header(body), 'content-type': 'application/xml' };
@@ -191,7 +192,8 @@ export class S3 extends S3Listings {
         'DeleteObjectsResult',
       );
     } catch (error) {
-      if (!isS3Error(error) || !(error.status === 501 || error.status === 405)) throw error;
+      const isUnknownCondition = isS3Error(error, 'MalformedXML') && items.some(({ etag }) => etag !== undefined);
+      if (!isUnknownCondition && !(isS3Error(error) && (error.status === 501 || error.status === 405))) throw error;
       return this.#deleteEach(bucket, items, options);
     }
     const decode = keyDecoder(root);
@@ -208,9 +210,10 @@ export class S3 extends S3Listings {
   /** For servers without DeleteObjects, and for keys that it cannot carry. */
   async #deleteEach(bucket: string, items: readonly DeleteItem[], options: WriteOptions): Promise<DeleteOutcome[]> {
     return Promise.all(
-      items.map(async ({ key, versionId }) => {
+      items.map(async ({ key, versionId, etag }) => {
+        const headers = etag === undefined ? options.headers : { ...options.headers, 'if-match': `"${etag}"` };
         try {
-          return await this.delete(bucket, key, { versionId, headers: options.headers, signal: options.signal });
+          return await this.delete(bucket, key, { versionId, headers, signal: options.signal });
         } catch (error) {
           if (!isS3Error(error)) throw error;
           return { ...removed(key, versionId), error: { code: error.code, message: error.message } };

@@ -1,11 +1,14 @@
-/** `mv` and `undo` remove only the state that they saw. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+/** `mv`, `rm` with a filter and `undo` remove only the state that they saw. */
+import { existsSync, utimesSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { inVersionOrder } from '../../src/client/s3-entries.js';
 import type { VersionEntry } from '../../src/client/index.js';
 import { undo } from '../../src/operations/objects/undo.js';
 import { planCopies } from '../../src/operations/transfer/copy-plan.js';
 import { moveItem } from '../../src/operations/transfer/move.js';
 import type { RemotePlace } from '../../src/operations/transfer/place.js';
+import { removePlace, type RemovalOptions } from '../../src/operations/transfer/removal.js';
+import { answer, withServer } from '../client/fake-server.js';
 import { Harness } from './cp-harness.js';
 
 let h: Harness;
@@ -13,6 +16,7 @@ beforeAll(async () => {
   h = await Harness.start();
 });
 afterAll(() => h[Symbol.asyncDispose]());
+afterEach(() => vi.restoreAllMocks());
 
 const { signal } = new AbortController();
 const at = (key: string): RemotePlace => ({
@@ -43,6 +47,82 @@ test('mv plans nothing if two sources have one target', async () => {
   for (const key of ['jan/first', 'jan/report', 'feb/report']) await h.put(key, key);
   const plan = planCopies([at('jan/'), at('feb/')], at('all/'), { isRecursive: true, isMove: true, signal });
   await expect(plan.next()).rejects.toThrow('would both be moved to `loc/bkt/all/report`');
+});
+
+const ALL_AGES: RemovalOptions = {
+  isRecursive: true,
+  isVersions: false,
+  isNonCurrent: false,
+  isIncomplete: false,
+  isDryRun: false,
+  isBypassing: false,
+  afterMs: 1,
+  signal,
+};
+
+/** The names that were removed, and the errors. */
+async function removed(place: RemotePlace, options: Partial<RemovalOptions> = {}): Promise<string[]> {
+  const results: string[] = [];
+  for await (const { name, error } of removePlace(place, { ...ALL_AGES, ...options }))
+    results.push(error?.message ?? name);
+  return results;
+}
+
+const CHANGED = expect.stringContaining('changed after it was selected') as string;
+
+test.each([
+  ['one object', 'aged/a', { isRecursive: false }],
+  ['a prefix', 'aged/', {}],
+  ['unversioned objects with --versions', 'aged/', { isVersions: true }],
+])('rm by age of %s keeps an object that is replaced after the last check', async (_title, key, options) => {
+  await h.put('aged/a', 'old');
+  const deleteMany = h.s3.deleteMany.bind(h.s3);
+  vi.spyOn(h.s3, 'deleteMany').mockImplementationOnce(async (...args) => {
+    await h.put('aged/a', 'new');
+    return deleteMany(...args);
+  });
+  expect(await removed(at(key), options)).toEqual([CHANGED]);
+  expect(String(await h.bytes('aged/a'))).toBe('new');
+});
+
+const listing = (secondOfA: number): string =>
+  `<ListBucketResult><IsTruncated>false</IsTruncated>${[
+    ['a', secondOfA],
+    ['b', 1],
+  ]
+    .map(
+      ([key, second]) =>
+        `<Contents><Key>${key}</Key><ETag>"e"</ETag><Size>1</Size><LastModified>2020-01-01T00:00:0${second}Z</LastModified></Contents>`,
+    )
+    .join('')}</ListBucketResult>`;
+const DELETED = '<DeleteResult><Deleted><Key>b</Key></Deleted></DeleteResult>';
+
+test('rm by age keeps an object that is uploaded again, also if the server refuses conditions', async () => {
+  const refusal = '<DeleteResult><Error><Key>b</Key><Code>NotImplemented</Code></Error></DeleteResult>';
+  const replies = [listing(1), listing(2), refusal, DELETED].map((body) => answer(200, body));
+  await withServer(replies, async (s3, asked) => {
+    expect(await removed({ ...at(''), s3 })).toEqual(['loc/bkt/b', CHANGED]);
+    expect(asked.slice(2).map(({ body }) => String(body).match(/<Key>\w|<ETag>/g))).toEqual([
+      ['<Key>b', '<ETag>'],
+      ['<Key>b'],
+    ]);
+  });
+});
+
+test('rm by age keeps a file that is written after the walk has seen it', async () => {
+  const files = ['a', 'b'].map((name) => `aged/${name}`);
+  for (const file of files) {
+    h.file(file, 'old');
+    utimesSync(h.path(file), 1, 1);
+  }
+  const results = removePlace(
+    { kind: 'local', text: h.path('aged') },
+    { ...ALL_AGES, afterMs: undefined, beforeMs: 5000 },
+  );
+  await results.next();
+  h.file('aged/b', 'new');
+  expect((await results.next()).done).toBe(true);
+  expect(files.map((file) => existsSync(h.path(file)))).toEqual([false, true]);
 });
 
 const row = (key: string, second: number, kind: 'version' | 'marker', isLatest = false): VersionEntry => ({

@@ -2,10 +2,10 @@
  * Implements `rm` for objects, prefixes, versions, incomplete uploads and local files. Listing and deletion form one
  * stream of results, so a million keys need no more memory than one page.
  */
-import { lstat, rm } from 'node:fs/promises';
+import { lstat, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
-import { isS3Error, type DeleteItem, type S3, type VersionEntry } from '../../client/index.js';
+import { isS3Error, type S3, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
 import type { NameFilter } from './name-filter.js';
@@ -22,6 +22,7 @@ import {
   type Place,
   type RemotePlace,
 } from './place.js';
+import { deleteVerified, type ListedRange, type SeenItem } from './verified-delete.js';
 import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
 
 export interface RemovalOptions {
@@ -60,9 +61,15 @@ export interface RemovalResult {
 }
 
 /** An object or version to delete. */
-interface Victim extends DeleteItem {
+interface Victim extends SeenItem {
   readonly modifiedAt?: Date | undefined;
 }
+
+/** True if the removal selects among objects. A version ID other than `null` already identifies one state. */
+const isVerified = (options: RemovalOptions, versionId: string | undefined): boolean =>
+  (versionId === undefined || versionId === 'null') &&
+  (options.isNonCurrent ||
+    [options.beforeMs, options.afterMs, options.rewindMs, options.filter].some((each) => each !== undefined));
 
 /** Removes what `place` names. Failures of single keys are results; a listing that fails is thrown. */
 export async function* removePlace(place: Place, options: RemovalOptions): AsyncGenerator<RemovalResult> {
@@ -110,10 +117,12 @@ async function* removeOne(place: RemotePlace, options: RemoteRemoval): AsyncGene
   const { s3, bucket, key } = place;
   const { versionId, signal } = options;
   if (!options.selects(bucket, key)) return;
+  let seen: Victim['seen'];
   try {
     await refuseOtherKey(place, signal);
     const head = await s3.head(bucket, key, { versionId, signal });
     if (!passesAge(head.modifiedAt.getTime(), options)) return;
+    if (isVerified(options, versionId)) seen = head;
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(place, `${key.replace(/\/$/, '')}/`, signal))) {
       throw new UsageError(
@@ -130,21 +139,10 @@ async function* removeOne(place: RemotePlace, options: RemoteRemoval): AsyncGene
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
-  yield* removeBatch(place, [{ key, versionId }], options);
+  yield* removeBatch(place, [{ key, versionId, seen }], undefined, options);
 }
 
 async function* removeMany(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
-  let batch: Victim[] = [];
-  for await (const victim of victimsOf(place, options)) {
-    batch.push(victim);
-    if (batch.length < LIST_KEYS_MAX) continue;
-    yield* removeBatch(place, batch, options);
-    batch = [];
-  }
-  yield* removeBatch(place, batch, options);
-}
-
-async function* victimsOf(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<Victim> {
   const { s3, bucket, key } = place;
   const { signal, rewindMs } = options;
   const withVersions = options.isVersions || rewindMs !== undefined;
@@ -153,12 +151,23 @@ async function* victimsOf(place: RemotePlace, options: RemoteRemoval): AsyncGene
     : (candidate: string) => candidate === key;
   let isThere = false;
   let other: string | undefined;
+  let batch: Victim[] = [];
+  let startAfter: string | undefined;
+  let [lastKey, previousKey, listedCount] = [startAfter, startAfter, 0];
   const walk = options.isVersions
     ? walkVersions(s3, bucket, key, signal)
     : rewindMs === undefined
       ? walkObjects(s3, bucket, key, signal)
       : walkObjectsAt(s3, bucket, key, rewindMs, signal);
   for await (const entry of walk) {
+    // However few are selected, a batch spans one page, so that it is recent and can be listed again.
+    if (listedCount === LIST_KEYS_MAX) {
+      yield* removeBatch(place, batch, { startAfter, hasVersions: withVersions }, options);
+      [batch, listedCount] = [[], 0];
+    }
+    if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
+    if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];
+    listedCount += 1;
     if (!isNamed(entry.key)) {
       other ??= entry.key;
       continue;
@@ -171,14 +180,17 @@ async function* victimsOf(place: RemotePlace, options: RemoteRemoval): AsyncGene
       if (rewindMs !== undefined && version.modifiedAt.getTime() > rewindMs) continue;
     }
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
-    yield { key: entry.key, versionId, modifiedAt: entry.modifiedAt };
+    const seen = isVerified(options, versionId) ? entry : undefined;
+    batch.push({ key: entry.key, versionId, modifiedAt: entry.modifiedAt, seen });
   }
+  yield* removeBatch(place, batch, { startAfter, hasVersions: withVersions }, options);
   if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(place, other);
 }
 
 async function* removeBatch(
   place: RemotePlace,
   batch: readonly Victim[],
+  range: ListedRange | undefined,
   options: RemovalOptions,
 ): AsyncGenerator<RemovalResult> {
   if (batch.length === 0) return;
@@ -190,8 +202,7 @@ async function* removeBatch(
     return;
   }
   const headers = options.isBypassing ? { 'x-amz-bypass-governance-retention': 'true' } : {};
-  const items = batch.map(({ key, versionId }) => ({ key, versionId }));
-  for (const outcome of await place.s3.deleteMany(place.bucket, items, { headers, signal: options.signal })) {
+  for (const outcome of await deleteVerified(place, batch, range, { headers, signal: options.signal })) {
     const { key, versionId, isDeleteMarker, deleteMarkerVersionId, error } = outcome;
     // Deleting a delete marker by version ID does not create one.
     const isMade = isDeleteMarker && versionId === undefined;
@@ -232,6 +243,9 @@ async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGe
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
   const remove = async (file: string, name: string, modifiedMs: number): Promise<RemovalResult | undefined> => {
     if (!passesAge(modifiedMs, options)) return undefined;
+    // The walk may have seen the file long ago.
+    const hasAge = options.beforeMs !== undefined || options.afterMs !== undefined;
+    if (hasAge && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
     if (!options.isDryRun) await rm(file);
     return { name, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };
