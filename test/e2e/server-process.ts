@@ -9,6 +9,8 @@ import { reservePort } from '../ports.js';
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
 export const MTS = join(import.meta.dirname, '../../bin/run.js');
+/** How long a test waits for an event. It only ends a test that has failed, so it allows for a very busy machine. */
+export const WAIT_MS = 150_000;
 /** A command prefix that subjects root to file permissions. */
 export const WITHOUT_ROOT_FILE_ACCESS: readonly string[] =
   process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override,-dac_read_search'] : [];
@@ -135,7 +137,7 @@ export class ServerProcess implements AsyncDisposable {
     };
     child.stdout.on('data', keep);
     child.stderr.on('data', keep);
-    const deadline = Date.now() + 60_000;
+    const deadline = Date.now() + WAIT_MS;
     while (Date.now() < deadline) {
       if (child.exitCode !== null) break;
       const response = await fetch(`${this.url}/minio/health/cluster`).catch(() => undefined);

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { Demand, type LoadSample } from '../../src/server/workers/demand.js';
+import { LoadMeter } from '../../src/server/workers/load-meter.js';
 import { HEARTBEAT_MS, Supervisor, type SupervisedLink } from '../../src/server/workers/supervisor.js';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -92,4 +93,14 @@ it('wants workers for a lasting load that they can share, until it has been low 
   const idle = { workers: Array<number>(32).fill(0.01) };
   expect(after(19, idle)).toBe(true);
   expect(after(1, idle)).toBe(false);
+});
+
+it('counts neither waiting for a core nor the work of other threads as load', () => {
+  let times = { elapsedMs: 0, activeMs: 0, cpuMs: 0 };
+  const meter = new LoadMeter(() => times);
+  expect(meter.sample()).toBe(0);
+  times = { elapsedMs: 1000, activeMs: 800, cpuMs: 10 };
+  expect(meter.sample()).toBe(0.01);
+  times = { elapsedMs: 2000, activeMs: 1300, cpuMs: 3010 };
+  expect(meter.sample()).toBe(0.5);
 });

@@ -51,6 +51,7 @@ import { SETTINGS_PATH } from '../node/settings-document.js';
 import { followClasses } from '../node/storage-classes.js';
 import { SystemDocuments } from '../node/system-documents.js';
 import { openTiers } from '../node/tiers.js';
+import { LoadMeter } from './load-meter.js';
 import type {
   NodeAddress,
   ServedDeployment,
@@ -93,7 +94,7 @@ export class RequestWorker implements WorkerCalls {
   #stopTracing: (() => void) | undefined;
   /** Closed when requests have ended. */
   readonly #services = new Closing();
-  #loopTimes = performance.eventLoopUtilization();
+  readonly #load = new LoadMeter();
   #isDraining = false;
   #isClosing = false;
 
@@ -235,12 +236,10 @@ export class RequestWorker implements WorkerCalls {
   }
 
   status(): WorkerStatus {
-    const before = this.#loopTimes;
-    this.#loopTimes = performance.eventLoopUtilization();
     return {
       isConnected: this.#node?.state.kind === 'connected',
       connections: this.#listener?.connectionCount ?? 0,
-      utilization: performance.eventLoopUtilization(this.#loopTimes, before).utilization || 0,
+      utilization: this.#load.sample(),
     };
   }
 

@@ -7,6 +7,7 @@ import type { FreezeGate } from '../endpoints/gate.js';
 import { Demand } from './demand.js';
 import { Dispatcher, type DispatcherOptions } from './dispatcher.js';
 import { isSameInstallation } from './installation.js';
+import { LoadMeter } from './load-meter.js';
 import type { ServedDeployment, WorkerCalls, WorkerSettings } from './messages.js';
 import { NodeEndpoint } from './node-endpoint.js';
 import { serveWorkers, type NodeContext } from './node-services.js';
@@ -39,11 +40,11 @@ export class RequestWorkers implements Listener {
   readonly #supervisor: Supervisor<WorkerLink>;
   readonly #reports = new WorkerReports();
   readonly #demand = new Demand();
+  readonly #load = new LoadMeter();
   readonly #heartbeat: PeriodicTask;
   readonly #stopTracing: () => void;
   #settings: CommonSettings;
   #deployment: ServedDeployment | undefined;
-  #loopTimes = performance.eventLoopUtilization();
 
   private constructor(
     private readonly endpoint: NodeEndpoint,
@@ -97,7 +98,8 @@ export class RequestWorkers implements Listener {
   async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
     serveWorkers(this.endpoint.service, node);
     this.#deployment = deployment;
-    this.#loopTimes = performance.eventLoopUtilization();
+    // Startup is not load.
+    this.#load.sample();
     this.#heartbeat.start({ isDelayed: true });
     if (!this.options.isOnDemand) await this.#supervisor.start();
   }
@@ -165,10 +167,8 @@ export class RequestWorkers implements Listener {
     const supervisor = this.#supervisor;
     supervisor.heartbeat();
     if (!isOnDemand) return;
-    const before = this.#loopTimes;
-    this.#loopTimes = performance.eventLoopUtilization();
     const isWanted = this.#demand.sample({
-      utilization: performance.eventLoopUtilization(this.#loopTimes, before).utilization,
+      utilization: this.#load.sample(),
       isDivisible: this.#dispatcher.sampleIsDivisible(),
       workers: supervisor.utilizations,
     });

@@ -3,19 +3,31 @@
  * @module-tag long
  */
 import { randomBytes } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, workersOf, writesPartFile } from '../server-process.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder, workersOf, writesPartFile, WAIT_MS } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 import { makeBucket } from './s3.js';
 
-const FOUR_CORES = `import os from 'node:os';
+/** Simulates four cores. While `marker` exists, the process seems to have one to itself, however busy the host is. */
+const fourCores = (marker: string): string => `import os from 'node:os';
+import { existsSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 os.availableParallelism = () => 4;
-syncBuiltinESMExports();`;
-const LIMIT_MS = 150_000;
+syncBuiltinESMExports();
+const { cpuUsage } = process;
+let [lastMs, addedMs] = [0, 0];
+process.cpuUsage = () => {
+  const nowMs = performance.now();
+  if (existsSync(${JSON.stringify(marker)})) addedMs += nowMs - lastMs;
+  lastMs = nowMs;
+  const { user, system } = cpuUsage();
+  return { user: user + addedMs * 1000, system };
+};`;
 
 /** Keeps its connections open and does not retry. */
 const clientOf = ({ url }: TestNode): S3Client =>
@@ -34,50 +46,49 @@ async function writeAndRead(s3: S3Client, Key: string, size: number): Promise<vo
   expect(Buffer.compare(await got.Body!.transformToByteArray(), Body)).toBe(0);
 }
 
-it(
-  'starts workers under load and retires them afterwards without failing a request',
-  { timeout: 2 * LIMIT_MS },
-  async () => {
-    // Every write needs both nodes, so cutting any connection between them would fail it.
-    await using cluster = await TestCluster.start({
-      nodes: 2,
-      drivesPerNode: 2,
-      env: {
-        MTS_REQUEST_WORKERS: 'auto',
-        NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(FOUR_CORES)}`,
-      },
-    });
-    const { nodes } = cluster;
-    for (const node of nodes) await until('both nodes can write', async () => (await node.health('cluster')) === 200);
-    await makeBucket(nodes[0]!, 'test1');
-    expect(nodes.flatMap(workersOf)).toEqual([]);
-    const clues = (): string => cluster.output;
+it('starts workers under load and retires them afterwards without failing a request', async () => {
+  using folder = temporaryFolder('on-demand');
+  const marker = join(folder.toString(), 'under-load');
+  // Every write needs both nodes, so cutting any connection between them would fail it.
+  await using cluster = await TestCluster.start({
+    nodes: 2,
+    drivesPerNode: 2,
+    env: {
+      MTS_REQUEST_WORKERS: 'auto',
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(fourCores(marker))}`,
+    },
+  });
+  const { nodes } = cluster;
+  for (const node of nodes) await until('both nodes can write', async () => (await node.health('cluster')) === 200);
+  await makeBucket(nodes[0]!, 'test1');
+  expect(nodes.flatMap(workersOf)).toEqual([]);
+  const clues = (): string => cluster.output;
 
-    let isOver = false;
-    const clients = nodes.map(clientOf);
-    const load = Array.from({ length: 16 }, async (_, index) => {
-      while (!isOver) await writeAndRead(clients[index % 2]!, `load-${index}`, index % 8 < 2 ? 1_000_000 : 1000);
-    });
-    const writers = new Set<number>();
-    const haveAllWritten = (): boolean => {
-      for (const pid of nodes.flatMap(workersOf).filter(writesPartFile)) writers.add(pid);
-      return writers.size === 4;
-    };
-    await Promise.race([
-      Promise.all(load),
-      until('every worker writes shards', haveAllWritten, LIMIT_MS, clues),
-    ]).finally(() => (isOver = true));
-    await Promise.all(load);
-    for (const client of clients) client.destroy();
+  writeFileSync(marker, '');
+  let isOver = false;
+  const clients = nodes.map(clientOf);
+  const load = Array.from({ length: 16 }, async (_, index) => {
+    while (!isOver) await writeAndRead(clients[index % 2]!, `load-${index}`, index % 8 < 2 ? 1_000_000 : 1000);
+  });
+  const writers = new Set<number>();
+  const haveAllWritten = (): boolean => {
+    for (const pid of nodes.flatMap(workersOf).filter(writesPartFile)) writers.add(pid);
+    return writers.size === 4;
+  };
+  await Promise.race([Promise.all(load), until('every worker writes shards', haveAllWritten, WAIT_MS, clues)]).finally(
+    () => (isOver = true),
+  );
+  await Promise.all(load);
+  rmSync(marker);
+  for (const client of clients) client.destroy();
 
-    const occasional = nodes.map(clientOf);
-    const areRetired = async (): Promise<boolean> => {
-      for (const client of occasional) await writeAndRead(client, 'occasional', 200_000);
-      await sleep(1500);
-      return nodes.flatMap(workersOf).length === 0;
-    };
-    await until('all workers have exited', areRetired, LIMIT_MS, clues);
-    await areRetired();
-    expect(cluster.output).not.toMatch(/request worker \d exited/);
-  },
-);
+  const occasional = nodes.map(clientOf);
+  const areRetired = async (): Promise<boolean> => {
+    for (const client of occasional) await writeAndRead(client, 'occasional', 200_000);
+    await sleep(1500);
+    return nodes.flatMap(workersOf).length === 0;
+  };
+  await until('all workers have exited', areRetired, WAIT_MS, clues);
+  await areRetired();
+  expect(cluster.output).not.toMatch(/request worker \d exited/);
+});

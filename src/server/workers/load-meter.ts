@@ -1,0 +1,39 @@
+/** Measures how busy the event loop of this process is. */
+
+/** Milliseconds since the process started. */
+export interface ProcessTimes {
+  readonly elapsedMs: number;
+  /** Outside the event loop's wait for events. It includes the time that the process waited for a core. */
+  readonly activeMs: number;
+  /** Of all threads. */
+  readonly cpuMs: number;
+}
+
+function processTimes(): ProcessTimes {
+  const { user, system } = process.cpuUsage();
+  return {
+    elapsedMs: performance.now(),
+    activeMs: performance.eventLoopUtilization().active,
+    cpuMs: (user + system) / 1000,
+  };
+}
+
+export class LoadMeter {
+  #last: ProcessTimes;
+
+  constructor(private readonly times: () => ProcessTimes = processTimes) {
+    this.#last = times();
+  }
+
+  /**
+   * Returns the share of the time since the last call that the event loop was busy, from 0 to 1. The CPU time of the
+   * process limits it, because an idle loop seems busy while other programs occupy the cores.
+   */
+  sample(): number {
+    const before = this.#last;
+    const now = this.times();
+    this.#last = now;
+    const elapsedMs = now.elapsedMs - before.elapsedMs;
+    return elapsedMs > 0 ? Math.min(now.activeMs - before.activeMs, now.cpuMs - before.cpuMs) / elapsedMs : 0;
+  }
+}
