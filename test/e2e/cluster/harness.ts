@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../../net/test-certificates.js';
-import { ACCESS_KEY, MTS, NO_MINIO_CONSOLE, SECRET_KEY, wipe, workersOf } from '../server-process.js';
+import { ACCESS_KEY, MTS, NO_MINIO_CONSOLE, SECRET_KEY, WAIT_MS, wipe, workersOf } from '../server-process.js';
 import { reservePort } from '../../ports.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
 
@@ -23,7 +23,7 @@ export interface ClusterOptions {
   readonly isTls?: boolean;
   /** Path of a MinIO binary, whose servers these are then. */
   readonly minio?: string;
-  /** Default: a minute. */
+  /** Default: `WAIT_MS`. */
   readonly startLimitMs?: number;
 }
 
@@ -31,7 +31,7 @@ export interface ClusterOptions {
 export async function until<T>(
   what: string,
   isSo: () => Promise<T | undefined | false> | T | undefined | false,
-  limitMs = 30_000,
+  limitMs = WAIT_MS,
   more: () => string = () => '',
 ): Promise<T> {
   const deadline = Date.now() + limitMs;
@@ -93,7 +93,7 @@ export class TestCluster implements AsyncDisposable {
 
   async startAll(): Promise<void> {
     for (const node of this.nodes) node.launch();
-    await Promise.all(this.nodes.map((node) => node.ready(this.options.startLimitMs ?? 60_000)));
+    await Promise.all(this.nodes.map((node) => node.ready(this.options.startLimitMs)));
   }
 
   /** Folder with the certificate of all nodes, where they have one. */
@@ -132,6 +132,7 @@ export class TestNode {
   readonly client: S3Client;
   #child: ChildProcess | undefined;
   #output = '';
+  #outputSinceLaunch = '';
   /** The main process and the request workers, while they are suspended. */
   #frozen: number[] = [];
 
@@ -205,8 +206,10 @@ export class TestNode {
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
+    this.#outputSinceLaunch = '';
     const keep = (chunk: Buffer): void => {
       this.#output = (this.#output + chunk.toString()).slice(-200_000);
+      if (child === this.#child) this.#outputSinceLaunch = (this.#outputSinceLaunch + chunk.toString()).slice(-200_000);
     };
     child.stdout.on('data', keep);
     child.stderr.on('data', keep);
@@ -214,7 +217,7 @@ export class TestNode {
   }
 
   /** Serves S3, with as many drives as can be read. */
-  async ready(limitMs = 30_000): Promise<void> {
+  async ready(limitMs = WAIT_MS): Promise<void> {
     await until(
       `node ${this.machine} serves`,
       async () => {
@@ -253,7 +256,7 @@ export class TestNode {
    * Waits until it sees the drives of all other nodes. Before maintenance, a node says whether those suffice to write, and
    * in clusters of this size they just do.
    */
-  seesOthers(limitMs = 30_000): Promise<true> {
+  seesOthers(limitMs = WAIT_MS): Promise<true> {
     return until(
       `node ${this.machine} sees the others`,
       async () => (await this.health('cluster?maintenance=true')) === 200,
@@ -275,11 +278,11 @@ export class TestNode {
     return (await this.mts('cluster', 'status', 'local')) === undefined;
   }
 
-  /** Waits until it has said something; gives the line. */
-  says(pattern: RegExp, limitMs = 20_000): Promise<string> {
+  /** Waits for a line in the output of its latest launch, and returns the line. */
+  says(pattern: RegExp, limitMs = WAIT_MS): Promise<string> {
     return until(
       `node ${this.machine} says ${String(pattern)}`,
-      () => this.#output.split('\n').find((line) => pattern.test(line)),
+      () => this.#outputSinceLaunch.split('\n').find((line) => pattern.test(line)),
       limitMs,
       () => this.cluster.output,
     );
