@@ -35,12 +35,13 @@ process.env['MTS_REQUEST_WORKERS'] ??= '2';
 export default defineConfig({
   resolve: { alias: built },
   test: {
-    globalSetup: ['./test/build.ts', './test/fixtures/unpacked.ts'],
-    setupFiles: ['./test/equal-bytes.ts', './test/property-seed.ts'],
+    globalSetup: ['./test/build.ts', './test/tmpfs.ts', './test/fixtures/unpacked.ts'],
+    setupFiles: ['./test/tmpfs-per-file.ts', './test/equal-bytes.ts', './test/property-seed.ts'],
     pool: 'forks',
     // Files that run in parallel slow each other down.
     testTimeout: 360_000,
     hookTimeout: 360_000,
+    expect: { poll: { timeout: 60_000 } },
     disableConsoleIntercept: true,
     server: { deps: { external: [/\/dist\/(src|commands)\//] } },
     sequence: { sequencer: LongestFirst },
@@ -50,7 +51,7 @@ export default defineConfig({
         name: 'system',
         description: 'Needs root, a service, a browser or another language; runs in `npm run test:all`.',
       },
-      { name: 'soak', description: 'Repeats another test at greater depth; runs only in `npm run test:soak`.' },
+      { name: 'soak', description: 'Tests a feature at greater depth; runs only in `npm run test:soak`.' },
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
     ],
     reporters: process.env['CI'] ? ['default', './test/closing-line.ts'] : ['default'],

@@ -1,10 +1,18 @@
+import { createTagsFilter } from '@vitest/runner/utils';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { maySelect } from './tag-scan.js';
 
-/** Starts what takes the longest, tests of real processes and simulations, before all others: no run ends with one of them on its own. */
+/** Tests of real processes, services, browsers and simulations. */
+const SLOW = /\/test\/(e2e|simulation|sites|web|doctor|deploy|events)\//;
+
+/** Starts the slowest files first, so that none runs alone at the end. Omits files that the tag filter excludes. */
 export default class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const isLong = ({ moduleId }: TestSpecification): boolean => /\/test\/(e2e|simulation)\//.test(moduleId);
-    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
+    const { tagsFilter, tags } = this.ctx.config;
+    const isSelected = tagsFilter?.length ? createTagsFilter(tagsFilter, tags) : () => true;
+    const names = tags.map(({ name }) => name);
+    const sorted = await super.sort(files.filter(({ moduleId }) => maySelect(moduleId, names, isSelected)));
+    const isSlow = ({ moduleId }: TestSpecification): boolean => SLOW.test(moduleId);
+    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
   }
 }

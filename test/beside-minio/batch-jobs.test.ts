@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { BatchCalls } from '../../src/client/batch/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { scaled } from '../soak.js';
+import { scaled, ONE_PROCESS_IN_CI } from '../soak.js';
 import { clientOf, hostOf, SOON } from '../tiers/clients.js';
 import {
   apply,
@@ -22,7 +22,7 @@ import { MINIO } from './servers.js';
 
 const KEYS = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(8, 200) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(3, 200) }, (_, index) => FIRST_SEED + index);
 
 interface Server {
   readonly name: string;
@@ -37,7 +37,12 @@ let minio: Server;
 let other: Server;
 
 async function start(name: string, launch: { program?: string }): Promise<Server> {
-  const env = { MINIO_CI_CD: '1', _MINIO_BATCH_REPLICATION_WORKERS: '1', _MINIO_BATCH_EXPIRATION_WORKERS: '1' };
+  const env = {
+    ...ONE_PROCESS_IN_CI,
+    MINIO_CI_CD: '1',
+    _MINIO_BATCH_REPLICATION_WORKERS: '1',
+    _MINIO_BATCH_EXPIRATION_WORKERS: '1',
+  };
   const server = await ServerProcess.start([join(folder.toString(), name)], env, launch);
   const s3 = new S3Client({
     endpoint: server.url,

@@ -17,11 +17,16 @@ import {
 } from '../../src/operations/object-lock/index.js';
 import { setTags, tagsOf } from '../../src/operations/objects/tags.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const [LOCKED, RULED] = ['locked', 'ruled'];
 const KEYS = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
-const ENV = { MINIO_CI_CD: '1', MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}` };
+const ENV = {
+  ...ONE_PROCESS_IN_CI,
+  MINIO_CI_CD: '1',
+  MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
+};
 const UNTIL_MS = Date.UTC(2040, 0, 1);
 const SERVERS = { mts: {}, MinIO: { program: MINIO } };
 /** What a lock that forbids something answers. */
@@ -127,29 +132,29 @@ async function expectInForce(s3: S3, lockAnswer: string): Promise<void> {
   expect(await code(s3.put(RULED, 'large', Buffer.alloc(2 * 1024 * 1024)))).toMatch(/QuotaExceeded/);
 }
 
-it.each([
-  ['mts', 'MinIO'],
-  ['MinIO', 'mts'],
-] as const)('what %s locked and ruled holds under %s, and nothing is to be healed', async (first, second) => {
-  using folder = temporaryFolder('rules');
-  const session = new Session({ configDir: folder.toString() });
-  let before: unknown;
-  for (const [turn, name] of [first, second, first].entries()) {
-    await using server = await ServerProcess.start([join(folder.toString(), 'd{1...4}')], ENV, SERVERS[name]);
-    const s3 = session.s3Of({ name: 'it', url: server.url, ...KEYS, api: 's3v4', path: 'on', source: '' });
-    if (turn === 0) await setAll(s3, server, name === 'MinIO');
-    const now = await told(s3);
-    if (turn > 0) expect(now).toEqual(before);
-    await expectInForce(s3, LOCK_ANSWERS[name]);
-    before = await told(s3);
-    if (name === 'mts')
-      expect(await getBucketCors(s3, RULED)).toEqual(
-        first === 'mts' ? expect.stringContaining('page.example') : undefined,
-      );
-    const looked = lookAtObjects(server, KEYS);
-    expect(looked.length).toBeGreaterThan(4);
-    expect(looked.filter(({ before: { color } }) => color !== 'green')).toEqual([]);
-    expect(await server.end()).toBe(0);
-  }
-  session.close();
-});
+it.each([['MinIO', 'mts'] as const, ...(IS_SOAK ? [['mts', 'MinIO'] as const] : [])])(
+  'what %s locked and ruled holds under %s, and nothing is to be healed',
+  async (first, second) => {
+    using folder = temporaryFolder('rules');
+    const session = new Session({ configDir: folder.toString() });
+    let before: unknown;
+    for (const [turn, name] of [first, second, first].entries()) {
+      await using server = await ServerProcess.start([join(folder.toString(), 'd{1...4}')], ENV, SERVERS[name]);
+      const s3 = session.s3Of({ name: 'it', url: server.url, ...KEYS, api: 's3v4', path: 'on', source: '' });
+      if (turn === 0) await setAll(s3, server, name === 'MinIO');
+      const now = await told(s3);
+      if (turn > 0) expect(now).toEqual(before);
+      await expectInForce(s3, LOCK_ANSWERS[name]);
+      before = await told(s3);
+      if (name === 'mts')
+        expect(await getBucketCors(s3, RULED)).toEqual(
+          first === 'mts' ? expect.stringContaining('page.example') : undefined,
+        );
+      const looked = lookAtObjects(server, KEYS);
+      expect(looked.length).toBeGreaterThan(4);
+      expect(looked.filter(({ before: { color } }) => color !== 'green')).toEqual([]);
+      expect(await server.end()).toBe(0);
+    }
+    session.close();
+  },
+);

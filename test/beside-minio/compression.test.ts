@@ -17,11 +17,13 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const MIB = 1024 * 1024;
 const Bucket = 'texts';
 const SETTINGS = {
+  ...ONE_PROCESS_IN_CI,
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
 };
@@ -66,7 +68,7 @@ async function upload(s3: S3Client, Key: string, kind: Kind): Promise<Expected> 
 
 async function write(s3: S3Client, expected: Map<string, Expected>, writer: string): Promise<void> {
   for (const kind of Object.keys(KINDS) as Kind[]) {
-    for (const size of [4097, 262_144, 3 * MIB + 1, 10 * MIB + 5]) {
+    for (const size of [4097, 262_144, ...(IS_SOAK ? [3 * MIB + 1, 10 * MIB + 5] : [])]) {
       const Key = `${writer}/${kind}/${size}.txt`;
       const bytes = textOf(size, Key);
       const { ETag } = await s3.send(new PutObjectCommand({ Bucket, Key, Body: bytes, ...KINDS[kind] }));

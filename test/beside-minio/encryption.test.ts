@@ -17,6 +17,7 @@ import {
 import { expect, it } from 'vitest';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one as certificate } from '../net/test-certificates.js';
+import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
 import { KES, startKes } from './kes.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
@@ -56,7 +57,7 @@ function bytesOf(size: number, seed: string): Buffer {
 async function write(s3: S3Client, expected: Map<string, Expected>, writer: string): Promise<void> {
   for (const kind of Object.keys(KINDS) as Kind[]) {
     const { write: asked, read } = KINDS[kind];
-    for (const size of [0, 5, 65_536, 300_000, 3 * MIB + 1]) {
+    for (const size of [0, 5, 300_000, ...(IS_SOAK ? [65_536, 3 * MIB + 1] : [])]) {
       const Key = `${writer}/${kind}/${size} <&>`;
       const bytes = bytesOf(size, Key);
       const { ETag } = await s3.send(new PutObjectCommand({ Bucket, Key, Body: bytes, ...asked }));
@@ -135,7 +136,7 @@ async function takeTurns(keys: Readonly<Record<string, string>>): Promise<void> 
   const upload = () => ({ Bucket, Key: 'shared', UploadId: begun.UploadId });
 
   for (const [turn, program] of [undefined, MINIO, undefined, MINIO].entries()) {
-    const env = { ...keys, MINIO_CI_CD: '1' };
+    const env = { ...ONE_PROCESS_IN_CI, ...keys, MINIO_CI_CD: '1' };
     await using server = await ServerProcess.start([join(root, 'd{1...4}')], env, {
       certificates,
       ...(program !== undefined && { program }),

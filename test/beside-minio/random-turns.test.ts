@@ -18,12 +18,12 @@ import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../
 import type { Fixture, FixtureVersion } from '../fixtures/fixture.js';
 import { clientOf, writeTimes } from '../fixtures/served.js';
 import { randomOf } from '../offline/rescue-harness.js';
-import { IS_SOAK } from '../soak.js';
+import { IS_SOAK, scaled } from '../soak.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 import { put, type Written } from './writing.js';
 
-const TURNS = 6;
-const OPERATIONS = 30;
+const TURNS = scaled(4, 6);
+const OPERATIONS = scaled(20, 30);
 const KEYS = ['a', 'b', 'c', 'folder/d', 'folder/below/e'];
 /** Empty, always inline, inline only without versioning, part files, two blocks. */
 const SIZES = [0, 1, 3000, 100_000, 200_000, 700_000, 1_100_000];

@@ -10,6 +10,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one as certificate } from '../net/test-certificates.js';
+import { IS_SOAK } from '../soak.js';
 import { MINIO } from './servers.js';
 
 const Bucket = 'papers';
@@ -104,7 +105,7 @@ async function statuses(s3: S3): Promise<(string | undefined)[]> {
   return [...new Set((await Promise.all(heads)).map(({ ReplicationStatus }) => ReplicationStatus))];
 }
 
-it.each(['MinIO', 'mts'])(
+it.each(IS_SOAK ? ['MinIO', 'mts'] : ['MinIO'])(
   'versions, encrypted objects, changes of metadata and deletions arrive from %s',
   async (sender) => {
     // For the readiness probe of the servers. SSE-C needs TLS.

@@ -5,11 +5,12 @@ import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { scaled } from '../soak.js';
 import { queries, row, type Format } from './select-queries.js';
 import { MINIO } from './servers.js';
 
 const seed = Number(process.env['MTS_SELECT_SEED'] ?? 1);
-const QUERIES = 120;
+const QUERIES = scaled(40, 120);
 const Bucket = 'tables';
 
 const table = fc.sample(row, { seed, numRuns: 40, unbiased: true });

@@ -33,16 +33,20 @@ afterAll(async () => {
   await Promise.all([minio, mts].map((site) => site[Symbol.asyncDispose]()));
 });
 
-it('keeps a bucket that is still catching up, and restores the settings that the join reset', async () => {
-  await expect(mts.s3.deleteBucket('docs')).rejects.toMatchObject({ code: 'BucketNotEmpty' });
-  for (const site of [minio, mts]) {
-    await expect.poll(() => site.setting('vault', 'object-lock'), WAIT).toContain('<Days>30</Days>');
-    await expect.poll(() => site.setting('docs', 'versioning'), WAIT).toContain('<Prefix>tmp/</Prefix>');
-  }
-  await minio.versions('docs');
-  await expect.poll(async () => (await mts.sites.sitesStatus({ buckets: 'true' })).mts?.incomplete, WAIT).toEqual([]);
-  expect(await mts.keys('docs')).toEqual(['existing']);
-});
+it(
+  'keeps a bucket that is still catching up, and restores the settings that the join reset',
+  { tags: ['soak'] },
+  async () => {
+    await expect(mts.s3.deleteBucket('docs')).rejects.toMatchObject({ code: 'BucketNotEmpty' });
+    for (const site of [minio, mts]) {
+      await expect.poll(() => site.setting('vault', 'object-lock'), WAIT).toContain('<Days>30</Days>');
+      await expect.poll(() => site.setting('docs', 'versioning'), WAIT).toContain('<Prefix>tmp/</Prefix>');
+    }
+    await minio.versions('docs');
+    await expect.poll(async () => (await mts.sites.sitesStatus({ buckets: 'true' })).mts?.incomplete, WAIT).toEqual([]);
+    expect(await mts.keys('docs')).toEqual(['existing']);
+  },
+);
 
 it('takes the later of two conflicting legal holds and tags', { tags: ['exhaustive'] }, async () => {
   await minio.makeBucket('cases', true);

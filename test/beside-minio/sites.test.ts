@@ -44,7 +44,9 @@ describe('mts adds a MinIO site', () => {
   it('sends buckets and their settings', () => bucketsFollow(mts, minio));
   it('sends identities', () => identitiesFollow(mts, minio));
   it('receives identities', () => identitiesFollow(minio, mts));
-  it('delivers revocations after an outage of MinIO', () => revocationsSurviveOutage(mts, minio, true));
+  it('delivers revocations after an outage of MinIO', { tags: ['soak'] }, () =>
+    revocationsSurviveOutage(mts, minio, true),
+  );
   it('finds the revocations that MinIO could not deliver', EXHAUSTIVE, () =>
     revocationsSurviveOutage(minio, mts, false),
   );
@@ -65,7 +67,7 @@ describe('mts adds a MinIO site', () => {
   });
 });
 
-it('mts continues a site that MinIO set up, and MinIO continues it afterwards', async () => {
+it('mts continues a site that MinIO set up, and MinIO continues it afterwards', { tags: ['soak'] }, async () => {
   await using a = await TestSite.start('a', { program: MINIO });
   await using b = await TestSite.start('b', { program: MINIO });
   await joinWithData(a, b);

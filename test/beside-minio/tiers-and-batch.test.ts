@@ -15,9 +15,11 @@ import { RemoteLink } from '../doubles/remote-link.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { content, md5 } from '../store/life.js';
 import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { MINIO } from './servers.js';
 
 const ENV = {
+  ...ONE_PROCESS_IN_CI,
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
   MINIO_COMPRESSION_ENABLE: 'on',

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
+import { IS_SOAK } from '../soak.js';
 import { runMts } from './mts.js';
 
 let root: string;
@@ -22,7 +23,7 @@ function metadataOn(drive: string): string[] {
 }
 
 // Drives that lived through all releases since 2017, and one without erasure coding.
-it.each(['life-xl4', 'life-fs'])(
+it.each(['life-xl4', ...(IS_SOAK ? ['life-fs'] : [])])(
   'no command that looks at the drives of %s changes a byte or a time of them',
   async (name) => {
     const fixture = unpackFixture(name, root);

@@ -22,6 +22,7 @@ import {
   versionIds,
   walkAll,
 } from './drive-samples.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { describeRepairs } from './drive-repairs.js';
 import { describeWalks } from './drive-walks.js';
 
@@ -461,7 +462,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         reader.close();
         reader.close();
         await refusal(reader.read(1, 0, target), 'file-not-found');
-        await vi.waitFor(async () => expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]));
+        await vi.waitFor(async () => expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]), WAIT_MS);
         expect(await drive.statParts('bucket', 'key', dataDir, [1])).toEqual([-1]);
       });
 
@@ -473,7 +474,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await reader.read(1, 0, target);
         expect(textOf(target)).toBe('hello');
         reader.close();
-        await vi.waitFor(async () => expect(await drive.listDir('bucket', '')).toEqual([]));
+        await vi.waitFor(async () => expect(await drive.listDir('bucket', '')).toEqual([]), WAIT_MS);
       });
 
       it('of a removed object do not keep the volume, and are read to their end', async () => {
@@ -487,7 +488,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await reader.read(1, 3, target);
         expect(textOf(target)).toBe('lo');
         reader.close();
-        await vi.waitFor(async () => expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]));
+        await vi.waitFor(async () => expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]), WAIT_MS);
       });
 
       it('written again for the same data dir take the place of the old ones', async () => {

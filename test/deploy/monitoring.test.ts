@@ -17,6 +17,7 @@ import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/s
 import { ServiceProcess, type ServiceCommand } from '../e2e/service-process.js';
 import { one } from '../net/test-certificates.js';
 import { reservePort } from '../ports.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 
 const POLL = { timeout: 100_000, interval: 250 };
 const shipped = (name: string): string => readFileSync(join(import.meta.dirname, '../../deploy', name), 'utf8');
@@ -85,6 +86,7 @@ beforeAll(async () => {
   const ports = [await reservePort(), await reservePort(), await reservePort()];
   const layout = [0, 0, 1, 2].map((node, index) => `http://127.0.0.1:${ports[node]}${drives}/d${index}`);
   const env = {
+    ...ONE_PROCESS_IN_CI,
     MINIO_CI_CD: 'on',
     MINIO_SCANNER_SPEED: 'fastest',
     MINIO_DEFAULT_BUCKETS: 'data:public,small:public',

@@ -7,12 +7,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../e2e/cluster/harness.js';
 import { faultyLine } from '../net/peer/faulty-line.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { doctor, findingsOf, lineOf, mtsOn, runFix, START_MS, WAIT } from './run-doctor.js';
 
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
-/** A scan that happens to run during an outage is a stalled job. */
-const ANY_SCAN = ['--ignore', 'jobs'];
 
 /** A copy of the program that reports another version. */
 function otherRelease(folder: string): string {
@@ -45,11 +44,16 @@ function clockJumpingWith(file: string): Record<string, string> {
 }
 
 it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock', async () => {
-  await using cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, startLimitMs: START_MS });
+  await using cluster = await TestCluster.start({
+    nodes: 4,
+    drivesPerNode: 1,
+    env: ONE_PROCESS_IN_CI,
+    startLimitMs: START_MS,
+  });
   const first = cluster.node(1);
   const last = cluster.node(4);
   const subject = `${last.host}:${cluster.port}`;
-  const findings = async () => (await doctor(first, [...ANY_DISK, ...ANY_SCAN])).findings;
+  const findings = () => findingsOf(first, { ignored: ['space', 'inodes', 'jobs'] });
   await expect.poll(findings, WAIT).toEqual([]);
 
   last.freeze();
@@ -79,7 +83,12 @@ it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed 
 }, 600_000);
 
 it('reports a set that would not survive the loss of a node', async () => {
-  await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, startLimitMs: START_MS });
+  await using cluster = await TestCluster.start({
+    nodes: 2,
+    drivesPerNode: 2,
+    env: ONE_PROCESS_IN_CI,
+    startLimitMs: START_MS,
+  });
   await expect
     .poll(async () => (await doctor(cluster.node(1), [...ANY_DISK, '--ignore', 'shared-disk'])).findings, WAIT)
     .toMatchObject([
@@ -93,7 +102,7 @@ it('reports a set that would not survive the loss of a node', async () => {
 }, 360_000);
 
 it('reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity', async () => {
-  await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2 });
+  await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
   const [slow, behind, queried] = [cluster.node(1), cluster.node(2), cluster.node(3)];
   const ignored = ['space', 'inodes', 'shared-disk', 'jobs'] as const;
   const lines = async (): Promise<string[]> => (await findingsOf(queried, { ignored })).map(lineOf);

@@ -12,6 +12,7 @@ import type { Finding } from '../../src/doctor/index.js';
 import { TestCluster, type TestNode } from '../e2e/cluster/harness.js';
 import { wipe, WITHOUT_ROOT_FILE_ACCESS } from '../e2e/server-process.js';
 import { clientOf } from '../tiers/clients.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { findingsOf, isNotSlowDrive, KEYS, lineOf, runFix, START_MS, WAIT } from './run-doctor.js';
 
 const NOBODY = 65_534;
@@ -26,7 +27,7 @@ const findingsFor = async (drive: string): Promise<Finding[]> =>
 const linesFor = async (drive: string): Promise<string[]> => (await findingsFor(drive)).map(lineOf);
 
 beforeAll(async () => {
-  cluster = await TestCluster.prepare({ nodes: 1, drivesPerNode: 6, env: { MINIO_CI_CD: '' } });
+  cluster = await TestCluster.prepare({ nodes: 1, drivesPerNode: 6, env: { ...ONE_PROCESS_IN_CI, MINIO_CI_CD: '' } });
   node = cluster.node(1);
   for (const drive of node.drives) {
     mkdirSync(drive, { recursive: true });

@@ -22,7 +22,8 @@ import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';
 import { clientOf, hostOf } from '../tiers/clients.js';
 import { reservePort } from '../ports.js';
-import { doctor, lineOf, mtsOn, WAIT } from './run-doctor.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { doctor, findingsOf, lineOf, mtsOn, WAIT } from './run-doctor.js';
 
 const folder = temporaryFolder('doctor');
 const root = folder.toString();
@@ -34,7 +35,8 @@ let server: ServerProcess;
 let loop: LoopDrive;
 
 /** A scan that happens to meet a damaged object is a failed job. */
-const summary = async (): Promise<string[]> => (await doctor(server, ['--ignore', 'jobs'])).summary;
+const summary = async (): Promise<string[]> =>
+  (await findingsOf(server, { ignored: ['jobs'] })).map(({ severity, check }) => `${severity} ${check}`);
 const becomes = (...findings: string[]): Promise<void> => expect.poll(summary, WAIT).toEqual(findings);
 const driveFinding = (subject: string, problem: string): unknown =>
   expect.objectContaining({ check: 'drives', subject, problem: expect.stringContaining(problem) as string });
@@ -47,7 +49,10 @@ beforeAll(async () => {
   }
   loop = new LoopDrive(root);
   mkdirSync(join(loop.path, 'data'));
-  server = await ServerProcess.start([drive(1), drive(2), drive(3), join(loop.path, 'data')], { MINIO_CI_CD: '' });
+  server = await ServerProcess.start([drive(1), drive(2), drive(3), join(loop.path, 'data')], {
+    ...ONE_PROCESS_IN_CI,
+    MINIO_CI_CD: '',
+  });
   await server.mts('mb', 'srv/files');
 });
 
@@ -119,21 +124,21 @@ describe('a server on four file systems', () => {
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
       await expect
-        .poll(async () => (await doctor(server)).findings, WAIT)
+        .poll(() => findingsOf(server), WAIT)
         .toContainEqual(expect.objectContaining({ check: 'drives', subject: join(loop.path, 'data') }));
     } finally {
       loop.thaw();
     }
   });
 
-  it('reports a drive that is much slower than the others', async () => {
+  it('reports a drive that is much slower than the others', { tags: ['soak'] }, async () => {
     const afterSlowWrite = async (): Promise<Finding[]> => {
       loop.freeze();
       await server
         .mts('cp', file, 'srv/files/slow')
         .then(() => sleep(2000))
         .finally(() => loop.thaw());
-      return (await doctor(server)).findings;
+      return findingsOf(server);
     };
     await expect.poll(afterSlowWrite, WAIT).toContainEqual(driveFinding(join(loop.path, 'data'), 'is slow'));
   });
@@ -142,9 +147,7 @@ describe('a server on four file systems', () => {
     await expect.poll(() => execFileSync('mount', ['-o', 'remount,ro', drive(3)]), WAIT).toBeDefined();
     onTestFinished(() => void execFileSync('mount', ['-o', 'remount,rw', drive(3)]));
     await server.mts('cp', file, 'srv/files/read-only');
-    await expect
-      .poll(async () => (await doctor(server)).findings, WAIT)
-      .toContainEqual(driveFinding(drive(3), 'read-only'));
+    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(3), 'read-only'));
   });
 
   it('reports a drive of another deployment', async () => {
@@ -159,9 +162,7 @@ describe('a server on four file systems', () => {
     const otherId = (id: string): string => others.get(id) ?? others.set(id, randomUUID()).get(id)!;
     await replaceWith(own.replaceAll(/[\da-f-]{36}/g, otherId));
     onTestFinished(() => replaceWith(own), WAIT.timeout);
-    await expect
-      .poll(async () => (await doctor(server)).findings, WAIT)
-      .toContainEqual(driveFinding(drive(1), 'another deployment'));
+    await expect.poll(() => findingsOf(server), WAIT).toContainEqual(driveFinding(drive(1), 'another deployment'));
   });
 
   it('reports a drive that is not mounted', async () => {
@@ -170,7 +171,7 @@ describe('a server on four file systems', () => {
     await server.end('SIGKILL');
     await server.start();
     await expect
-      .poll(async () => (await doctor(server)).findings, WAIT)
+      .poll(() => findingsOf(server), WAIT)
       .toContainEqual(
         expect.objectContaining({
           check: 'drives',
@@ -216,6 +217,7 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
   );
   await new Promise<void>((resolve) => rejecting.listen(hookPort, '127.0.0.1', resolve));
   await using own = await ServerProcess.start([join(root, 'services')], {
+    ...ONE_PROCESS_IN_CI,
     MINIO_KMS_KES_ENDPOINT: kes.url,
     MINIO_KMS_KES_KEY_NAME: 'main',
     MINIO_KMS_KES_API_KEY: API_KEY,
@@ -223,7 +225,8 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
     MINIO_NOTIFY_WEBHOOK_ENABLE_hook: 'on',
     MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook: `http://127.0.0.1:${hookPort}/`,
   });
-  const problems = async (): Promise<string[]> => (await doctor(own, ANY_DISK)).findings.map(({ problem }) => problem);
+  const problems = async (): Promise<string[]> =>
+    (await findingsOf(own, { ignored: ['space', 'inodes'] })).map(({ problem }) => problem);
   await own.mts('mb', 'srv/files');
   await own.mts('event', 'add', 'srv/files', 'arn:minio:sqs::hook:webhook');
   await own.mts('cp', file, 'srv/files/rejected');

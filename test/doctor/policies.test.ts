@@ -5,6 +5,7 @@ import { S3 } from '../../src/client/index.js';
 import { assess } from '../../src/doctor/migration/assess.js';
 import { serverInventory } from '../../src/doctor/migration/from-server.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../server/access-fixture.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { findingsOf } from './run-doctor.js';
 
 const allow = (Action: string, ...names: string[]): object => ({
@@ -38,7 +39,7 @@ it('names the policies that grant less, and restores their meaning with the sett
   const logged = (): string[] => server.logged.filter((line) => line.includes('less'));
 
   await server.restart();
-  await vi.waitFor(() => expect(logged()).toHaveLength(3));
+  await vi.waitFor(() => expect(logged()).toHaveLength(3), WAIT_MS);
   expect(logged().find((line) => line.startsWith('policy "app"'))).toContain(CORRECTED);
   expect(await statuses()).toEqual([200, 200, 200, 403, 403, 403]);
   expect(await findings()).toMatchObject([

@@ -7,9 +7,9 @@ import { S3 } from '../../src/client/index.js';
 import { examine, type ExamineOptions } from '../../src/doctor/examine.js';
 import type { FeatureUse, Finding } from '../../src/doctor/index.js';
 import { runMts, type Ended } from '../../test/commands/mts.js';
-import { ACCESS_KEY, MTS, SECRET_KEY } from '../e2e/server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../e2e/server-process.js';
 
-export const WAIT = { timeout: 90_000, interval: 300 };
+export const WAIT = { timeout: WAIT_MS, interval: 500 };
 
 /** Several nodes with their workers start slowly on a busy machine. */
 export const START_MS = 180_000;

@@ -10,9 +10,10 @@ import { DriveThreads, LocalDrive, PeerDrive, serveDrives, SharedDrive, type Dri
 import type { Peer } from '../../src/net/index.js';
 import { change, putOf, putWithParts, readPart, textOf } from '../contracts/drive-samples.js';
 import { answeringNode, connectionTo, stateOf, type TestNode } from '../net/peer/peers.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 
 const ID = '2f3b7a52-3a3c-4d0e-9d52-1f6f1f0c7a11';
-const WAIT = { timeout: 30_000, interval: 10 };
+const WAIT = { timeout: WAIT_MS, interval: 10 };
 const folder = mkdtempSync(join(tmpdir(), 'mts-worker-drives-'));
 const closing: (() => unknown)[] = [];
 const threads = new DriveThreads(1);

@@ -13,10 +13,10 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { IS_SOAK } from '../soak.js';
+import { IS_SOAK, scaled } from '../soak.js';
 import { driveStates } from './drive-states.js';
 import { LoopDrive } from './loop-drive.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
 
 const BUCKET = 'broken-drives';
 const isRoot = process.getuid?.() === 0;
@@ -72,7 +72,7 @@ class Load {
   async goesOn(count: number): Promise<void> {
     const wanted = this.#written + count;
     await vi.waitFor(() => expect(this.#written + this.failures.length).toBeGreaterThanOrEqual(wanted), {
-      timeout: 60_000,
+      timeout: WAIT_MS,
       interval: 20,
     });
   }
@@ -110,7 +110,7 @@ const clientOf = ({ url }: ServerProcess): S3Client =>
 /** Waits until `mts cluster status` says so of a drive. Each time starts a process, which keeps a processor busy for half a second. */
 async function expectState({ url }: ServerProcess, drive: string, state: string): Promise<void> {
   await vi.waitFor(async () => expect((await driveStates(url)).get(drive)).toBe(state), {
-    timeout: 60_000,
+    timeout: WAIT_MS,
     interval: 2000,
   });
 }
@@ -152,14 +152,14 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by being unmounted: reads and writes go on, and nothing is written to the empty mount point', async () => {
     const load = new Load(s3);
-    await load.goesOn(20);
+    await load.goesOn(scaled(6, 20));
     mounts.unmount(mounts.paths[1]!);
-    await load.goesOn(100);
+    await load.goesOn(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);
     expect(execFileSync('find', [mounts.paths[1]!, '-type', 'f']).toString()).toBe('');
-    await vi.waitFor(() => expect(server.output).toContain(mounts.paths[1]!), { timeout: 20_000, interval: 100 });
+    await vi.waitFor(() => expect(server.output).toContain(mounts.paths[1]!), { timeout: WAIT_MS, interval: 100 });
   });
 
   it(
@@ -167,7 +167,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     { tags: ['long'] },
     async () => {
       const load = new Load(s3);
-      await load.goesOn(20);
+      await load.goesOn(scaled(6, 20));
       // A writer may hold the file system for a moment.
       for (let i = 0; i < 50; i++) {
         try {
@@ -177,7 +177,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
           await sleep(5);
         }
       }
-      await load.goesOn(100);
+      await load.goesOn(scaled(30, 100));
       await load.stop();
       expect(load.failures).toEqual([]);
       await expectStored(s3, load.stored);
@@ -185,7 +185,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'missed', Body: randomBytes(400_000) }));
       mounts.remount(mounts.paths[2]!, 'rw');
       await vi.waitFor(() => expect(existsSync(join(mounts.paths[2]!, BUCKET, 'missed/xl.meta'))).toBe(true), {
-        timeout: 30_000,
+        timeout: WAIT_MS,
         interval: 100,
       });
       await expectState(server, mounts.paths[2]!, 'online');
@@ -202,7 +202,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       execFileSync('cp', ['-a', `${mounts.paths[3]!}/.`, hanging.path]);
       await using other = await ServerProcess.start(drives, { MTS_REQUEST_WORKERS });
       const client = clientOf(other);
-      const keys = Array.from({ length: 9 }, (_, i) => `frozen-${i}`);
+      const keys = Array.from({ length: scaled(3, 9) }, (_, i) => `frozen-${i}`);
       hanging.freeze();
       try {
         for (const key of keys) {
@@ -214,14 +214,14 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       }
       await vi.waitFor(
         () => expect(keys.filter((key) => !existsSync(join(hanging.path, BUCKET, key, 'xl.meta')))).toEqual([]),
-        { timeout: 30_000, interval: 100 },
+        { timeout: WAIT_MS, interval: 100 },
       );
       await expectState(other, hanging.path, 'online');
       client.destroy();
     },
   );
 
-  it('by answering every access with an I/O error: reads and writes go on', { tags: ['long'] }, async () => {
+  it('by answering every access with an I/O error: reads and writes go on', { tags: ['soak'] }, async () => {
     await server.end();
     using failing = new LoopDrive(folder.toString());
     const drives = [...mounts.paths.slice(0, 3), failing.path];
@@ -229,9 +229,9 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     await using other = await ServerProcess.start(drives);
     const client = clientOf(other);
     const load = new Load(client);
-    await load.goesOn(20);
+    await load.goesOn(scaled(6, 20));
     failing.fail();
-    await load.goesOn(100);
+    await load.goesOn(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(client, load.stored);
@@ -240,14 +240,14 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by being full: reads and writes go on, and what was refused nowhere is kept', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
-    await load.goesOn(20);
+    await load.goesOn(scaled(6, 20));
     writeFileSync(join(mounts.paths[0]!, 'ballast'), Buffer.alloc(1));
     try {
       execFileSync('dd', ['if=/dev/zero', `of=${join(mounts.paths[0]!, 'ballast')}`, 'bs=1M'], { stdio: 'ignore' });
     } catch {
       // dd ends with "no space left on device": that is the point.
     }
-    await load.goesOn(100);
+    await load.goesOn(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);
@@ -255,7 +255,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by having no inodes left: reads and writes go on', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
-    await load.goesOn(20);
+    await load.goesOn(scaled(6, 20));
     const path = mounts.paths[0]!;
     const used = Number(execFileSync('df', ['--output=iused', path]).toString().split('\n')[1]);
     // Some more may be made before it is done.
@@ -269,7 +269,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       }
       expect(i).toBeLessThan(99);
     }
-    await load.goesOn(100);
+    await load.goesOn(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);
@@ -277,7 +277,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it(
     'all full: a write is refused as a whole with a clear error, everything stored is still there, and what is deleted makes room',
-    { tags: ['long'] },
+    { tags: ['soak'] },
     async () => {
       const stored = new Map<string, string>();
       let refusal: Error | undefined;
@@ -295,7 +295,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       for (const Key of [...stored.keys()].slice(0, 5)) await s3.send(new DeleteObjectCommand({ Bucket: BUCKET, Key }));
       await vi.waitFor(
         () => s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'again', Body: randomBytes(3_000_000) })),
-        { timeout: 20_000, interval: 500 },
+        { timeout: WAIT_MS, interval: 500 },
       );
     },
   );

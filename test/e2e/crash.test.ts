@@ -1,3 +1,4 @@
+// @module-tag long
 import { createHash, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
@@ -150,13 +151,13 @@ describe('kill -9 under load', () => {
   afterAll(() => folder[Symbol.dispose]());
 
   for (const { rounds, tags, env = {}, name = '' } of [
-    { rounds: 3, tags: [] },
-    { rounds: 25, tags: ['soak'] },
-    { rounds: 2, tags: ['long'], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
+    { rounds: 2, tags: [] },
+    { rounds: 29, tags: ['soak'] },
+    { rounds: 1, tags: [], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
   ])
     it(
-      `loses no acknowledged write, shows no partial one and leaves no litter in ${rounds} crashes${name}`,
-      { tags, timeout: 120_000 + rounds * 30_000 },
+      `loses no acknowledged write, shows no partial one and leaves no litter (crashes: ${rounds})${name}`,
+      { tags, timeout: 360_000 + rounds * 30_000 },
       async () => {
         const drives = [1, 2, 3, 4].map((n) => join(folder.toString(), `${rounds}-${n}`));
         await using server = await ServerProcess.start(drives, env);

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { TestCluster, until } from './cluster/harness.js';
 import { head, makeBucket, put } from './cluster/s3.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from './server-process.js';
@@ -13,7 +14,11 @@ const PANELS = [/Drives \(6\)/, /Nodes \(3\)/, /Buckets \(/, /Traffic/, /Healing
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
+  cluster = await TestCluster.start({
+    nodes: 3,
+    drivesPerNode: 2,
+    env: { ...ONE_PROCESS_IN_CI, MINIO_SCANNER_CYCLE: '15s' },
+  });
   await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
   await makeBucket(cluster.node(1), 'photos');
   for (let first = 0; first < OBJECTS; first += 20) {
@@ -55,12 +60,12 @@ function open(
 /** The line of a drive: its slot is `machine * 2 - 2 + number`. */
 const driveLine = (slot: number, rest: string): RegExp => new RegExp(`^[ >] ${slot} ${rest}`, 'm');
 
-describe('the dashboard', { timeout: 180_000 }, () => {
+describe('the dashboard', () => {
   it('shows at 80x24 and 200x60 a healthy cluster, a node that is killed, and a drive that is emptied and healed', async () => {
     using small = open(80, 24);
     using large = open(200, 60);
-    const both = (wanted: RegExp | readonly RegExp[], limitMs?: number): Promise<string[]> =>
-      Promise.all([small, large].map((terminal) => terminal.shows(wanted, limitMs)));
+    const both = (wanted: RegExp | readonly RegExp[]): Promise<string[]> =>
+      Promise.all([small, large].map((terminal) => terminal.shows(wanted)));
     const healthy = await both([/6 drives online, 0 drives offline, EC:3, healthy/, ...PANELS]);
     expect(healthy.map((screen) => screen.split('\n')[0]?.length)).toEqual([80, 200]);
     expect(small.painted).toMatch(/\u001b\[[\d;]*32mO/);
@@ -80,7 +85,7 @@ describe('the dashboard', { timeout: 180_000 }, () => {
     cluster.node(3).empty(2);
     // Empty, or being filled again already.
     await both(driveLine(6, '(U unformatted|H healing|X offline|E faulty)'));
-    await both([/6 drives online, 0 drives offline, EC:3, healthy/, driveLine(6, 'O online')], 60_000);
+    await both([/6 drives online, 0 drives offline, EC:3, healthy/, driveLine(6, 'O online')]);
     for (const key of [0, 77, OBJECTS - 1])
       expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
   });
@@ -102,14 +107,14 @@ describe('the dashboard', { timeout: 180_000 }, () => {
     ['SIGTERM', 143],
     ['SIGINT', 130],
     ['SIGHUP', 129],
-  ] as const)('gives the terminal back on %s', { tags: ['long'] }, async (signal, status) => {
+  ] as const)('gives the terminal back on %s', { tags: ['soak'] }, async (signal, status) => {
     using terminal = open(80, 24);
     await terminal.shows(/6 drives online/);
     terminal.signal(signal);
     expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), status);
   });
 
-  it('ends by the hangup when its terminal goes, and does not crash', { tags: ['long'] }, async () => {
+  it('ends by the hangup when its terminal goes, and does not crash', { tags: ['soak'] }, async () => {
     const status = join(cluster.root, 'status');
     const terminal = open(80, 24, {
       within: (words) => ['sh', '-c', `trap : HUP; ${words.join(' ')}; echo $? > ${status}`],
@@ -142,8 +147,8 @@ describe('the dashboard', { timeout: 180_000 }, () => {
 
   it('obeys its keys', { tags: ['long'] }, async () => {
     using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
-    // Last of the tests: objects are counted once a minute, and the first count found none.
-    await terminal.shows(/ photos +3\.8MiB +200 obj/, 90_000);
+    // Last of the tests: objects are counted in each scan cycle, and the first one found none.
+    await terminal.shows(/ photos +3\.8MiB +200 obj/);
     expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
 
     terminal.keys('?');

@@ -66,7 +66,7 @@ const SERVICES: Readonly<
 
 const isThere = KafkaServer.isThere && OpenSearch.isThere;
 
-describe.runIf(isThere)('the eight services of config.json', { tags: ['long'], timeout: MS_MAX }, () => {
+describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], timeout: MS_MAX }, () => {
   const folder = temporaryFolder('event-services');
   const services = new Map<string, EventService>();
   let server: ServerProcess;

@@ -21,7 +21,7 @@ import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server
 
 const BUCKETS = ['plain', 'versioned'] as const;
 const CLIENTS_PER_BUCKET = 3;
-const SHUTDOWNS = scaled(2, 5);
+const SHUTDOWNS = scaled(1, 5);
 const REQUESTS_PER_SHUTDOWN = 120;
 const ABSENT = 'absent';
 

@@ -1,12 +1,12 @@
 // @module-tag long
 import { ListPartsCommand, type S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
-import { emptyDrive, flipBits, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
 import { isHealed, until } from './drive-states.js';
 import { serve } from './serve-fixture.js';
-import { temporaryFolder } from './server-process.js';
+import { temporaryFolder, WAIT_MS } from './server-process.js';
 
 interface Shape {
   readonly name: string;
@@ -39,6 +39,10 @@ const SHAPES: readonly Shape[] = [
   { name: '2025-sse', first: [1, 4], next: [2, 3] },
 ];
 
+/** Other fixtures have their formats and layouts. */
+const SERVED_IN_SOAK = ['2017-xl6', '2017-xl16', '2018-xl8-sets', 'life-xl4', '2025-sets'];
+const HEALED_IN_CI = ['2017-xl4', '2025-xl4'];
+
 async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void> {
   for (const [name, { unfinishedUploads = [] }] of Object.entries(manifest.buckets)) {
     for (const { key, uploadId, parts } of unfinishedUploads) {
@@ -50,24 +54,28 @@ async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void>
 
 for (const { name, first = [], next = [] } of SHAPES)
   describe(`drives of a real MinIO: ${name}`, () => {
-    it(`come back whole, read only, with a bit flipped in every file of ${first.length} drives, and keep every byte and time`, async () => {
-      using folder = temporaryFolder(name);
-      const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
-      const times = writeTimes(fixture);
-      for (const number of first) flipBits(fixture.drives[number - 1]!, number);
-      const before = fixture.drives.map(snapshotOf);
-      {
-        await using served = await serve(fixture, { readOnly: true });
-        await expectEverything(served.s3, fixture, times);
-        await expectUploads(served.s3, fixture);
-      }
-      fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
-    });
+    it(
+      `come back whole, read only, with a bit flipped in every file of ${first.length} drives, and keep every byte and time`,
+      { tags: SERVED_IN_SOAK.includes(name) ? ['soak'] : [] },
+      async () => {
+        using folder = temporaryFolder(name);
+        const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
+        const times = writeTimes(fixture);
+        for (const number of first) flipBits(fixture.drives[number - 1]!, number);
+        const before = fixture.drives.map(snapshotOf);
+        {
+          await using served = await serve(fixture, { readOnly: true });
+          await expectEverything(served.s3, fixture, times);
+          await expectUploads(served.s3, fixture);
+        }
+        fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
+      },
+    );
 
     if (first.length === 0) return;
     it(
       `come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`,
-      ofFixture(name),
+      { tags: HEALED_IN_CI.includes(name) ? [] : ['soak'] },
       async () => {
         using folder = temporaryFolder(name);
         const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
@@ -78,7 +86,7 @@ for (const { name, first = [], next = [] } of SHAPES)
           await expectUploads(served.s3, fixture);
           await until(
             () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
-            60_000,
+            WAIT_MS,
             'the drives are healed',
           );
         }

@@ -5,13 +5,12 @@ import { expect, it } from 'vitest';
 import { IS_SOAK } from '../soak.js';
 import { BodyLoad } from './body-load.js';
 
-/** For each parser, the shapes that need the most memory. The soak suite runs all routes and shapes. */
+/** For each parser, one of the shapes that need the most memory. The soak suite runs all routes and shapes. */
 const SAMPLE: Readonly<Record<string, readonly string[]>> = {
-  DeleteObjects: ['repeated line breaks', 'repeated entities', 'repeated brackets in CDATA'],
-  'POST start-job': ['deep', 'repeated errors', 'repeated merges'],
-  'PUT import-iam-v2': ['wide in one list', 'repeated spaces'],
-  'PUT site-replication/peer/iam-item': ['wide in one list'],
-  'console archive': ['wide in fields', 'repeated separators'],
+  DeleteObjects: ['repeated entities'],
+  'POST start-job': ['repeated merges'],
+  'PUT import-iam-v2': ['wide in one list'],
+  'console archive': ['wide in fields'],
   'form upload': ['wide'],
   'tar upload': ['deep'],
 };

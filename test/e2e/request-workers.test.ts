@@ -34,11 +34,12 @@ import {
   temporaryFolder,
   workersOf,
   writesPartFile,
+  WAIT_MS,
 } from './server-process.js';
 
 const WORKERS = 3;
 const BUCKET = 'test1';
-const WAIT = { timeout: 90_000, interval: 50 };
+const WAIT = { timeout: WAIT_MS, interval: 50 };
 
 /** A client that connects anew for every request, so that all workers get some. */
 function clientOf(server: ServerProcess, maxAttempts = 1): S3Client {

@@ -68,17 +68,13 @@ describe('drives that all lost their format.json', () => {
     { name: '2020-sets', pools: 1 },
     { name: 'life-xl6', pools: 1 },
   ])
-    it(
-      `${name}: start a server again after rescue format, which serves every object`,
-      { ...ofFixture(name), ...(name === '2018-xl8-sets' && { tags: ['soak'] }) },
-      async () => {
-        using into = temporaryFolder('rescue-format');
-        const fixture = unpackFixture(name, String(into));
-        const times = writeTimes(fixture);
-        const layout = restoreFormats(disarray(fixture.drives, 23), String(into));
-        expect(layout).toHaveLength(pools);
-        await using served = await serve({ ...fixture, layout });
-        await expectEverything(served.s3, fixture, times);
-      },
-    );
+    it(`${name}: start a server again after rescue format, which serves every object`, ofFixture(name), async () => {
+      using into = temporaryFolder('rescue-format');
+      const fixture = unpackFixture(name, String(into));
+      const times = writeTimes(fixture);
+      const layout = restoreFormats(disarray(fixture.drives, 23), String(into));
+      expect(layout).toHaveLength(pools);
+      await using served = await serve({ ...fixture, layout });
+      await expectEverything(served.s3, fixture, times);
+    });
 });

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { WAIT_MS } from './server-process.js';
 
 let count = 0;
 
@@ -76,7 +77,7 @@ export class Terminal implements Disposable {
   }
 
   /** Waits until one screen matches all patterns; gives it. What is looked for later may be missing: a screen can be caught half drawn. */
-  async shows(wanted: RegExp | readonly RegExp[], limitMs = 30_000): Promise<string> {
+  async shows(wanted: RegExp | readonly RegExp[], limitMs = WAIT_MS): Promise<string> {
     const patterns = [wanted].flat();
     const deadline = Date.now() + limitMs;
     for (;;) {

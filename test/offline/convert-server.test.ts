@@ -19,6 +19,7 @@ import { openServerTarget } from '../../src/offline/convert/server-target.js';
 import { etagOf } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
+import { IS_SOAK } from '../soak.js';
 
 let root: string;
 let server: RunningServer;
@@ -272,7 +273,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
     },
   );
 
-it.each(['2025-content', '2025-sse'])(
+it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
   'what %s has encrypted or compressed comes as its clients wrote it, given the keys, and is named without them',
   async (name) => {
     const fixture = unpackFixture(name, root);

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { contentKeys } from '../../src/offline/rescue/index.js';
 import { flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { MTS } from '../e2e/server-process.js';
+import { IS_SOAK } from '../soak.js';
 import { disarray, saveAll, sha256Of, witness } from './rescue-harness.js';
 
 let root: string;
@@ -44,7 +45,7 @@ function flipMiddle(file: string): void {
 }
 
 describe('encrypted and compressed objects', () => {
-  it.each(['2025-content', '2025-sse'])(
+  it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
     'of %s are saved as their clients wrote them, with their ETags, and the drives stay as they were',
     async (name) => {
       const into = join(root, name);
@@ -109,7 +110,7 @@ describe('encrypted and compressed objects', () => {
     },
   );
 
-  it.each(['2025-content', '2025-sse'])(
+  it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
     'of %s, lost for want of shards, are saved in the pieces that open: what is no hole is what the client wrote',
     async (name) => {
       const into = join(root, `partial-${name}`);

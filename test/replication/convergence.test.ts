@@ -5,11 +5,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { startServer } from '../../src/server/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
 import { reservePort } from '../ports.js';
+import { ONE_PROCESS_IN_CI, scaled } from '../soak.js';
 import { Link, Site, WAIT } from './site.js';
 
 const bucket = 'papers';
-const STEPS = 240;
-const KILL_EVERY = 60;
+const STEPS = scaled(100, 240);
+const KILL_EVERY = scaled(40, 60);
 
 const step = fc.record({
   side: fc.constantFrom(0, 1),
@@ -20,12 +21,12 @@ const step = fc.record({
 
 it(
   'both sides end with the acknowledged versions, nothing deleted returns, and nothing loops',
-  { tags: ['long'], timeout: 240_000 },
+  { tags: ['long'] },
   async () => {
     using folder = temporaryFolder('convergence');
     const root = folder.toString();
     await using first = await ServerProcess.start([join(root, 'a{1...4}')], { MTS_REQUEST_WORKERS: '2' });
-    await using second = await ServerProcess.start([join(root, 'b')]);
+    await using second = await ServerProcess.start([join(root, 'b')], ONE_PROCESS_IN_CI);
     const servers = [first, second] as const;
     const sites = servers.map(({ url }) => new Site({ url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY })) as [
       Site,

@@ -7,8 +7,9 @@ import { replicationDocument, taggingDocument, type ReplicationRule } from '../.
 import { md5Header, readText, S3, type S3Request } from '../../src/client/index.js';
 import type { ReplicationStatus, TargetStatus } from '../../src/replication/index.js';
 import { sealPayload } from '../../src/wire/index.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 
-export const WAIT = { timeout: 60_000, interval: 50 };
+export const WAIT = { timeout: WAIT_MS, interval: 50 };
 
 const EVERYTHING: Omit<ReplicationRule, 'arn'> = {
   id: '',

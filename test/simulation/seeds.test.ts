@@ -1,8 +1,9 @@
+// @module-tag long
 import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
-import { scaled } from '../soak.js';
+import { IS_SOAK } from '../soak.js';
 import { LAYOUT_COUNT } from './layouts.js';
 import { simulate } from './simulation.js';
 
@@ -11,26 +12,16 @@ beforeAll(() => {
   for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), constants.priority.PRIORITY_LOW);
 });
 
-const QUICK = 6;
-const LAST = scaled(1, 20) * LAYOUT_COUNT;
+/** CI runs a 3+2 set, a 12+4 set, two pools, and a decommission. */
+const SEEDS = IS_SOAK ? Array.from({ length: 20 * LAYOUT_COUNT }, (_, index) => index + 1) : [2, 7, 9, 10];
 
-for (const { first, last, tags } of [
-  { first: 1, last: QUICK, tags: [] },
-  { first: QUICK + 1, last: LAST, tags: ['long'] },
-])
-  it(
-    `a simulated cluster gives no wrong response, loses nothing acknowledged and heals all its drives, for the seeds ${first} to ${last}`,
-    { timeout: scaled(900_000, 7_200_000), tags },
-    async () => {
-      const failed: string[] = [];
-      const hashes: string[] = [];
-      for (let seed = first; seed <= last; seed++) {
-        const { findings, traceHash } = await simulate(seed);
-        hashes.push(traceHash);
-        if (findings.length > 0)
-          failed.push(`seed ${seed} (see it with: npx tsx test/simulation/run.ts ${seed} 1):\n${findings.join('\n')}`);
-      }
-      expect(failed.join('\n\n')).toBe('');
-      expect((await simulate(first)).traceHash, 'a seed gives the same trace again').toBe(hashes[0]);
-    },
-  );
+it.each(SEEDS)(
+  'a simulated cluster gives no wrong response, loses nothing acknowledged and heals all its drives (seed %i)',
+  { timeout: 900_000 },
+  async (seed) => {
+    const { findings, traceHash } = await simulate(seed);
+    expect(findings.join('\n'), `see it with: npx tsx test/simulation/run.ts ${seed} 1`).toBe('');
+    if (seed === SEEDS[0])
+      expect((await simulate(seed)).traceHash, 'a seed gives the same trace again').toBe(traceHash);
+  },
+);

@@ -6,9 +6,10 @@ import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { Identities } from '../../src/client/identities/index.js';
 import { isS3Error, md5Header, readText, S3 } from '../../src/client/index.js';
 import { ReplicationAdmin } from '../../src/client/replication/index.js';
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
 
-export const WAIT = { timeout: 90_000, interval: 200 };
+export const WAIT = { timeout: WAIT_MS, interval: 200 };
 export const BUCKET = 'papers';
 
 export interface Key {
@@ -55,6 +56,7 @@ export class TestSite implements AsyncDisposable {
     const folder = temporaryFolder('site');
     const { accessKey, secretKey } = keyOf(`root-of-${name}`);
     const settings = {
+      ...ONE_PROCESS_IN_CI,
       MINIO_CI_CD: '1',
       MINIO_BROWSER: 'off',
       MINIO_ROOT_USER: accessKey,

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Site replication between mts servers. test/beside-minio runs the same scenarios with MinIO. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -208,7 +209,7 @@ it('refuses to add sites with the reason, and to a user who may not read all sec
   await expect(joiner.addSites([a.asNewSite, b.asNewSite], OPTIONS)).rejects.toMatchObject({ code: 'AccessDenied' });
 });
 
-describe('over outages', { tags: ['long'] }, () => {
+describe('over outages', () => {
   it('accepts changes while the peer stalls, and delivers them afterwards', async () => {
     process.kill(b.server.pid, 'SIGSTOP');
     const user = await a.addUser('during-stall', 'listers').finally(() => process.kill(b.server.pid, 'SIGCONT'));
@@ -237,7 +238,7 @@ describe('over outages', { tags: ['long'] }, () => {
       .toContain('Status: Completed');
   });
 
-  it('adds a third site, removes a dead one, and ends', async () => {
+  it('adds a third site, removes a dead one, and ends', { tags: ['soak'] }, async () => {
     await using c = await TestSite.start('c');
     await c.s3.createBucket('own');
     const sites = [a, b, c].map(({ asNewSite }) => asNewSite);

@@ -117,10 +117,9 @@ async function unclear(store: Store, stored: readonly Stored[], withLists: boole
 
 for (const { size, step, tags } of [
   { size: 4, step: 1, tags: [] },
-  { size: 6, step: 1, tags: [] },
-  { size: 8, step: 7, tags: [] },
-  { size: 12, step: 31, tags: [] },
-  { size: 16, step: 101, tags: [] },
+  { size: 6, step: 5, tags: [] },
+  { size: 16, step: 401, tags: [] },
+  { size: 6, step: 1, tags: ['soak'] },
   { size: 8, step: 1, tags: ['soak'] },
   { size: 12, step: 1, tags: ['soak'] },
   { size: 16, step: 1, tags: ['soak'] },

@@ -12,6 +12,7 @@ import { agreedVersions } from '../../src/store/read/merge-versions.js';
 import { putObject } from '../../src/store/write/put.js';
 import { updateMetadata } from '../../src/store/write/update-metadata.js';
 import { NaughtyDrive, type NaughtyCall } from '../doubles/naughty-drive.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { poolOf } from './deployment.js';
 import { BUCKET, Life, body, content, contextOver, judgeByMd5, litter } from './life.js';
 
@@ -166,7 +167,7 @@ describe('a write, where drives fail at one of its steps', () => {
       metaUser: new Map(),
       judge: judgeByMd5,
     });
-    await vi.waitFor(() => expect(drives.map(({ counts }) => counts.get('commit'))).toEqual([1, 1, 1, 1]));
+    await vi.waitFor(() => expect(drives.map(({ counts }) => counts.get('commit'))).toEqual([1, 1, 1, 1]), WAIT_MS);
     life.naughty[2]!.behave();
     await life.idle();
     for (const drive of drives) drive.behave();
@@ -400,7 +401,7 @@ describe('an offline drive', () => {
       if (outcome === 'fails') await expect(put).rejects.toMatchObject({ code: 'write-quorum' });
       else await put;
       await own.idle();
-      await vi.waitFor(() => expect(litter(own)).toEqual([]));
+      await vi.waitFor(() => expect(litter(own)).toEqual([]), WAIT_MS);
     },
   );
 

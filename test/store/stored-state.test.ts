@@ -7,6 +7,7 @@ import type { JobKind } from '../../src/jobs/index.js';
 import { createStore, type Store } from '../../src/store/index.js';
 import { systemObjects } from '../../src/store/system-objects.js';
 import { TierJournal } from '../../src/store/tier/journal.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { hurry, until } from './heal/healing-life.js';
 import { Life, content } from './life.js';
 
@@ -18,7 +19,7 @@ const DAMAGE: readonly [name: string, damage: Damage, message: string][] = [
   ['newer', (text) => JSON.stringify({ ...(JSON.parse(text) as object), version: 2 }), 'has version 2'],
 ];
 const REQUEST = { kind: 'test', params: { bucket: 'bucket' }, description: 'test' };
-const WAIT = { timeout: 30_000, interval: 20 };
+const WAIT = { timeout: WAIT_MS, interval: 20 };
 
 async function setUp() {
   const life = await Life.begin(2);

@@ -5,6 +5,7 @@ import axe from 'axe-core';
 import { chromium, type Browser, type BrowserContext, type CDPSession, type Page } from 'playwright-core';
 import { expect } from 'vitest';
 
+import { WAIT_MS } from '../e2e/server-process.js';
 import { mouse } from './hands.js';
 import { ROOT } from './visitor.js';
 
@@ -47,7 +48,7 @@ export async function openConsole(
 ): Promise<Page> {
   const context: BrowserContext = await browser.newContext({ locale: 'en-GB', ...options });
   const page = await context.newPage();
-  page.setDefaultTimeout(30_000);
+  page.setDefaultTimeout(WAIT_MS);
   page.on('pageerror', (error) => expect.fail(`a script of the console failed: ${error.stack}`));
   await page.goto(`${url}${ROOT}`);
   return page;

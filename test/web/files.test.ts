@@ -7,6 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
+import { IS_SOAK } from '../soak.js';
 import { barriers, firstLoadMs, logIn, openBrowser, openConsole, PHONE } from './browser.js';
 import { keys, mouse, type Hands } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
@@ -95,9 +96,8 @@ describe('files are uploaded, shown, shared, replaced, restored, deleted and bro
   });
 
   it.each([
-    ['on a phone', mouse, { viewport: PHONE }],
-    ['by the keys alone', keys, {}],
-    ['by the keys alone, on a phone', keys, { viewport: PHONE }],
+    ['by the keys alone, on a phone', keys, { viewport: PHONE }] as const,
+    ...(IS_SOAK ? [['on a phone', mouse, { viewport: PHONE }] as const, ['by the keys alone', keys, {}] as const] : []),
   ])('%s', { tags: ['long'] }, async (name, hands, screen) => {
     const page = await openConsole(browser, server.url, { ...screen, colorScheme: 'dark' });
     await walk(page, hands, name.replaceAll(/\W+/g, '-'));
@@ -105,7 +105,7 @@ describe('files are uploaded, shown, shared, replaced, restored, deleted and bro
   });
 });
 
-it('the first load costs a slow phone less than a second', async () => {
+it('the first load costs a slow phone less than a second', { tags: ['soak'] }, async () => {
   const slower = 4;
   expect(slower * (await firstLoadMs(browser, server.url))).toBeLessThan(1000);
 });

@@ -4,6 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
+import { IS_SOAK } from '../soak.js';
 import { barriers, logIn, openBrowser, openConsole } from './browser.js';
 import { ROOT, Visitor } from './visitor.js';
 
@@ -100,7 +101,7 @@ it.each([
   await page.waitForLoadState('load');
   await page.waitForTimeout(300);
   expect(await page.evaluate('top.caught')).toBeUndefined();
-  for (const colorScheme of ['light', 'dark'] as const) {
+  for (const colorScheme of IS_SOAK || path === 'files/hostile' ? (['light', 'dark'] as const) : (['light'] as const)) {
     await page.emulateMedia({ colorScheme });
     expect(await barriers(page), colorScheme).toEqual([]);
   }

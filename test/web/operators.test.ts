@@ -145,7 +145,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     expect(await page.getByRole('grid').getByRole('row').count()).toBe(2);
   });
 
-  it('uploads a large file to its end, though the server was away', { tags: ['long'] }, async () => {
+  it('uploads a large file to its end, though the server was away', { tags: ['soak'] }, async () => {
     const film = join(String(root), 'film.bin');
     writeFileSync(film, '');
     truncateSync(film, 200 * 1024 * 1024);

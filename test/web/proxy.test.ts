@@ -8,9 +8,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer } from '../../src/server/index.js';
 import { publicUrls } from '../../src/server/settings/index.js';
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
 import { reservePort } from '../ports.js';
+import { ONE_PROCESS_IN_CI, scaled } from '../soak.js';
 import { openBrowser } from './browser.js';
 import { Nginx } from './nginx.js';
 import { Visitor } from './visitor.js';
@@ -85,7 +86,7 @@ const SET_UPS: Readonly<Record<string, (ports: Ports) => SetUp>> = {
   }),
 };
 
-it.each(Object.entries(SET_UPS))(
+it.each(Object.entries(SET_UPS).slice(0, scaled(1, Infinity)))(
   '%s: a user in 300 groups logs in, uploads, downloads and shares',
   async (_, setUp) => {
     const ports = {
@@ -99,6 +100,7 @@ it.each(Object.entries(SET_UPS))(
     using folder = temporaryFolder('console-proxy');
     await using provider = await OpenIdProvider.start({ ada: { policy: 'readwrite', groups } }, ['app'], callback);
     const settings = {
+      ...ONE_PROCESS_IN_CI,
       ...env,
       MINIO_DEFAULT_BUCKETS: 'papers',
       MINIO_IDENTITY_OPENID_CONFIG_URL: provider.settingsUrl,
@@ -110,7 +112,7 @@ it.each(Object.entries(SET_UPS))(
 
     await using context = await browser.newContext({ locale: 'en-GB', ignoreHTTPSErrors: true });
     const page = await context.newPage();
-    page.setDefaultTimeout(60_000);
+    page.setDefaultTimeout(WAIT_MS);
     await page.route(
       ({ hostname }) => hostname !== '127.0.0.1',
       (route) => route.abort(),

@@ -6,7 +6,7 @@ import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
-import { temporaryFolder } from '../e2e/server-process.js';
+import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
 import { keys } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
@@ -28,7 +28,7 @@ afterAll(async () => {
   await server.close();
 });
 
-const WAIT = { timeout: 20_000 };
+const WAIT = { timeout: WAIT_MS };
 const CONFLICT = 'This was changed after the page loaded';
 
 const open = (path: string): Promise<unknown> => page.goto(`${server.url}${ROOT}${path}`);

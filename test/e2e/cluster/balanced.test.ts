@@ -21,7 +21,8 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
+import { ACCESS_KEY, SECRET_KEY, WAIT_MS } from '../server-process.js';
+import { scaled } from '../../soak.js';
 import { Balancer } from './balancer.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 
@@ -29,10 +30,10 @@ const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-pyth
 const DOWNLOAD = join(import.meta.dirname, '../clients/boto3-download.py');
 const MIB = 1024 * 1024;
 /** 1024 by hand; see docs/deployment.md. */
-const LARGE_MIB = Number(process.env['MTS_TEST_LARGE_MIB'] ?? 128);
+const LARGE_MIB = Number(process.env['MTS_TEST_LARGE_MIB'] ?? scaled(16, 128));
 const PART_SIZE = 8 * MIB;
 const PARTS = Math.ceil((LARGE_MIB * MIB) / PART_SIZE);
-const SMALL_FILES = 1000;
+const SMALL_FILES = scaled(200, 1000);
 const LIMIT_MS = 120_000 + LARGE_MIB * 500;
 
 /** Bytes that nothing can guess or compress, the same each time. */
@@ -108,7 +109,7 @@ describe('three nodes behind nginx', () => {
         await fetch(`${balancer.url}/minio/health/live`);
         return balancer.passed.slice(before).some(({ nodes, status }) => status === 200 && nodes.at(-1) === address);
       },
-      20_000,
+      WAIT_MS,
       clues,
     );
   }
@@ -276,13 +277,13 @@ describe('three nodes behind nginx', () => {
       );
       const restarts = (async () => {
         try {
-          for (const node of cluster.nodes) {
+          for (const node of cluster.nodes.slice(0, scaled(1, 3))) {
             const before = rounds;
-            await until('there is load', () => rounds > before + 10, 20_000, clues);
+            await until('there is load', () => rounds > before + 10, WAIT_MS, clues);
             expect(await node.stop()).toBe(0);
-            await until('the others go on', () => rounds > before + 50, 20_000, clues);
+            await until('the others go on', () => rounds > before + 50, WAIT_MS, clues);
             await node.start();
-            await until('the cluster is healthy', () => node.isHealthy(), 60_000, clues);
+            await until('the cluster is healthy', () => node.isHealthy(), WAIT_MS, clues);
           }
         } finally {
           isOver = true;

@@ -7,6 +7,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
+import { WAIT_MS } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove, text } from './s3.js';
 
@@ -16,7 +18,7 @@ let m2: TestNode;
 let m3: TestNode;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
+  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
   [m1, m2, m3] = cluster.nodes as [TestNode, TestNode, TestNode];
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
@@ -66,7 +68,7 @@ describe('a cluster of three machines with two drives each', () => {
     await until(
       'the folder is there again',
       () => isFormatted(m1.drive(1)),
-      5000,
+      WAIT_MS,
       () => cluster.output,
     );
     expect(idOf(m1.drive(1))).toBe(id);
@@ -89,7 +91,7 @@ describe('a cluster of three machines with two drives each', () => {
     await until(
       'the folder is there again',
       () => isFormatted(m1.drive(1)),
-      5000,
+      WAIT_MS,
       () => cluster.output,
     );
   });
@@ -107,22 +109,26 @@ describe('a cluster of three machines with two drives each', () => {
   ];
   const BUCKETS = ['test1', 'test2', 'test3', 'test4'];
 
-  it('4: counts the drive as one to heal after a restart of its machine, and has lost nothing', async () => {
-    await m1.stop();
-    m1.wipe(1);
-    await m1.start();
-    await until(
-      'the drive is formatted again',
-      () => isFormatted(m1.drive(1)),
-      10_000,
-      () => cluster.output,
-    );
-    await until('all six drives count', async () => (await m1.health('cluster')) === 200);
-    await m1.says(/drives? online/);
-    for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
-  });
+  it(
+    '4: counts the drive as one to heal after a restart of its machine, and has lost nothing',
+    { tags: ['soak'] },
+    async () => {
+      await m1.stop();
+      m1.wipe(1);
+      await m1.start();
+      await until(
+        'the drive is formatted again',
+        () => isFormatted(m1.drive(1)),
+        WAIT_MS,
+        () => cluster.output,
+      );
+      await until('all six drives count', async () => (await m1.health('cluster')) === 200);
+      await m1.says(/drives? online/);
+      for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
+    },
+  );
 
-  it('5: lists and serves everything when both folders of a machine are removed', async () => {
+  it('5: lists and serves everything when both folders of a machine are removed', { tags: ['soak'] }, async () => {
     m1.wipe(1);
     m1.wipe(2);
     for (let round = 0; round < 5; round++) {
@@ -136,7 +142,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(m2, 'both-removed')).equals(LARGE)).toBe(true);
   });
 
-  it('6: gives both drives their identities again after a restart', async () => {
+  it('6: gives both drives their identities again after a restart', { tags: ['soak'] }, async () => {
     await m1.kill();
     m1.wipe(1);
     m1.wipe(2);
@@ -144,17 +150,17 @@ describe('a cluster of three machines with two drives each', () => {
     await until(
       'both drives are formatted again',
       () => m1.drives.every(isFormatted),
-      10_000,
+      WAIT_MS,
       () => cluster.output,
     );
     expect((await get(m1, 'both-removed')).equals(LARGE)).toBe(true);
   });
 
-  it('7: takes buckets and objects while a machine is stopped, without a failure', async () => {
+  it('7: takes buckets and objects while a machine is stopped, without a failure', { tags: ['soak'] }, async () => {
     await until(
       'the first machine is healed',
       () => [1, 2].every((drive) => [...OBJECTS, 'both-removed'].every((key) => m1.has(drive, `test1/${key}/xl.meta`))),
-      30_000,
+      WAIT_MS,
       () => cluster.output,
     );
     await m2.stop();
@@ -168,37 +174,41 @@ describe('a cluster of three machines with two drives each', () => {
     await expectAll([...BUCKETS, 'test5', 'test6'], [...OBJECTS, 'both-removed', 'while-stopped']);
   });
 
-  it('recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one', async () => {
-    const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
-    const before = m1.drives.map(formatOf);
-    // Until then the second machine is no help to the first: what was written without it would be on the third alone.
-    await until(
-      'the second machine has what it missed',
-      () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
-      30_000,
-      () => cluster.output,
-    );
-    await m1.kill();
-    for (const drive of [1, 2]) m1.empty(drive);
-    expect(await m3.mts('format', 'rebuild', ...m1.drives, '--from', 'local', '--yes')).toBeUndefined();
-    expect(m1.drives.map(formatOf)).toEqual(before);
-
-    await m1.start();
-    for (const [other, stopped] of [
-      [m2, m3],
-      [m3, m2],
-    ] as const) {
+  it(
+    'recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one',
+    { tags: ['soak'] },
+    async () => {
+      const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
+      const before = m1.drives.map(formatOf);
+      // Until then the second machine is no help to the first: what was written without it would be on the third alone.
       await until(
-        'all drives are healed',
-        () => other.isHealthy(),
-        60_000,
+        'the second machine has what it missed',
+        () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
+        WAIT_MS,
         () => cluster.output,
       );
-      for (const drive of [1, 2])
-        expect(everything.filter((key) => !m1.has(drive, `test1/${key}/xl.meta`))).toEqual([]);
-      await stopped.stop();
-      await expectAll([...BUCKETS, 'test5', 'test6'], everything);
-      await stopped.start();
-    }
-  });
+      await m1.kill();
+      for (const drive of [1, 2]) m1.empty(drive);
+      expect(await m3.mts('format', 'rebuild', ...m1.drives, '--from', 'local', '--yes')).toBeUndefined();
+      expect(m1.drives.map(formatOf)).toEqual(before);
+
+      await m1.start();
+      for (const [other, stopped] of [
+        [m2, m3],
+        [m3, m2],
+      ] as const) {
+        await until(
+          'all drives are healed',
+          () => other.isHealthy(),
+          WAIT_MS,
+          () => cluster.output,
+        );
+        for (const drive of [1, 2])
+          expect(everything.filter((key) => !m1.has(drive, `test1/${key}/xl.meta`))).toEqual([]);
+        await stopped.stop();
+        await expectAll([...BUCKETS, 'test5', 'test6'], everything);
+        await stopped.start();
+      }
+    },
+  );
 });

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, MTS, SECRET_KEY } from '../server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../server-process.js';
 import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 import {
   LARGE,
@@ -83,35 +83,39 @@ describe('a cluster of three machines with two drives each', () => {
     await until(
       'a write succeeds',
       async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200,
-      15_000,
+      WAIT_MS,
       () => cluster.output,
     );
     expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
     expect(await text(node(2), 'small')).toBe('hello');
   });
 
-  it('K4, K5: loses no acknowledged write of a node that is killed, also right after its start', async () => {
-    for (const isSettled of [false, true]) {
-      await node(2).kill();
-      await node(2).start();
-      if (isSettled) await node(2).seesOthers();
-      const acknowledged: string[] = [];
-      let isOver = false;
-      const writing = (async () => {
-        for (let i = 0; !isOver; i++) {
-          const key = `stream-${isSettled}-${i}`;
-          if ((await outcomeOf(put(node(2), key, LARGE.subarray(0, 300_000)))).status === 200) acknowledged.push(key);
-        }
-      })();
-      await until('writes are acknowledged', () => acknowledged.length > 10, 20_000);
-      await node(2).kill();
-      isOver = true;
-      await writing;
-      for (const key of acknowledged) expect((await get(node(3), key)).length, key).toBe(300_000);
-      // The other two nodes have all of it: with another one away, half of the drives still decide.
-      await node(2).start();
-    }
-  });
+  it(
+    'K4, K5: loses no acknowledged write of a node that is killed, also right after its start',
+    { tags: ['soak'] },
+    async () => {
+      for (const isSettled of [false, true]) {
+        await node(2).kill();
+        await node(2).start();
+        if (isSettled) await node(2).seesOthers();
+        const acknowledged: string[] = [];
+        let isOver = false;
+        const writing = (async () => {
+          for (let i = 0; !isOver; i++) {
+            const key = `stream-${isSettled}-${i}`;
+            if ((await outcomeOf(put(node(2), key, LARGE.subarray(0, 300_000)))).status === 200) acknowledged.push(key);
+          }
+        })();
+        await until('writes are acknowledged', () => acknowledged.length > 10);
+        await node(2).kill();
+        isOver = true;
+        await writing;
+        for (const key of acknowledged) expect((await get(node(3), key)).length, key).toBe(300_000);
+        // The other two nodes have all of it: with another one away, half of the drives still decide.
+        await node(2).start();
+      }
+    },
+  );
 
   it('all nodes killed at once under load: when they run again, every node has each key as it was acknowledged last, or newer', async () => {
     const sent = Array.from({ length: 9 }, () => 0);
@@ -129,7 +133,7 @@ describe('a cluster of three machines with two drives each', () => {
     await until(
       'all have written',
       () => acknowledged.every((round) => round > 2),
-      20_000,
+      WAIT_MS,
       () => cluster.output,
     );
     await Promise.all(cluster.nodes.map((one) => one.kill()));
@@ -182,23 +186,27 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(node(2), 'read'))[0]).toBe(2);
   });
 
-  it('K1: an overwrite that is cut short by a kill leaves the old object, and its leftovers go away', async () => {
-    await put(node(1), 'cut', LARGE);
-    const upload = unfinishedPut(node(2), 'cut');
-    const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
-    const written = (): string[] => [...tmpOf(node(1)), ...tmpOf(node(3))].filter((name) => !before.has(name));
-    await until('parts are being written', () => written().length > 0, 10_000);
-    await node(2).kill();
-    await upload;
-    expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
-    // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
-    await until(
-      'the other nodes have dropped the parts',
-      () => written().length === 0,
-      10_000,
-      () => JSON.stringify(written()),
-    );
-  });
+  it(
+    'K1: an overwrite that is cut short by a kill leaves the old object, and its leftovers go away',
+    { tags: ['soak'] },
+    async () => {
+      await put(node(1), 'cut', LARGE);
+      const upload = unfinishedPut(node(2), 'cut');
+      const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
+      const written = (): string[] => [...tmpOf(node(1)), ...tmpOf(node(3))].filter((name) => !before.has(name));
+      await until('parts are being written', () => written().length > 0);
+      await node(2).kill();
+      await upload;
+      expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
+      // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
+      await until(
+        'the other nodes have dropped the parts',
+        () => written().length === 0,
+        45_000,
+        () => JSON.stringify(written()),
+      );
+    },
+  );
 
   it('reads and writes succeed while a node hangs, and it serves them when it resumes', async () => {
     node(3).freeze();
@@ -214,19 +222,19 @@ describe('a cluster of three machines with two drives each', () => {
       'it counts as gone',
       async () =>
         (await node(1).health('cluster')) === 200 && (await outcomeOf(put(node(2), 'quick', 'x'))).status === 200,
-      10_000,
+      WAIT_MS,
       () => cluster.output,
     );
     node(3).thaw();
     await until(
       'it is back',
       async () => (await outcomeOf(get(node(3), 'hung-4'))).value?.equals(LARGE),
-      10_000,
+      WAIT_MS,
       () => cluster.output,
     );
   });
 
-  it('L2: the lock of a writer that was killed is released', async () => {
+  it('L2: the lock of a writer that was killed is released', { tags: ['soak'] }, async () => {
     await put(node(1), 'locked', 'old');
     // Many writers of one key keep its lock held by node 2 nearly all the time.
     let isOver = false;
@@ -234,7 +242,7 @@ describe('a cluster of three machines with two drives each', () => {
     const writers = Array.from({ length: 8 }, async () => {
       for (; !isOver; answered++) await outcomeOf(put(node(2), 'locked', LARGE.subarray(0, 200_000)));
     });
-    await until('each of them has written', () => answered > 8, 20_000);
+    await until('each of them has written', () => answered > 8);
     await node(2).kill();
     isOver = true;
     const next = await outcomeOf(put(node(1), 'locked', 'new'));
@@ -257,19 +265,23 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await stopped).toBe(0);
   });
 
-  it('a node that stops in order finishes what it has begun, and frees its locks at once', async () => {
-    const slow = outcomeOf(put(node(2), 'finished', LARGE));
-    await new Promise((resolve) => setTimeout(resolve, 5));
-    const stopped = node(2).stop();
-    const next = await outcomeOf(put(node(1), 'finished', 'new'));
-    expect(next.status, next.code).toBe(200);
-    expect((await slow).status ?? 0).toBeOneOf([200, 503, 0]);
-    expect(await stopped).toBe(0);
-    expect(node(2).output).not.toContain('    at ');
-  });
+  it(
+    'a node that stops in order finishes what it has begun, and frees its locks at once',
+    { tags: ['soak'] },
+    async () => {
+      const slow = outcomeOf(put(node(2), 'finished', LARGE));
+      await new Promise((resolve) => setTimeout(resolve, 5));
+      const stopped = node(2).stop();
+      const next = await outcomeOf(put(node(1), 'finished', 'new'));
+      expect(next.status, next.code).toBe(200);
+      expect((await slow).status ?? 0).toBeOneOf([200, 503, 0]);
+      expect(await stopped).toBe(0);
+      expect(node(2).output).not.toContain('    at ');
+    },
+  );
 });
 
-describe('a cluster of four machines with one drive each', { tags: ['long'] }, () => {
+describe('a cluster of four machines with one drive each', { tags: ['soak'] }, () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1 });
     await makeBucket(node(1), 'test1');
@@ -293,13 +305,13 @@ describe('a cluster of four machines with one drive each', { tags: ['long'] }, (
     await until(
       'node 1 reads it',
       async () => (await outcomeOf(text(node(1), 'without-1'))).value === 'hello',
-      10_000,
+      WAIT_MS,
       () => cluster.output,
     );
     await until(
       'drive 1 has it too',
       () => existsSync(join(node(1).drive(1), 'test1', 'large-without-1', 'xl.meta')),
-      30_000,
+      WAIT_MS,
       () => cluster.output,
     );
   });
@@ -314,7 +326,7 @@ describe('a cluster of four machines with one drive each', { tags: ['long'] }, (
     await until(
       'the node that was killed has it too',
       () => existsSync(join(node(4).drive(1), 'test1', 'k2', 'xl.meta')),
-      30_000,
+      WAIT_MS,
       () => cluster.output,
     );
     await Promise.all([node(3).kill(), node(4).kill()]);
@@ -384,7 +396,7 @@ describe('a cluster of four machines with one drive each', { tags: ['long'] }, (
           expect(status, 'an acknowledged completion is there').not.toBe(200);
           return (await outcomeOf(upload.complete(node(1)))).status === 200;
         },
-        20_000,
+        WAIT_MS,
         () => cluster.output,
       );
       const bytes = await get(node(3), key);

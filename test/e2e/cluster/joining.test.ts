@@ -4,6 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
+import { WAIT_MS } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 import { makeBucket, put, text } from './s3.js';
 
@@ -17,7 +19,7 @@ function clockAhead(ms: number): Record<string, string> {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
+  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
   await makeBucket(node(1), 'test1');
   await put(node(1), 'kept', 'hello');
   await node(3).stop();
@@ -95,7 +97,7 @@ describe('a node that is alone', () => {
     await until(
       'it says for whom it waits',
       () => said().some((line) => names.every((name) => line.includes(name))),
-      20_000,
+      WAIT_MS,
       () => cluster.output,
     );
     expect(await node(1).health('live')).toBe(200);

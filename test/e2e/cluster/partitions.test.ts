@@ -6,6 +6,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
+import { WAIT_MS } from '../server-process.js';
 import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove } from './s3.js';
 
@@ -17,7 +19,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   const node = (machine: number): TestNode => cluster.node(machine);
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, network: 'namespaces' });
+    cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, env: ONE_PROCESS_IN_CI, network: 'namespaces' });
     await makeBucket(node(1), 'test1');
     await put(node(1), 'before', LARGE);
   });
@@ -40,7 +42,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     await until(
       'the cut is known',
       async () => (await node(1).health('cluster/read')) === 503,
-      8000,
+      WAIT_MS,
       () => cluster.output,
     );
     for (const request of [
@@ -61,31 +63,36 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     await until(
       'the machine that was cut off reads what it missed',
       async () => (await outcomeOf(get(node(1), 'p1'))).value?.equals(LARGE),
-      30_000,
+      WAIT_MS,
       () => cluster.output,
     );
   });
 
-  it('P2: two cut off from two: no side writes, and neither says that something is not there', async () => {
-    for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
-    const writes = await Promise.all(
-      [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
-    );
-    for (const { status, code } of writes) {
-      expect(status, code).toBe(503);
-    }
-    for (const machine of [1, 2, 3, 4]) {
-      const read = await outcomeOf(get(node(machine), 'before'));
-      if (read.status === 200) expect(read.value?.equals(LARGE)).toBe(true);
-      else expect(read.status, read.code).toBe(503);
-      const listed = await outcomeOf(keys(node(machine)));
-      if (listed.status === 200) expect(listed.value).toContain('before');
-      else expect(listed.status, listed.code).toBe(503);
-    }
-  });
+  it(
+    'P2: two cut off from two: no side writes, and neither says that something is not there',
+    { tags: ['soak'] },
+    async () => {
+      for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
+      const writes = await Promise.all(
+        [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
+      );
+      for (const { status, code } of writes) {
+        expect(status, code).toBe(503);
+      }
+      for (const machine of [1, 2, 3, 4]) {
+        const read = await outcomeOf(get(node(machine), 'before'));
+        if (read.status === 200) expect(read.value?.equals(LARGE)).toBe(true);
+        else expect(read.status, read.code).toBe(503);
+        const listed = await outcomeOf(keys(node(machine)));
+        if (listed.status === 200) expect(listed.value).toContain('before');
+        else expect(listed.status, listed.code).toBe(503);
+      }
+    },
+  );
 
   it.each(['both directions', 'one direction'])(
     'one link broken in %s: everybody goes on, and everything is seen everywhere',
+    { tags: ['soak'] },
     async (directions) => {
       if (directions === 'both directions') cluster.hosts.cut(1, 2);
       else cluster.hosts.silence(2, 1);

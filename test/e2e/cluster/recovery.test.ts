@@ -7,10 +7,16 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { mtsOn, START_MS, WAIT } from '../../doctor/run-doctor.js';
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
 import { TestCluster } from './harness.js';
 
 it('shows only root what a waiting node waits for, and rebuilds format.json of the lost nodes from it', async () => {
-  await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, startLimitMs: START_MS });
+  await using cluster = await TestCluster.start({
+    nodes: 3,
+    drivesPerNode: 2,
+    env: ONE_PROCESS_IN_CI,
+    startLimitMs: START_MS,
+  });
   const survivor = cluster.node(1);
   const lost = [cluster.node(2), cluster.node(3)];
   const formats = (): unknown[] =>

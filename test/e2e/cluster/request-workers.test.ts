@@ -90,7 +90,7 @@ async function killWorkerMidUpload(cluster: TestCluster): Promise<void> {
       );
       process.kill(writer, 'SIGKILL');
       await upload;
-      if (remote === receiver.pid) await sender.says(/request worker \d is serving again/, 60_000);
+      if (remote === receiver.pid) await sender.says(/request worker \d is serving again/);
       return remote !== receiver.pid;
     },
     100_000,

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { Admin, JobsClient, type JobDetails } from '../../../src/client/admin/index.js';
 import { S3 } from '../../../src/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
 import { TestCluster, until } from './harness.js';
 import { makeBucket, put } from './s3.js';
 
@@ -18,13 +19,13 @@ it('shares a scan between nodes, and continues it after kill -9', { timeout: 300
   await using cluster = await TestCluster.prepare({
     nodes: 3,
     drivesPerNode: 2,
-    env: { MINIO_ERASURE_SET_DRIVE_COUNT: '3' },
+    env: { ...ONE_PROCESS_IN_CI, MINIO_ERASURE_SET_DRIVE_COUNT: '3' },
   });
   const args = [0, 2, 4, 1, 3, 5].map((index) => cluster.args[index]!);
   const restart = async (machines: readonly number[], env: Record<string, string> = {}): Promise<void> => {
     await Promise.all(cluster.nodes.map((node) => node.end('SIGKILL')));
     for (const machine of machines) cluster.node(machine).launch({ args, env });
-    await Promise.all(machines.map((machine) => cluster.node(machine).ready(60_000)));
+    await Promise.all(machines.map((machine) => cluster.node(machine).ready()));
   };
   // No set prefers the third node, so it reports what the others have saved.
   const { url } = cluster.node(3);

@@ -29,11 +29,11 @@ import { S3 } from '../../../src/client/s3.js';
 import { transferContext } from '../../../src/operations/transfer/index.js';
 import type { Place } from '../../../src/operations/transfer/place.js';
 import { startServer, type RunningServer } from '../../../src/server/index.js';
-import { MTS, WITHOUT_ROOT_FILE_ACCESS } from '../../e2e/server-process.js';
+import { MTS, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../../e2e/server-process.js';
 
 const MIB = 1024 * 1024;
 const HOUR_S = 3600;
-const WAIT = { timeout: 20_000 };
+const WAIT = { timeout: WAIT_MS };
 
 let server: RunningServer;
 let s3: S3;

@@ -7,6 +7,7 @@ import { recover } from '../../../src/store/write/recovery.js';
 import { encodeInline } from '../../../src/store/write/inline-shards.js';
 import type { ObjectInfo } from '../../../src/store/types.js';
 import { BUCKET, Life, content, litter } from '../life.js';
+import { WAIT_MS } from '../../e2e/server-process.js';
 
 const OLD = content(3000, 1);
 const NEW = content(3500, 2);
@@ -110,7 +111,7 @@ describe('after a crash', () => {
     await life.put('later', later);
     await life.restart();
     await recover(life.context);
-    await vi.waitFor(() => expect(litter(life)).toEqual([]));
+    await vi.waitFor(() => expect(litter(life)).toEqual([]), WAIT_MS);
     expect((await life.get('later')).equals(later)).toBe(true);
     for (const slot of [1, 2]) life.naughty[slot]!.pretend('offline');
     expect((await life.get('later')).equals(later)).toBe(true);
@@ -166,7 +167,7 @@ describe('after a crash', () => {
     await life.drives[3]!.settle('later');
     await recover(life.context, { abandonedMs: 0 });
     expect(await life.drives[3]!.listStaged({ abandonedMs: 0 })).toEqual([]);
-    await vi.waitFor(() => expect(litter(life)).toEqual([]));
+    await vi.waitFor(() => expect(litter(life)).toEqual([]), WAIT_MS);
     expect((await life.drives[0]!.listMissed(10)).map(({ slot }) => slot)).toContain(3);
   });
 
@@ -179,7 +180,7 @@ describe('after a crash', () => {
     writeFileSync(path, bytes);
     await life.restart();
     await recover(life.context);
-    await vi.waitFor(() => expect(litter(life)).toEqual([]));
+    await vi.waitFor(() => expect(litter(life)).toEqual([]), WAIT_MS);
     expect((await life.drives[0]!.listMissed(10)).map(({ slot }) => slot)).toContain(3);
   });
 });
