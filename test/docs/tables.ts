@@ -23,9 +23,20 @@ const { forbidden: importRules } = createRequire(import.meta.url)('../../.depend
   readonly forbidden: readonly { readonly name: string }[];
 };
 
+const MODULES = importRules.flatMap(({ name }) => /^(.*)-imports$/.exec(name)?.[1] ?? []);
+
+/** The groups of docs/architecture.md, each in dependency order. All other modules are shared. */
+const GROUPS = {
+  engine: ['content', 'drive', 'cluster', 'jobs', 'store'],
+  server: ['iam', 'events', 'select', 'tiers', 'replication', 's3', 'sites', 'batch', 'admin', 'web', 'server'],
+  cli: ['offline', 'doctor', 'view', 'tui'],
+};
+
 const TABLES: Readonly<Record<string, () => Rows>> = {
-  modules: () =>
-    importRules.flatMap(({ name }) => (/-imports$/.test(name) ? [[code(name.replace('-imports', ''))]] : [])),
+  'shared modules': () => moduleRows(MODULES.filter((name) => !Object.values(GROUPS).flat().includes(name))),
+  'engine modules': () => moduleRows(GROUPS.engine),
+  'server modules': () => moduleRows(GROUPS.server),
+  'cli modules': () => moduleRows(GROUPS.cli),
   's3 errors': () => errorRows(S3_ERRORS),
   'admin errors': () => errorRows(ADMIN_ERRORS),
   's3 operations': () => operations.map((row) => [code(row.operation), requestOf(row)]),
@@ -50,6 +61,10 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
 };
 
 const code = (text: string): string => `\`${text}\``;
+
+function moduleRows(names: readonly string[]): Rows {
+  return names.filter((name) => MODULES.includes(name)).map((name) => [code(name)]);
+}
 
 function errorRows(errors: Readonly<Record<string, { readonly status: number; readonly message: string }>>): Rows {
   return Object.entries(errors)
