@@ -53,6 +53,10 @@ services=$PWD/node_modules/.cache/test-services
 if command -v micromamba >/dev/null 2>&1 && ! [ -x "$services/seaweedfs/bin/weed" ]; then
   micromamba create --quiet --yes --prefix "$services/seaweedfs" --channel conda-forge seaweedfs=4.18 >/dev/null
 fi
+linters=$PWD/node_modules/.cache/test-linters
+if command -v micromamba >/dev/null 2>&1 && ! [ -x "$linters/bin/helm" ]; then
+  micromamba create --quiet --yes --prefix "$linters" --channel conda-forge kubernetes-helm=4.2.0 actionlint=1.7.12 >/dev/null
+fi
 kafka=test/events/services/kafka.pom.xml
 if command -v mvn >/dev/null 2>&1 && ! [ "$services/kafka" -nt "$kafka" ]; then
   mvn --quiet --batch-mode --file "$kafka" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \

@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -35,7 +35,7 @@ function newLayer(directory: string): string {
 }
 
 /** Arguments of `unshare` that run a command on the layers, of which the first is writable. */
-function inChroot({ directory, layers, workdir }: Image, mounts: Variables, command: readonly string[]): string[] {
+function inChroot({ directory, layers, workdir }: Image, mounts: Variables, command: readonly string[], isReadOnly = false): string[] {
   const [top = '', ...below] = layers;
   const root = join(directory, 'mount');
   const overlay = (part: string, base: string, target: string): string => {
@@ -51,8 +51,12 @@ function inChroot({ directory, layers, workdir }: Image, mounts: Variables, comm
     overlay('root', join(directory, 'skeleton'), root),
     ...BASE_DIRECTORIES.map((part) => overlay(part, `/${part}`, `${root}/${part}`)),
     `mount -t proc proc ${root}/proc`,
-    ...Object.entries(binds).map(([to, from]) => `mkdir -p ${root}${to} && mount --rbind ${quote(from)} ${root}${to}`),
+    ...Object.entries(binds).flatMap(([to, from]) => [
+      `${statSync(from).isFile() ? 'touch' : 'mkdir -p'} ${root}${to}`,
+      `mount --rbind ${quote(from)} ${root}${to}`,
+    ]),
     `mkdir -p ${root}${workdir}`,
+    ...(isReadOnly ? ['', ...BASE_DIRECTORIES] : []).map((part) => `mount -o remount,bind,ro ${root}/${part}`),
     `exec chroot ${root} env --chdir=${workdir} "$@"`,
   ];
   return ['--mount', '--pid', '--fork', '--kill-child', 'sh', '-ec', script.join('\n'), 'sh', ...command];
@@ -76,7 +80,8 @@ function copyContext(repository: string, target: string): void {
     });
 }
 
-async function baseImage(directory: string): Promise<Image> {
+/** This machine's system, in an empty directory. */
+export async function baseImage(directory: string): Promise<Image> {
   const skeleton = [
     `mkdir -p mount skeleton && cd skeleton && mkdir -p ${BASE_DIRECTORIES.join(' ')} proc opt run tmp root`,
     'chmod 1777 tmp && chmod 700 root',
@@ -161,14 +166,18 @@ function copy(
   return step(image, { '/run/source': source }, commands.join(' && '));
 }
 
-interface RunOptions {
+export interface RunOptions {
   readonly entrypoint?: readonly string[];
   readonly command?: readonly string[];
   readonly env?: Variables;
-  /** Directories of this machine, by mount point. */
+  /** Directories or files of this machine, by mount point. */
   readonly volumes?: Variables;
   /** A numeric ID; root by default. */
   readonly user?: number;
+  /** Only the volumes are writable. */
+  readonly isReadOnly?: boolean;
+  /** A command prefix that enters a network namespace. By default the container has only a loopback interface. */
+  readonly network?: readonly string[];
 }
 
 export interface Executed {
@@ -177,7 +186,7 @@ export interface Executed {
   readonly stderr: string;
 }
 
-/** Has its own processes, mounts and network, which has only a loopback interface. */
+/** Has its own processes, mounts and network. */
 export class Container implements AsyncDisposable {
   /** Both output streams so far. */
   output = '';
@@ -186,7 +195,7 @@ export class Container implements AsyncDisposable {
   readonly #env: Variables;
   readonly #asUser: readonly string[];
 
-  constructor(image: Image, { entrypoint, command, env, volumes = {}, user }: RunOptions = {}) {
+  constructor(image: Image, { entrypoint, command, env, volumes = {}, user, isReadOnly, network }: RunOptions = {}) {
     this.#env = { ...image.env, HOME: user === undefined ? '/root' : '/', ...env };
     this.#asUser = user === undefined ? [] : ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
     const words = [
@@ -195,7 +204,8 @@ export class Container implements AsyncDisposable {
     ];
     const own = { ...image, layers: [newLayer(image.directory), ...image.layers] };
     const start = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh', ...this.#asUser, ...words];
-    this.#child = spawn('unshare', ['--net', ...inChroot(own, volumes, start)], { env: this.#env, stdio: 'pipe' });
+    const [program = '', ...args] = [...(network ?? ['unshare', '--net']), 'unshare', ...inChroot(own, volumes, start, isReadOnly)];
+    this.#child = spawn(program, args, { env: this.#env, stdio: 'pipe' });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (chunk: Buffer) => (this.output += chunk.toString()));
     this.#closed = once(this.#child, 'close');

@@ -1,0 +1,22 @@
+/** The changelog and the workflow that the release procedure in CONTRIBUTING.md relies on. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { VERSION } from '../../src/server/version.js';
+
+const root = join(import.meta.dirname, '../..');
+
+it('the changelog has a section for this version, and every upgrade starts with notes for operators', () => {
+  const sections = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').split(/^## /m).slice(1);
+  const released = sections.filter((section) => !section.startsWith('Unreleased\n'));
+  expect(released[0]?.split('\n', 1)).toEqual([VERSION]);
+  for (const section of released.slice(0, -1)) expect(section).toMatch(/^[\d.]+\n\n### Before you upgrade\n/);
+});
+
+it('the GitHub workflow passes actionlint', { tags: ['system'] }, () => {
+  const actionlint = join(root, 'node_modules/.cache/test-linters/bin/actionlint');
+  const { status, stdout, error } = spawnSync(actionlint, ['.github/workflows/ci.yaml'], { cwd: root, encoding: 'utf8' });
+  expect({ status, stdout, error }).toEqual({ status: 0, stdout: '', error: undefined });
+});
