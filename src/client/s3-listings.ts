@@ -2,7 +2,7 @@
  * Paginated S3 listings. Callers copy what is listed and remove what is not, so a response that is truncated,
  * unexpected or missing its marker must never be treated as complete.
  */
-import { LIST_KEYS_MAX, UsageError } from '../base/index.js';
+import { compareKeys, LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { isS3Error } from './errors.js';
 import { S3Connection, type S3Request } from './s3-connection.js';
 import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
@@ -64,7 +64,7 @@ export class S3Listings extends S3Connection {
         serverMarker: token !== '' ? { 'continuation-token': token } : nextKey !== '' ? after(nextKey) : undefined,
         afterLast: () => {
           const keys = entries.map(({ key }) => key);
-          const last = [keys.at(-1) ?? '', page.prefixes.at(-1) ?? ''].sort(byteOrder)[1] ?? '';
+          const last = [keys.at(-1) ?? '', page.prefixes.at(-1) ?? ''].sort(compareKeys)[1] ?? '';
           return last !== '' && isAscending(keys) && isAscending(page.prefixes) ? after(last) : undefined;
         },
       }),
@@ -200,7 +200,7 @@ export class S3Listings extends S3Connection {
     const decode = keyDecoder(root);
     const prefixes = childrenOf(root, 'CommonPrefixes').map((row) => decode(textOf(row, 'Prefix')));
     const stranger = [...entries.map(({ key }) => key), ...prefixes].find(
-      (key) => key === '' || !key.normalize().startsWith(prefix.normalize()),
+      (key) => key === '' || !(key.startsWith(prefix) || key.normalize().startsWith(prefix.normalize())),
     );
     if (stranger !== undefined)
       throw new UsageError(
@@ -246,9 +246,7 @@ export class S3Listings extends S3Connection {
 const isComplete = ({ sizeBytes, modifiedAt }: ObjectEntry): boolean =>
   !Number.isNaN(sizeBytes) && !Number.isNaN(modifiedAt.getTime());
 
-const byteOrder = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
-
 /** True if the names are unique and in byte order, as in S3. */
 export function isAscending(names: readonly string[]): boolean {
-  return names.every((name, index) => index === 0 || byteOrder(names[index - 1] ?? '', name) < 0);
+  return names.every((name, index) => index === 0 || compareKeys(names[index - 1] ?? '', name) < 0);
 }

@@ -36,23 +36,22 @@ export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/'
  * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
  * Entries in directories that `filter` skips may be omitted.
  */
-export async function* listFolder(
-  folder: Place,
+export function listFolder(folder: Place, signal: AbortSignal, filter?: DirectoryFilter): AsyncGenerator<MirrorEntry> {
+  if (folder.kind === 'local') return listLocal(folder.text, signal, filter);
+  return folder.bucket === '' ? listServer(folder, signal, filter) : listPrefix(folder, '', signal, filter);
+}
+
+async function* listServer(
+  server: RemotePlace,
   signal: AbortSignal,
   filter?: DirectoryFilter,
 ): AsyncGenerator<MirrorEntry> {
-  if (folder.kind === 'local') {
-    yield* listLocal(folder.text, signal, filter);
-  } else if (folder.bucket !== '') {
-    yield* listPrefix(folder, '', signal, filter);
-  } else {
-    // Sorted with their slash, as the names below them are.
-    const buckets = (await folder.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
-    for (const name of buckets) {
-      if (filter?.skipsDirectory(name) === true) continue;
-      yield { ...BARE, name };
-      yield* listPrefix(remoteAt(folder, name.slice(0, -1), ''), name, signal, filter);
-    }
+  // Sorted with their slash, as the names below them are.
+  const buckets = (await server.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
+  for (const name of buckets) {
+    if (filter?.skipsDirectory(name) === true) continue;
+    yield { ...BARE, name };
+    yield* listPrefix(remoteAt(server, name.slice(0, -1), ''), name, signal, filter);
   }
 }
 
@@ -133,7 +132,7 @@ function localEntry(entry: WalkEntry): MirrorEntry {
   if (entry.kind === 'obstacle') return { ...BARE, name, obstacle: entry.reason };
   if (entry.kind === 'folder') return { ...BARE, name, modifiedMs: entry.modifiedMs, isImplied: !entry.isEmpty };
   const { sizeBytes, modifiedMs, state, isLink } = entry;
-  return { ...BARE, name, sizeBytes, modifiedMs, state, isLink };
+  return { name, sizeBytes, modifiedMs, etag: '', storageClass: '', state, isLink };
 }
 
 async function* listPrefix(

@@ -175,14 +175,20 @@ async function actionFor(
   }
   if (isFolder(from) && (to !== undefined || from.isImplied === true || isBucket(target, from.name))) return undefined;
   if (!passesAge(from.modifiedMs, options)) return undefined;
-  const item = copyItemFor(source, target, from);
-  if (to === undefined || item.refusal !== undefined) return { kind: 'copy', item, entry: from };
+  const copy = (refusal?: Error): MirrorAction => ({
+    kind: 'copy',
+    item: copyItemFor(source, target, from, refusal),
+    entry: from,
+  });
+  const invalid = nameError(source, target, from);
+  if (to === undefined || invalid !== undefined) return copy(invalid);
   if (options.isKeepingExisting === true && to.name === from.name) return undefined;
-  const refusal = await overwriteError(target, to);
-  if (refusal !== undefined) return { kind: 'copy', item: { ...item, refusal }, entry: from };
+  const refusal = to.obstacle === undefined && to.isLink !== true ? undefined : await overwriteError(target, to);
+  if (refusal !== undefined) return copy(refusal);
   if (await comparison.areEqual(from, to)) return undefined;
-  if (options.isOverwriting) return { kind: 'copy', item, entry: from };
-  return { kind: 'conflict', target: item.target, reason: from.sizeBytes === to.sizeBytes ? 'content' : 'size' };
+  if (options.isOverwriting) return copy();
+  const reason = from.sizeBytes === to.sizeBytes ? 'content' : 'size';
+  return { kind: 'conflict', target: placeInside(target, from.name), reason };
 }
 
 /** Buckets are created first and never removed. */
@@ -201,16 +207,16 @@ async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorE
   );
 }
 
-function copyItemFor(source: Place, target: Place, entry: MirrorEntry): CopyItem {
+/** Returns why the target cannot have an entry of this name. */
+function nameError(source: Place, target: Place, { name, sizeBytes }: MirrorEntry): Error | undefined {
+  if (target.kind === 'local') return refusalOf(name, sizeBytes);
+  if (target.bucket !== '' || name.includes('/')) return undefined;
+  return new Error(
+    `\`${placeName(placeInside(source, name))}\` is not in a directory that can be mirrored as a bucket.`,
+  );
+}
+
+function copyItemFor(source: Place, target: Place, entry: MirrorEntry, refusal: Error | undefined): CopyItem {
   const { name, sizeBytes, modifiedMs, etag } = entry;
-  const to = placeInside(target, name);
-  const refusal =
-    target.kind === 'local'
-      ? refusalOf(name, sizeBytes)
-      : target.bucket === '' && !name.includes('/')
-        ? new Error(
-            `\`${placeName(placeInside(source, name))}\` is not in a directory that can be mirrored as a bucket.`,
-          )
-        : undefined;
-  return { source: placeInside(source, name), sizeBytes, modifiedMs, etag, target: to, refusal };
+  return { source: placeInside(source, name), sizeBytes, modifiedMs, etag, target: placeInside(target, name), refusal };
 }

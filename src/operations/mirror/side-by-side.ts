@@ -29,7 +29,8 @@ export async function* sideBySide(
           target: order >= 0 ? b : right.obstacleAbove(a?.name),
         };
       }
-      await Promise.all([order <= 0 ? left.advance() : undefined, order >= 0 ? right.advance() : undefined]);
+      if (order <= 0) await left.advance();
+      if (order >= 0) await right.advance();
     }
   } finally {
     await Promise.all([left.close(), right.close()]);

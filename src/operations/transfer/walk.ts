@@ -7,6 +7,7 @@ import { lstat, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
+import { pagesAhead } from '../objects/pages-ahead.js';
 import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../client/index.js';
 import { stateOf } from './byte-source.js';
 import { isPartial } from './local-target.js';
@@ -71,10 +72,11 @@ export async function* walkTree(
     const { mtimeMs } = await stat(folder);
     yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
   }
+  const parent = join(folder, '/');
   for (const { name, isFolder, isInvalid } of entries) {
     signal.throwIfAborted();
     if (name.endsWith('/') && filter?.skipsDirectory(prefix + name) === true) continue;
-    const path = join(folder, name);
+    const path = parent + name;
     try {
       if (isInvalid) throw new InvalidName(`The name of \`${path}\` is not valid UTF-8. Rename it.`);
       if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
@@ -224,16 +226,18 @@ export async function* walkObjectsInOrder(
     }
     return s3.listObjects(bucket, { prefix, marker, signal });
   };
-  for await (const { entries } of pages(fetch)) {
-    const keys = entries.map(({ key }) => key);
+  const fetchInOrder: typeof fetch = async (marker) => {
+    const page = await fetch(marker);
+    const keys = page.entries.map(({ key }) => key);
     if (!isAscending([...last, ...keys]))
       throw new UsageError(
         `${s3.alias.url} does not list \`${bucket}\` in key order, so the bucket cannot be compared.`,
         'Use `mts cp --recursive` to copy the entire bucket.',
       );
     last = keys.length === 0 ? last : keys.slice(-1);
-    yield* entries;
-  }
+    return page;
+  };
+  for await (const { entries } of pagesAhead(fetchInOrder)) for (const entry of entries) yield entry;
 }
 
 /** All versions and delete markers of those keys: keys in order, versions newest first. */
