@@ -1,9 +1,8 @@
 /** Bodies of unknown hash over plain HTTP: `STREAMING-AWS4-HMAC-SHA256-PAYLOAD`, each chunk signed after the one before. */
-import { Transform, type TransformCallback } from 'node:stream';
 import { amzDate, EMPTY_SHA256, hmac, sha256Hex, signingKey, type SigningContext } from './sign.js';
 
 /**
- * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Each chunk costs a signature and three writes, but nothing is
+ * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Each chunk costs a signature and two writes, but nothing is
  * sent until it is full, so a slow body needs small ones to keep its connection alive.
  */
 export const chunkBytesOf = (isFast: boolean): number => (isFast ? 512 : 64) * 1024;
@@ -19,51 +18,48 @@ export function chunkedSizeBytes(sizeBytes: number, chunkBytes: number): number 
   return full * frameBytes(chunkBytes) + (rest > 0 ? frameBytes(rest) : 0) + frameBytes(0);
 }
 
-/** Turns a body into signed chunks. `seed` is the signature of the request's headers. */
-export class ChunkSigner extends Transform {
-  readonly #key: Buffer;
-  readonly #prefix: string;
-  #previous: string;
-  #held: Buffer[] = [];
-  #heldBytes = 0;
-
-  constructor(
-    context: SigningContext,
-    seed: string,
-    private readonly chunkBytes: number,
-  ) {
-    super();
-    this.#key = signingKey(context);
-    const date = amzDate(context.date);
-    this.#prefix = `AWS4-HMAC-SHA256-PAYLOAD\n${date}\n${date.slice(0, 8)}/${context.region}/s3/aws4_request`;
-    this.#previous = seed;
+/**
+ * Turns a body into signed chunks. `seed` is the signature of the request's headers. Memory is reused: data of the body
+ * and of the result is valid until more is requested.
+ */
+export async function* signChunks(
+  body: AsyncIterable<Uint8Array>,
+  context: SigningContext,
+  seed: string,
+  chunkBytes: number,
+): AsyncGenerator<Uint8Array> {
+  const key = signingKey(context);
+  const date = amzDate(context.date);
+  const prefix = `AWS4-HMAC-SHA256-PAYLOAD\n${date}\n${date.slice(0, 8)}/${context.region}/s3/aws4_request`;
+  let [signature, previousEnd] = [seed, ''];
+  const headerOf = (data: Uint8Array): string => {
+    signature = hmac(key, `${prefix}\n${signature}\n${EMPTY_SHA256}\n${sha256Hex(data)}`).toString('hex');
+    return `${previousEnd}${data.length.toString(16)};chunk-signature=${signature}\r\n`;
+  };
+  for await (const data of inChunks(body, chunkBytes)) {
+    yield Buffer.from(headerOf(data));
+    yield data;
+    previousEnd = '\r\n';
   }
+  yield Buffer.from(`${headerOf(new Uint8Array())}\r\n`);
+}
 
-  override _transform(data: Buffer, _encoding: BufferEncoding, done: TransformCallback): void {
-    const { chunkBytes } = this;
-    this.#held.push(data);
-    this.#heldBytes += data.length;
-    if (this.#heldBytes >= chunkBytes) {
-      const all = this.#held.length === 1 ? data : Buffer.concat(this.#held);
-      let start = 0;
-      for (; all.length - start >= chunkBytes; start += chunkBytes) this.#emit(all.subarray(start, start + chunkBytes));
-      this.#held = start < all.length ? [all.subarray(start)] : [];
-      this.#heldBytes = all.length - start;
+/** All chunks but the last have exactly `chunkBytes`. Only data that does not fill a chunk is copied. */
+async function* inChunks(body: AsyncIterable<Uint8Array>, chunkBytes: number): AsyncGenerator<Uint8Array> {
+  let held: Buffer | undefined;
+  let heldBytes = 0;
+  for await (const data of body) {
+    for (let at = 0; at < data.length;) {
+      const part = data.subarray(at, at + chunkBytes - heldBytes);
+      at += part.length;
+      if (part.length === chunkBytes) {
+        yield part;
+        continue;
+      }
+      (held ??= Buffer.allocUnsafeSlow(chunkBytes)).set(part, heldBytes);
+      heldBytes = (heldBytes + part.length) % chunkBytes;
+      if (heldBytes === 0) yield held;
     }
-    done();
   }
-
-  override _flush(done: TransformCallback): void {
-    if (this.#heldBytes > 0) this.#emit(Buffer.concat(this.#held));
-    this.#emit(Buffer.alloc(0));
-    done();
-  }
-
-  #emit(data: Buffer): void {
-    const text = `${this.#prefix}\n${this.#previous}\n${EMPTY_SHA256}\n${sha256Hex(data)}`;
-    this.#previous = hmac(this.#key, text).toString('hex');
-    this.push(`${data.length.toString(16)};chunk-signature=${this.#previous}\r\n`);
-    if (data.length > 0) this.push(data);
-    this.push('\r\n');
-  }
+  if (held !== undefined && heldBytes > 0) yield held.subarray(0, heldBytes);
 }

@@ -3,11 +3,11 @@
  * The operations themselves are in s3.ts.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
-import { chunkBytesOf, chunkedSizeBytes, ChunkSigner } from './chunk-signer.js';
+import { chunkBytesOf, chunkedSizeBytes, signChunks } from './chunk-signer.js';
 import {
   ConnectionError,
   connectionError,
@@ -55,12 +55,18 @@ const THROTTLING_STATUS = new Set([429, 503]);
 /**
  * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
  * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
- * The connection destroys the stream it opened when the request fails. If the server requires a checksum, the data is
+ * A chunk's memory may be reused once the next is requested. The connection closes the stream when the request fails.
+ * If the server requires a checksum, the data is
  * read once more, with `read` if `open` counts or throttles it.
  */
 export type S3Body =
   | Uint8Array
-  | { readonly sizeBytes: number; open(): Readable; read?(): AsyncIterable<Uint8Array>; readonly isFast?: boolean };
+  | {
+      readonly sizeBytes: number;
+      open(): AsyncIterable<Uint8Array>;
+      read?(): AsyncIterable<Uint8Array>;
+      readonly isFast?: boolean;
+    };
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -282,20 +288,28 @@ export class S3Connection {
     const body = request.body;
     const isStream = body !== undefined && !(body instanceof Uint8Array);
     const { headers, seed, context, isChunked } = this.#authorise(request, signable, bucketInHost);
-    const answer = await this.transport.send({
-      method: request.method,
-      target,
-      headers,
-      signal: request.signal,
-      isSlow: request.isSlow,
-      expectsContinue: this.#expectsContinue && isLarge(body),
-      body: isStream
-        ? openBody(body, isChunked ? new ChunkSigner(context, seed, chunkBytesOf(body.isFast === true)) : undefined)
-        : body,
-    });
-    if (answer.status >= 200 && answer.status < 300)
-      return { status: answer.status, headers: answer.headers, body: answer.body };
-    throw await refusal(answer, request);
+    const chunks = isStream ? body.open() : undefined;
+    // A stream can fail before it is read; its iterator reports the error.
+    if (chunks instanceof Readable) chunks.on('error', () => undefined);
+    const signed =
+      isStream && isChunked && chunks && signChunks(chunks, context, seed, chunkBytesOf(body.isFast === true));
+    try {
+      const answer = await this.transport.send({
+        method: request.method,
+        target,
+        headers,
+        signal: request.signal,
+        isSlow: request.isSlow,
+        expectsContinue: this.#expectsContinue && isLarge(body),
+        body: isStream ? signed || chunks : body,
+      });
+      if (answer.status >= 200 && answer.status < 300)
+        return { status: answer.status, headers: answer.headers, body: answer.body };
+      throw await refusal(answer, request);
+    } catch (error) {
+      if (chunks instanceof Readable) chunks.destroy();
+      throw error;
+    }
   }
 
   /** A server that requires TLS closes plain HTTP connections without a response. */
@@ -386,14 +400,6 @@ export const regionOfLocation = (text: string): string =>
 
 const isLarge = (body: S3Body | undefined): boolean =>
   body !== undefined && (body instanceof Uint8Array ? body.length : body.sizeBytes) >= LARGE_BODY_BYTES;
-
-function openBody(body: { open(): Readable }, signer: ChunkSigner | undefined): Readable {
-  const source = body.open();
-  if (signer === undefined) return source;
-  source.once('error', (error) => signer.destroy(error));
-  signer.once('close', () => source.destroy());
-  return source.pipe(signer);
-}
 
 async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Error> {
   const body = request.method === 'HEAD' ? '' : await readText(answer.body);

@@ -6,7 +6,7 @@ import * as http from 'node:http';
 import { isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';
 import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
-import type { Duplex, Readable } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import {
   bareHost,
   connectThrough,
@@ -69,7 +69,8 @@ export interface HttpRequest {
   readonly method: string;
   readonly target: HttpTarget;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array | Readable | undefined;
+  /** The next chunk is requested once the previous one is sent, so the source may reuse its memory. */
+  readonly body?: Uint8Array | AsyncIterable<Uint8Array> | undefined;
   readonly signal?: AbortSignal | undefined;
   /** The server may take a long time to respond. */
   readonly isSlow?: boolean | undefined;
@@ -94,7 +95,7 @@ interface Link {
   readonly isForwarded: boolean;
 }
 
-/** Node.js passes a request's options to its agent, except for `signal`. */
+/** Node.js passes a request's options to its agent. */
 interface RequestOptions extends http.RequestOptions {
   connectSignal?: AbortSignal | undefined;
 }
@@ -114,7 +115,7 @@ export class Transport {
 
   /**
    * Sends one request and resolves as soon as the response headers arrive; the caller reads or destroys the body.
-   * A body stream is destroyed when the request fails. Throws ConnectionError, or the signal's reason when aborted.
+   * Throws ConnectionError, or the signal's reason when aborted.
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
     const { customHeaders, trace } = this.#options;
@@ -153,8 +154,6 @@ export class Transport {
 
   #exchange(request: HttpRequest, texts: HttpRequest['headers']): Promise<HttpResponse> {
     const { target, method, body, signal } = request;
-    // Concurrent requests share a signal, which Node.js would report as a leak from the eleventh on.
-    if (signal !== undefined) setMaxListeners(0, signal);
     const link = this.#linkTo(target.origin);
     const { proxy } = link;
     const encoded = encodeHeaders(texts);
@@ -168,19 +167,16 @@ export class Transport {
       path: link.isForwarded ? target.origin.origin + target.path : target.path,
       headers: link.isForwarded ? { ...headers, ...proxy?.headers } : headers,
       agent: link.agent,
-      signal,
     };
     if (proxy !== undefined) options.connectSignal = signal;
     if (link.agent === undefined)
       Object.assign(options, { createConnection: this.#options.createConnection, defaultPort: 80 });
     return new Promise<HttpResponse>((resolve, reject) => {
       const outgoing = link.request(options);
-      outgoing.setSocketKeepAlive(true, PROBE_AFTER_MS);
       outgoing.setTimeout(request.isSlow === true ? SLOW_TIMEOUT_MS : IDLE_TIMEOUT_MS, () =>
         outgoing.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
       );
       outgoing.on('error', (error) => {
-        if (body !== undefined && !(body instanceof Uint8Array)) body.destroy();
         const through = proxy === undefined ? '' : ` through the proxy ${proxy.hostname}:${proxy.port}`;
         const what = `${titleCase(method)} "${target.origin.origin}${target.path}"${through}`;
         reject(signal?.aborted === true ? asError(signal.reason) : connectionError(error, what));
@@ -189,9 +185,7 @@ export class Transport {
         // A server may respond before it has read the whole body; stop sending the rest.
         if (body !== undefined)
           incoming.on('end', () => {
-            if (outgoing.writableFinished) return;
-            if (!(body instanceof Uint8Array)) body.destroy();
-            outgoing.destroy();
+            if (!outgoing.writableFinished) outgoing.destroy();
           });
         resolve({
           status: incoming.statusCode ?? 0,
@@ -200,8 +194,7 @@ export class Transport {
           body: incoming,
         });
       });
-      // The stream can fail before it is piped; writeBody finds the error.
-      if (waits && !(body instanceof Uint8Array)) body?.on('error', () => undefined);
+      if (signal !== undefined) destroyOnAbort(outgoing, signal);
       if (waits) afterContinue(outgoing, () => writeBody(outgoing, body, true));
       else writeBody(outgoing, body, encoded === undefined);
     });
@@ -230,6 +223,7 @@ export class Transport {
     if (agent !== undefined) return agent;
     agent = new (moduleFor(url).Agent)({
       keepAlive: true,
+      keepAliveMsecs: PROBE_AFTER_MS,
       maxSockets: CONNECTIONS_MAX,
       ...(url.protocol === 'https:' ? this.tlsOptions() : largeReads()),
       ...this.#lookup(),
@@ -252,7 +246,10 @@ export class Transport {
         signals,
         ...this.#lookup(),
       })
-        .then((socket) => done(null, url.protocol === 'https:' ? secure({ ...options, socket }) : socket))
+        .then((socket) => {
+          socket.setKeepAlive(true, PROBE_AFTER_MS);
+          done(null, url.protocol === 'https:' ? secure({ ...options, socket }) : socket);
+        })
         .catch(done);
     };
     Object.assign(agent, { createConnection });
@@ -283,13 +280,32 @@ export class Transport {
   }
 }
 
+/** Costs a fraction of the `signal` option of Node.js. */
+function destroyOnAbort(outgoing: http.ClientRequest, signal: AbortSignal): void {
+  const abort = (): void => void outgoing.destroy(new DOMException('The operation was aborted', 'AbortError'));
+  if (signal.aborted) return abort();
+  // Concurrent requests share a signal, which Node.js would report as a leak from the eleventh on.
+  setMaxListeners(0, signal);
+  signal.addEventListener('abort', abort);
+  outgoing.on('close', () => signal.removeEventListener('abort', abort));
+}
+
+async function writeChunks(outgoing: http.ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  let resume = (): void => {};
+  // A request that fails before it has a socket does not call back.
+  outgoing.on('close', () => resume());
+  for await (const chunk of chunks) {
+    if (!outgoing.destroyed)
+      await new Promise<unknown>((done) => outgoing.write(chunk, (resume = () => done(undefined))));
+    if (outgoing.destroyed) return;
+  }
+  outgoing.end();
+}
+
 function writeBody(outgoing: http.ClientRequest, body: HttpRequest['body'], hasAsciiHeaders: boolean): void {
   if (body === undefined) outgoing.end();
-  else if (!(body instanceof Uint8Array)) {
-    if (body.errored !== null) outgoing.destroy(body.errored);
-    body.once('error', (error) => outgoing.destroy(error));
-    body.pipe(outgoing);
-  } else if (hasAsciiHeaders) outgoing.end(body);
+  else if (!(body instanceof Uint8Array)) writeChunks(outgoing, body).catch((error: Error) => outgoing.destroy(error));
+  else if (hasAsciiHeaders) outgoing.end(body);
   else {
     // `end(body)` would reveal the length before the headers are written; see encodeHeaders.
     outgoing.write(body);

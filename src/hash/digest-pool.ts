@@ -9,7 +9,7 @@ import type { Digest, DigestName, DigestValues } from './digest-types.js';
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
-  | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[] }
+  | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly mayWait: boolean }
   | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedPlace }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
@@ -28,8 +28,8 @@ const YOUNG_HEAP_MB = 3;
 
 const threads = new Set<DigestThread>();
 
-export function openThreadedDigest(names: readonly DigestName[]): Digest {
-  return new ThreadedDigest(pickThread(), names);
+export function openThreadedDigest(names: readonly DigestName[], mayWait: boolean): Digest {
+  return new ThreadedDigest(pickThread(), names, mayWait);
 }
 
 /** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
@@ -91,11 +91,11 @@ class DigestThread {
     await this.#worker.terminate();
   }
 
-  open(names: readonly DigestName[]): number {
+  open(names: readonly DigestName[], mayWait: boolean): number {
     this.#idle.touch();
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false });
-    this.#post({ kind: 'open', stream, names });
+    this.#post({ kind: 'open', stream, names, mayWait });
     return stream;
   }
 
@@ -173,9 +173,9 @@ class ThreadedDigest implements Digest {
   readonly #thread: DigestThread;
   readonly #stream: number;
 
-  constructor(thread: DigestThread, names: readonly DigestName[]) {
+  constructor(thread: DigestThread, names: readonly DigestName[], mayWait: boolean) {
     this.#thread = thread;
-    this.#stream = thread.open(names);
+    this.#stream = thread.open(names, mayWait);
   }
 
   update(chunk: Uint8Array): Promise<void> {

@@ -17,7 +17,12 @@ interface Body {
   readonly digest: InlineDigest;
   /** MD5 in the lanes. */
   readonly md5: Md5Stream | undefined;
+  readonly mayWait: boolean;
 }
+
+/** One SIMD vector. */
+const LANES_WANTED = 4;
+const WAIT_MS = 10;
 
 assert(parentPort, 'digest-thread runs as a worker thread');
 const port = parentPort;
@@ -27,6 +32,9 @@ const lanes = kernel && new Md5Lanes(kernel);
 const places = new PlaceReceiver();
 const answers: DigestResponse[] = [];
 let isWorking = false;
+/** The streams that may wait, and that are worth waiting for because they kept up so far. */
+const expected = new Set<Md5Stream>();
+let waiting: NodeJS.Timeout | undefined;
 
 function answer(message: DigestResponse): void {
   answers.push(message);
@@ -36,10 +44,10 @@ function sendAnswers(): void {
   if (answers.length > 0) port.postMessage(answers.splice(0));
 }
 
-function openBody(names: readonly DigestName[]): Body {
+function openBody(names: readonly DigestName[], mayWait: boolean): Body {
   if (!kernel || bodies.size === 0 || !names.includes('md5'))
-    return { digest: new InlineDigest(names), md5: undefined };
-  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: new Md5Stream(kernel) };
+    return { digest: new InlineDigest(names), md5: undefined, mayWait };
+  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: new Md5Stream(kernel), mayWait };
 }
 
 function bodyOf(stream: number): Body {
@@ -49,8 +57,9 @@ function bodyOf(stream: number): Body {
 }
 
 function update(stream: number, chunk: Uint8Array): void {
-  const { digest, md5 } = bodyOf(stream);
+  const { digest, md5, mayWait } = bodyOf(stream);
   digest.update(chunk);
+  if (md5 && mayWait) expected.add(md5);
   if (lanes && md5) lanes.add(md5, chunk, () => answer({ stream }));
   else answer({ stream });
 }
@@ -58,6 +67,7 @@ function update(stream: number, chunk: Uint8Array): void {
 function finish(stream: number): void {
   const { digest, md5 } = bodyOf(stream);
   bodies.delete(stream);
+  if (md5) expected.delete(md5);
   if (lanes && md5)
     lanes.add(md5, new Uint8Array(0), () =>
       answer({ stream, values: new Map([...digest.values(), ['md5', md5.finish()]]) }),
@@ -68,13 +78,29 @@ function finish(stream: number): void {
 function close(stream: number): void {
   const { md5 } = bodyOf(stream);
   bodies.delete(stream);
+  if (md5) expected.delete(md5);
   if (lanes && md5) lanes.drop(md5);
 }
 
 function startWork(): void {
   if (isWorking || !lanes || lanes.isIdle) return;
+  if (expected.size > 0) {
+    const { pending } = lanes;
+    if (pending.size < Math.min(expected.size, LANES_WANTED) && [...pending].every((md5) => expected.has(md5))) {
+      waiting ??= setTimeout(stopWaiting, WAIT_MS);
+      return;
+    }
+  }
+  clearTimeout(waiting);
+  waiting = undefined;
   isWorking = true;
   setImmediate(work);
+}
+
+function stopWaiting(): void {
+  expected.clear();
+  waiting = undefined;
+  startWork();
 }
 
 /** Yields between slices of work, so that the chunks of newly arrived messages join those in progress. */
@@ -91,7 +117,7 @@ function handle(request: DigestRequest): void {
       places.keep(request);
       break;
     case 'open':
-      bodies.set(request.stream, openBody(request.names));
+      bodies.set(request.stream, openBody(request.names, request.mayWait));
       break;
     case 'update':
       update(request.stream, places.bytesOf(request.chunk));

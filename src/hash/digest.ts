@@ -11,10 +11,14 @@ export { closeDigestThreads } from './digest-pool.js';
 export interface DigestOptions {
   /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
   readonly threaded: boolean;
+  /** A threaded MD5 may wait a few milliseconds for other bodies, because hashing four costs no more than hashing one. */
+  readonly mayWait?: boolean;
 }
 
 export function createDigest(names: readonly DigestName[], options: DigestOptions): Digest {
-  return options.threaded && names.length > 0 ? openThreadedDigest(names) : new InlineDigest(names);
+  return options.threaded && names.length > 0
+    ? openThreadedDigest(names, options.mayWait === true)
+    : new InlineDigest(names);
 }
 
 interface Hasher {

@@ -26,6 +26,11 @@ export class Md5Lanes {
     return this.#active.length === 0 && this.#waiting.length === 0;
   }
 
+  /** The streams that have chunks to hash. */
+  get pending(): ReadonlySet<Md5Stream> {
+    return new Set([...this.#active, ...this.#waiting].map(({ stream }) => stream));
+  }
+
   /** `work` calls `done` when the chunk, which may be empty, and all before it are in the stream's state. */
   add(stream: Md5Stream, chunk: Uint8Array, done: () => void): void {
     this.#waiting.push({ stream, chunk, done });

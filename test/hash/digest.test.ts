@@ -104,6 +104,18 @@ describe('digest threads', () => {
     expect.assertions(40);
   });
 
+  it('do not let a body wait indefinitely for one that has stalled', async () => {
+    const chunk = Buffer.alloc(100_000, 'x');
+    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded: true, mayWait: true });
+    const digests = Array.from({ length: 12 }, open);
+    await Promise.all(digests.map(async (digest) => digest.update(chunk)));
+    for (const digest of digests.reverse()) {
+      await digest.update(chunk);
+      const md5 = (await digest.finish()).get('md5') ?? [];
+      expect(Buffer.from(md5)).toEqual(createHash('md5').update(chunk).update(chunk).digest());
+    }
+  });
+
   it('leave a chunk outside shared memory to its owner', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     const chunk = Buffer.from('kept');

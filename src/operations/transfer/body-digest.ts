@@ -2,6 +2,7 @@
  * The digest of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
  * bodies are hashed in the digest threads.
  */
+import { hash } from 'node:crypto';
 import { createDigest, type Digest, type DigestName } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 
@@ -10,7 +11,7 @@ const THREADED_BYTES_MIN = 8 * 1024 * 1024;
 
 /** CRC-32 is faster than any network, and never needs a thread. */
 export const openDigest = (name: DigestName, sizeBytes: number): Digest =>
-  createDigest([name], { threaded: name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN });
+  createDigest([name], { threaded: name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN, mayWait: true });
 
 export async function finishHex(digest: Digest): Promise<string> {
   const [value = []] = (await digest.finish()).values();
@@ -20,8 +21,12 @@ export async function finishHex(digest: Digest): Promise<string> {
 export class BodyDigest {
   readonly #digest: Digest;
   readonly #blocks = new Blocks(async (block) => this.#digest.update(block));
+  #result: Promise<string> | undefined;
 
-  constructor(name: DigestName, sizeBytes: number) {
+  constructor(
+    readonly name: DigestName,
+    sizeBytes: number,
+  ) {
     this.#digest = openDigest(name, sizeBytes);
   }
 
@@ -30,14 +35,14 @@ export class BodyDigest {
     return this.#blocks.add(chunk);
   }
 
-  /** In hex; call once, at the end. */
-  async finish(): Promise<string> {
-    await this.#blocks.finish();
-    return finishHex(this.#digest);
+  /** Ends the body and resolves to its digest in hex. May be called repeatedly. */
+  finish(): Promise<string> {
+    return (this.#result ??= this.#blocks.finish().then(() => finishHex(this.#digest)));
   }
 
-  /** Abandons the digest. */
+  /** Abandons the digest, unless the body has ended. */
   close(): void {
+    if (this.#result !== undefined) return;
     void this.#blocks.drop();
     this.#digest.close();
   }
@@ -52,3 +57,7 @@ export async function digestOf(
   for await (const chunk of chunks) await digest.update(chunk);
   return finishHex(digest);
 }
+
+/** The digest of a small body, in hex. */
+export const digestOfBytes = (name: DigestName, bytes: Uint8Array): string | Promise<string> =>
+  name.startsWith('crc') ? digestOf(name, [bytes]) : hash(name, bytes);

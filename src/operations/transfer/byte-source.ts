@@ -1,10 +1,13 @@
 /**
  * The source of a transfer: a local file or an object. Both support range reads and change detection.
  */
-import { createReadStream, type BigIntStats } from 'node:fs';
+import type { BigIntStats } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { isS3Error, readBytes, type ObjectHead, type S3 } from '../../client/index.js';
+import { createDigest, type DigestName } from '../../hash/index.js';
+import { BodyDigest, digestOf, finishHex } from './body-digest.js';
+import { fileChunks } from './file-chunks.js';
 import type { ByteRange } from './parts.js';
 import { readStart, stat } from './quick-files.js';
 import { ShortBody } from './short-body.js';
@@ -17,7 +20,8 @@ export interface ByteSource {
   readonly stamp: string;
   readonly sizeBytes: number;
   readonly isLocal: boolean;
-  open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+  /** Each chunk is valid until the next is requested. `digest` is updated with the chunks as they are read. */
+  open(range: ByteRange, signal: AbortSignal, digest?: BodyDigest): Promise<AsyncIterable<Uint8Array>>;
   /** All of a small source. */
   read(signal: AbortSignal): Promise<Buffer>;
   /** The digests that are stored with the content, cheapest first. Costs a request unless all of it was opened before. */
@@ -25,8 +29,6 @@ export interface ByteSource {
   /** Rejects if the source has changed since the transfer began. */
   confirmUnchanged(): Promise<void>;
 }
-
-const READ_CHUNK_BYTES = 512 * 1024;
 
 /** The file changed during the copy, so the data read may mix old and new content. */
 export class FileChanged extends Error {
@@ -45,13 +47,19 @@ export function fileSource(path: string, stats: BigIntStats): ByteSource {
   return new FileSource(path, stats);
 }
 
+interface ReadRange {
+  readonly last: number;
+  readonly digest: DigestName;
+  readonly hex: string | Promise<string>;
+}
+
 class FileSource implements ByteSource {
   readonly identity: string;
   readonly stamp: string;
   readonly sizeBytes: number;
   readonly isLocal = true;
-  /** CRC-32 of the ranges that were read, by their first byte. */
-  readonly #read = new Map<number, { readonly last: number; readonly crc: number }>();
+  /** By their first byte. */
+  readonly #read = new Map<number, ReadRange>();
 
   constructor(
     private readonly path: string,
@@ -62,32 +70,38 @@ class FileSource implements ByteSource {
     this.sizeBytes = Number(stats.size);
   }
 
-  open(range: ByteRange, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    return Promise.resolve(this.#steadily(range, signal));
+  open(range: ByteRange, signal: AbortSignal, digest?: BodyDigest): Promise<AsyncIterable<Uint8Array>> {
+    return Promise.resolve(this.#steadily(range, signal, digest));
   }
 
   /**
    * When reading a whole file, withholds the last chunk until it is verified unchanged: an incomplete request stores
    * nothing.
    */
-  async *#steadily(range: ByteRange, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *#steadily(range: ByteRange, signal: AbortSignal, given: BodyDigest | undefined): AsyncGenerator<Uint8Array> {
     const isWhole = range.first === 0 && range.last === this.sizeBytes - 1;
-    let crc = 0;
-    let held: Uint8Array | undefined;
-    for await (const chunk of this.#chunks(range, signal)) {
-      if (held !== undefined) yield held;
-      held = chunk;
-      crc = crc32(chunk, crc);
+    const digest = given ?? createDigest(['crc32'], { threaded: false });
+    let position = range.first;
+    for await (const chunk of fileChunks(this.path, range)) {
+      signal.throwIfAborted();
+      await digest.update(chunk);
+      position += chunk.length;
+      if (position > range.last) {
+        const hex = digest instanceof BodyDigest ? digest.finish() : finishHex(digest);
+        // Whoever needs the digest gets its failure.
+        hex.catch(() => undefined);
+        this.#read.set(range.first, { last: range.last, digest: given?.name ?? 'crc32', hex });
+        if (isWhole) await this.confirmUnchanged();
+      }
+      yield chunk;
     }
-    this.#read.set(range.first, { last: range.last, crc });
-    if (isWhole) await this.confirmUnchanged();
-    if (held !== undefined) yield held;
+    if (position <= range.last) throw new FileChanged(this.path);
   }
 
   async read(): Promise<Buffer> {
     const bytes = await readStart(this.path, this.sizeBytes);
     if (bytes.length < this.sizeBytes) throw new FileChanged(this.path);
-    this.#read.set(0, { last: bytes.length - 1, crc: crc32(bytes) });
+    this.#read.set(0, { last: bytes.length - 1, digest: 'crc32', hex: crc32(bytes).toString(16).padStart(8, '0') });
     await this.confirmUnchanged();
     return bytes;
   }
@@ -102,35 +116,17 @@ class FileSource implements ByteSource {
     if (stateOf(now) === this.stamp) return;
     let position = 0;
     for (let range = this.#read.get(0); range !== undefined; range = this.#read.get(position)) {
-      let crc = 0;
-      for await (const chunk of this.#chunks({ first: position, last: range.last })) crc = crc32(chunk, crc);
-      if (crc !== range.crc) break;
+      const chunks = fileChunks(this.path, { first: position, last: range.last });
+      if (now.size <= range.last || (await digestOf(range.digest, chunks)) !== (await range.hex)) break;
       position = range.last + 1;
       if (position >= this.sizeBytes) return;
     }
     throw new FileChanged(this.path);
   }
-
-  async *#chunks({ first, last }: ByteRange, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-    if (last < first) return;
-    let position = first;
-    const stream = createReadStream(this.path, {
-      start: first,
-      end: last,
-      highWaterMark: READ_CHUNK_BYTES,
-      ...(signal === undefined ? {} : { signal }),
-    });
-    for await (const chunk of stream as AsyncIterable<Uint8Array>) {
-      position += chunk.length;
-      yield chunk;
-    }
-    if (position <= last) throw new FileChanged(this.path);
-  }
 }
 
 /** Changes whenever the file is modified, because ctime cannot be set. */
-export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string =>
-  [size, mtimeNs, ctimeNs, ino].join('-');
+export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string => `${size}-${mtimeNs}-${ctimeNs}-${ino}`;
 
 /** Where an object is. */
 export interface ObjectPlace {
@@ -174,9 +170,12 @@ export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSour
     stamp: facts.etag,
     sizeBytes: facts.sizeBytes,
     isLocal: false,
-    open: async (range, signal) => {
-      if (range.first === 0 && range.last === facts.sizeBytes - 1) return openWhole(signal);
-      return (await s3.get(bucket, key, { versionId, headers, signal, range })).body;
+    open: async (range, signal, digest) => {
+      const isWhole = range.first === 0 && range.last === facts.sizeBytes - 1;
+      const body = isWhole
+        ? await openWhole(signal)
+        : (await s3.get(bucket, key, { versionId, headers, signal, range })).body;
+      return digest === undefined ? body : hashed(body, digest);
     },
     read: async (signal) => {
       const bytes = await readBytes(await openWhole(signal), facts.sizeBytes);
@@ -193,4 +192,11 @@ export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSour
     },
     confirmUnchanged: () => Promise.resolve(),
   };
+}
+
+async function* hashed(chunks: AsyncIterable<Uint8Array>, digest: BodyDigest): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    await digest.update(chunk);
+    yield chunk;
+  }
 }

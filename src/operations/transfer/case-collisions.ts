@@ -5,13 +5,20 @@ import { UsageError } from '../../base/index.js';
 
 /** The files of this process on case-insensitive volumes, by their path in lower case. */
 const saved = new Map<string, { readonly path: string; readonly temporary: string }>();
+/** The last one found. Files arrive directory by directory. */
+let caseSensitiveDirectory: string | undefined;
 
 /**
  * Call it before `temporary`, whose name has lower-case letters, is renamed to `target`. Throws UsageError if that would
  * replace a file that this process saved under another spelling.
  */
 export function refuseCaseCollision(temporary: string, target: string): void {
-  if (!existsSync(join(dirname(temporary), basename(temporary).toUpperCase()))) return;
+  const directory = dirname(temporary);
+  if (directory === caseSensitiveDirectory) return;
+  if (!existsSync(join(directory, basename(temporary).toUpperCase()))) {
+    caseSensitiveDirectory = directory;
+    return;
+  }
   const path = resolve(target);
   const folded = path.normalize('NFC').toLowerCase();
   const other = saved.get(folded);

@@ -5,8 +5,9 @@
 import { open, rm, stat, type FileHandle } from 'node:fs/promises';
 import { isTransient, withRetry } from '../../client/index.js';
 import { combineCrcs, createDigest, type CrcName, type DigestName } from '../../hash/index.js';
-import { BodyDigest, digestOf, finishHex, openDigest } from './body-digest.js';
+import { BodyDigest, digestOf, digestOfBytes, finishHex, openDigest } from './body-digest.js';
 import type { ByteSource } from './byte-source.js';
+import { fileChunks } from './file-chunks.js';
 import { openDirect, openStream, openTarget, partialPath, publish, type LocalTarget } from './local-target.js';
 import { Meter } from './metered.js';
 import { forEachParallel } from './parallel.js';
@@ -21,7 +22,6 @@ import { describeDigest, type StoredDigest } from './stored-digests.js';
 /** Ranges larger than this are cut, though a composite ETag can then not be verified part by part. */
 const RANGE_SIZE_MAX = 128 * 1024 * 1024;
 const RANGE_SIZE_MIN = 1024 * 1024;
-const VERIFY_CHUNK_BYTES = 1024 * 1024;
 
 /**
  * Stores all of `source` in the file `path`, creating directories as needed. `uploadPartSizeBytes` is the upload's part
@@ -109,7 +109,7 @@ async function receiveSmall(
   const attempt = async (): Promise<Buffer> => {
     const bytes = await source.read(context.signal);
     const stored = await wholeDigest(source, context);
-    if (stored !== undefined) await verifyWhole(source, stored, await digestOf(stored.name, [bytes]), context);
+    if (stored !== undefined) await verifyWhole(source, stored, await digestOfBytes(stored.name, bytes), context);
     return bytes;
   };
   const bytes = await withRetry(attempt, context.signal, context.retry);
@@ -240,13 +240,13 @@ class RangedReceive {
       },
     );
     try {
-      if (isResumed) await this.#adopt(session, file);
+      if (isResumed) await this.#adopt(session, temporaryPath);
       await file.truncate(source.sizeBytes);
       const missing = this.#ranges.filter((range) => !this.#digests.has(range.number));
       await forEachParallel(missing, context.partParallel, (range) =>
         context.slots.run(() => this.#fetch(range, file, session)),
       );
-      await this.#verify(file);
+      await this.#verify(temporaryPath);
       await this.#writingBack;
       await file.datasync();
       await file.close();
@@ -276,10 +276,10 @@ class RangedReceive {
   }
 
   /** Reuses the ranges in the temporary file that still match their recorded digest. */
-  async #adopt(session: Session, file: FileHandle): Promise<void> {
+  async #adopt(session: Session, path: string): Promise<void> {
     for (const range of this.#ranges) {
       const part = session.parts.get(range.number);
-      if (!part || (await digestOf(this.#rangeDigest, chunksOf(file, range))) !== part.md5) continue;
+      if (!part || (await digestOf(this.#rangeDigest, fileChunks(path, range))) !== part.md5) continue;
       this.#digests.set(range.number, part.md5);
       this.context.onBytes(partSize(range));
     }
@@ -309,7 +309,7 @@ class RangedReceive {
   }
 
   /** Composite digests and CRCs follow from those of the ranges. For any other, the file is read once more. */
-  async #verify(file: FileHandle): Promise<void> {
+  async #verify(path: string): Promise<void> {
     const { source, context } = this;
     const stored = this.#stored;
     if (stored === undefined) return;
@@ -320,7 +320,7 @@ class RangedReceive {
     if (stored.partCount === undefined) {
       const hex = isCrc(stored.name)
         ? Buffer.from(combineCrcs(stored.name, parts)).toString('hex')
-        : await digestOf(stored.name, chunksOf(file, { first: 0, last: source.sizeBytes - 1 }));
+        : await digestOf(stored.name, fileChunks(path, { first: 0, last: source.sizeBytes - 1 }));
       return verifyWhole(source, stored, hex, context);
     }
     const composite = openDigest(stored.name, 0);
@@ -358,14 +358,3 @@ async function existingMode(path: string): Promise<string> {
 }
 
 const isCrc = (name: DigestName): name is CrcName => name.startsWith('crc');
-
-/** Each chunk is valid until the next one is requested. */
-async function* chunksOf(file: FileHandle, range: ByteRange): AsyncGenerator<Uint8Array> {
-  const buffer = Buffer.allocUnsafe(VERIFY_CHUNK_BYTES);
-  for (let position = range.first; position <= range.last;) {
-    const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, range.last - position + 1), position);
-    if (bytesRead === 0) return;
-    yield buffer.subarray(0, bytesRead);
-    position += bytesRead;
-  }
-}

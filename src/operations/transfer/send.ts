@@ -52,7 +52,6 @@ export interface TransferContext {
   readonly onBytes: (count: number) => void;
 }
 
-const SEND_BUFFER_BYTES = 1024 * 1024;
 const EMPTY_MD5 = hash('md5', '');
 
 /**
@@ -159,17 +158,13 @@ async function attemptSend(
   const limits = [context.uploadLimit].filter((limit) => limit !== undefined);
   let sent: { readonly meter: Meter; readonly md5: BodyDigest } | undefined;
   const read = (): AsyncIterable<Uint8Array> => lazily(() => openRange(source, range, context.signal));
-  const open = (): Readable => {
+  const open = (): AsyncIterable<Uint8Array> => {
     sent?.meter.undo();
     sent?.md5.close();
     const md5 = new BodyDigest('md5', sizeBytes);
     const meter = new Meter({ sizeBytes, limits, onBytes: context.onBytes, signal: context.signal });
     sent = { meter, md5 };
-    const chunks = meter.chunks(read());
-    return Readable.from(hashed(chunks, md5), {
-      objectMode: false,
-      highWaterMark: SEND_BUFFER_BYTES,
-    });
+    return meter.chunks(lazily(() => source.open(range, context.signal, md5)));
   };
   try {
     const body =
@@ -182,13 +177,6 @@ async function attemptSend(
     throw error;
   } finally {
     sent?.md5.close();
-  }
-}
-
-async function* hashed(chunks: AsyncIterable<Uint8Array>, md5: BodyDigest): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    await md5.update(chunk);
-    yield chunk;
   }
 }
 

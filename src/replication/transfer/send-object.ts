@@ -1,6 +1,5 @@
 /** Sends the data and metadata of an object version, in the parts that it has here. */
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
 import { isS3Error, type CompletedPart, type S3Body } from '../../client/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import type { ByteRange } from '../../store/index.js';
@@ -131,7 +130,7 @@ class Bodies {
     if (range.length > (this.destination.isThrottled === true ? THROTTLED_PIECE_BYTES : BUFFERED_BYTES_MAX))
       return {
         sizeBytes: range.length,
-        open: () => Readable.from(this.#pieces(range), { objectMode: false }),
+        open: () => this.#pieces(range),
         read: () => this.object.read(range),
       };
     const pieces: Uint8Array[] = [];
