@@ -214,7 +214,7 @@ export class DriveRoot {
     try {
       const stat = statSync(file, { throwIfNoEntry: false });
       if (stat === undefined) {
-        if (statSync(this.path, { throwIfNoEntry: false }) === undefined) return this.#gone();
+        if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() !== true) return this.#gone();
         const message = `drive ${this.path} has no ${SYSTEM_VOLUME}/format.json: is it mounted? A new drive must be formatted first`;
         return { state: 'unformatted', error: new StorageError('drive-unformatted', message, { drive: this.path }) };
       }

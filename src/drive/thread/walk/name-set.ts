@@ -66,7 +66,8 @@ class Chunk {
   }
 
   #find(name: string): number {
-    return this.#bytes.subarray(0, this.#used).indexOf(`\0${name}\0`);
+    // Node.js 24 aborts if the needle is a string with a lone surrogate.
+    return this.#bytes.subarray(0, this.#used).indexOf(Buffer.from(`\0${name}\0`));
   }
 
   #resize(capacity: number): void {

@@ -60,3 +60,9 @@ describe('a packed set of names', () => {
     expect(ranges).toBeGreaterThan(4);
   });
 });
+
+it('looks up a name with a lone surrogate', () => {
+  const names = new NameSet(1_000_000, '');
+  names.add('a😀');
+  expect([names.mayHave('a\ud83d'), names.mayHave('a😀')]).toEqual([false, true]);
+});
