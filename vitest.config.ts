@@ -52,6 +52,7 @@ export default defineConfig({
         description: 'Needs root, a service, a browser or another language; runs in `npm run test:all`.',
       },
       { name: 'soak', description: 'Tests a feature at greater depth; runs only in `npm run test:soak`.' },
+      { name: 'node24', description: 'A slow test that `npm run test:node24` runs beside the quick ones.' },
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
     ],
     reporters: process.env['CI'] ? ['default', './test/closing-line.ts'] : ['default'],

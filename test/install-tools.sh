@@ -40,36 +40,56 @@ if [ "${#missing[@]}" -gt 0 ]; then
   apt-get update -qq
   apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
-# An environment of their own: the system's Python may refuse packages from pip.
-venv=node_modules/.cache/test-python
-if ! [ "$venv/installed" -nt test/requirements.txt ]; then
-  mkdir -p node_modules/.cache
-  python3 -m venv "$venv" || { apt-get update -qq && apt-get install -y -qq python3-venv >/dev/null && python3 -m venv "$venv"; }
-  "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement test/requirements.txt
-  touch "$venv/installed"
-fi
-# Services that Debian lacks. Without micromamba, Maven or Go, their tests are skipped.
+# Programs that Debian lacks. Without micromamba, Maven or Go, their tests are skipped.
 services=$PWD/node_modules/.cache/test-services
-if command -v micromamba >/dev/null 2>&1 && ! [ -x "$services/seaweedfs/bin/weed" ]; then
-  micromamba create --quiet --yes --prefix "$services/seaweedfs" --channel conda-forge seaweedfs=4.18 >/dev/null
-fi
-linters=$PWD/node_modules/.cache/test-linters
-if command -v micromamba >/dev/null 2>&1 && ! [ -x "$linters/bin/helm" ]; then
-  micromamba create --quiet --yes --prefix "$linters" --channel conda-forge kubernetes-helm=4.2.0 actionlint=1.7.12 >/dev/null
-fi
-kafka=test/events/services/kafka.pom.xml
-if command -v mvn >/dev/null 2>&1 && ! [ "$services/kafka" -nt "$kafka" ]; then
-  mvn --quiet --batch-mode --file "$kafka" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
-    -DincludeScope=runtime "-DoutputDirectory=$services/kafka"
-  touch "$services/kafka"
-fi
-if command -v go >/dev/null 2>&1 && ! [ -x "$services/nsqd" ]; then
-  # `go install` takes no module that replaces another.
-  nsq=$(go mod download -json github.com/nsqio/nsq@v1.3.0 | sed -n 's/^\t"Dir": "\(.*\)",$/\1/p')
-  (cd "$nsq" && go build -o "$services/nsqd" ./apps/nsqd)
-fi
-if command -v mvn >/dev/null 2>&1 && ! [ -d "$services/opensearch-2.19.3" ]; then
-  # It leaves notes where it stands.
-  (cd "$(mktemp -d)" && mvn --quiet --batch-mode org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack \
-    -Dartifact=org.opensearch.distribution.integ-test-zip:opensearch:2.19.3:zip "-DoutputDirectory=$services")
-fi
+mkdir -p "$services"
+from_pip() {
+  # An environment of their own: the system's Python may refuse packages from pip.
+  venv=node_modules/.cache/test-python
+  if ! [ "$venv/installed" -nt test/requirements.txt ]; then
+    python3 -m venv "$venv" || { apt-get update -qq && apt-get install -y -qq python3-venv >/dev/null && python3 -m venv "$venv"; }
+    "$venv/bin/pip" install --quiet --disable-pip-version-check --requirement test/requirements.txt
+    touch "$venv/installed"
+  fi
+}
+from_conda() {
+  if command -v micromamba >/dev/null 2>&1 && ! [ -x "$services/seaweedfs/bin/weed" ]; then
+    micromamba create --quiet --yes --prefix "$services/seaweedfs" --channel conda-forge seaweedfs=4.18 >/dev/null
+  fi
+  linters=$PWD/node_modules/.cache/test-linters
+  if command -v micromamba >/dev/null 2>&1 && ! [ -x "$linters/bin/helm" ]; then
+    micromamba create --quiet --yes --prefix "$linters" --channel conda-forge kubernetes-helm=4.2.0 actionlint=1.7.12 >/dev/null
+  fi
+  node24=$PWD/node_modules/.cache/test-node24
+  if command -v micromamba >/dev/null 2>&1 && ! [ -x "$node24/bin/node" ]; then
+    micromamba create --quiet --yes --prefix "$node24" --channel conda-forge nodejs=24.16 >/dev/null
+  fi
+}
+from_maven() {
+  kafka=test/events/services/kafka.pom.xml
+  if command -v mvn >/dev/null 2>&1 && ! [ "$services/kafka" -nt "$kafka" ]; then
+    mvn --quiet --batch-mode --file "$kafka" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+      -DincludeScope=runtime "-DoutputDirectory=$services/kafka"
+    touch "$services/kafka"
+  fi
+  if command -v mvn >/dev/null 2>&1 && ! [ -d "$services/opensearch-2.19.3" ]; then
+    # It leaves notes where it stands.
+    (cd "$(mktemp -d)" && mvn --quiet --batch-mode org.apache.maven.plugins:maven-dependency-plugin:3.8.1:unpack \
+      -Dartifact=org.opensearch.distribution.integ-test-zip:opensearch:2.19.3:zip "-DoutputDirectory=$services")
+  fi
+}
+from_go() {
+  if command -v go >/dev/null 2>&1 && ! [ -x "$services/nsqd" ]; then
+    # `go install` takes no module that replaces another.
+    nsq=$(go mod download -json github.com/nsqio/nsq@v1.3.0 | sed -n 's/^\t"Dir": "\(.*\)",$/\1/p')
+    (cd "$nsq" && go build -o "$services/nsqd" ./apps/nsqd)
+  fi
+}
+pids=()
+for source in pip conda maven go; do
+  "from_$source" &
+  pids+=($!)
+done
+status=0
+for pid in "${pids[@]}"; do wait "$pid" || status=$?; done
+exit "$status"

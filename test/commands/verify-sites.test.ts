@@ -1,3 +1,4 @@
+// @module-tag long
 /** The comparison of two deployments, between two servers in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -132,7 +133,7 @@ it('counts what it cannot read as a loss, and refuses to compare a deployment wi
   await expect(losses(old, old)).rejects.toThrow(/same deployment ID/);
 });
 
-it('exits with 0 only if nothing would be lost', { tags: ['long'] }, async () => {
+it('exits with 0 only if nothing would be lost', async () => {
   const env = { MC_HOST_old: hostOf(endpoints[0]!), MC_HOST_new: hostOf(endpoints[1]!) };
   await next.createBucket('later');
   expect(await runMts(['replicate', 'verify', 'old', 'new'], env)).toMatchObject({

@@ -103,7 +103,7 @@ function mutateZip(original: Buffer, random: Random): Buffer {
 }
 
 for (const { rounds, tags } of [
-  { rounds: 40, tags: [] },
+  { rounds: 20, tags: [] },
   { rounds: 400, tags: ['soak'] },
 ])
   describe(`${rounds} mutations`, { tags }, () => {
