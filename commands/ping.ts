@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { errorMessage, UsageError } from '../src/base/index.js';
 import type { S3 } from '../src/client/index.js';
 import type { RemotePlace } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, renderTable, targetArguments, unknownAlias } from '../src/view/index.js';
@@ -149,7 +149,7 @@ async function ping(tally: Tally): Promise<number | undefined> {
   } catch (error) {
     tally.errorCount += 1;
     tally.consecutiveErrors += 1;
-    tally.lastError = error instanceof Error ? error.message : String(error);
+    tally.lastError = errorMessage(error);
     return undefined;
   }
 }

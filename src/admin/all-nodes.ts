@@ -1,4 +1,5 @@
 /** Runs one operation on every node of the cluster. */
+import { errorMessage } from '../base/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 
 /** undefined for a single server. */
@@ -31,7 +32,7 @@ export function onAllNodes<Query, T>(
         outcome.status === 'fulfilled' && outcome.value !== null ? [{ node: nodeAt(index), value: outcome.value }] : [],
       ),
       failures: outcomes.flatMap((outcome, index) =>
-        outcome.status === 'rejected' ? [{ node: nodeAt(index), reason: (outcome.reason as Error).message }] : [],
+        outcome.status === 'rejected' ? [{ node: nodeAt(index), reason: errorMessage(outcome.reason) }] : [],
       ),
     };
   };

@@ -2,7 +2,7 @@
  * Heals started by admin clients. Each runs in the background, buffers its results until they are fetched, and pauses
  * if they are not. Only one sequence heals a path at a time.
  */
-import type { Clock, Log, Random } from '../base/index.js';
+import { errorMessage, type Clock, type Log, type Random } from '../base/index.js';
 import type { HealItem, HealOptions, HealTarget, Healing } from '../store/index.js';
 import { AdminError } from './errors.js';
 
@@ -166,7 +166,7 @@ class HealSequence implements SequenceStart {
     this.#ended = this.#consume(items(this.#abort.signal))
       .catch((error: unknown) => {
         if (this.#wasStopped) return;
-        this.#detail = error instanceof Error ? error.message : String(error);
+        this.#detail = errorMessage(error);
         this.log.error(`the heal of "${this.path || '/'}" ended: ${this.#detail}`);
       })
       .finally(() => {

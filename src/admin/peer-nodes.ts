@@ -3,7 +3,7 @@
  * as offline; no request waits longer.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StorageError, type Tracer } from '../base/index.js';
+import { errorMessage, StorageError, type Tracer } from '../base/index.js';
 import type { DriveStatus } from '../cluster/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 import { listenLog, listenTrace, type LogOptions, type TraceOptions } from './calls/streams.js';
@@ -111,7 +111,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
-      const why = peer.state.why === '' ? reasonOf(error) : peer.state.why;
+      const why = peer.state.why === '' ? errorMessage(error) : peer.state.why;
       return offlineNode(
         peer.node,
         why,
@@ -136,7 +136,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
             await peer.call('admin.service', action, { deadlineMs: ANNOUNCE_MS });
             return { host: peer.node };
           } catch (error) {
-            return { host: peer.node, error: reasonOf(error) };
+            return { host: peer.node, error: errorMessage(error) };
           }
         }),
       ),
@@ -173,8 +173,4 @@ function hostOf(endpoint: string): string | undefined {
   if (!endpoint.includes('://')) return undefined;
   const url = new URL(endpoint);
   return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -9,6 +9,7 @@ export * from './content-type.js';
 export * from './copy-bytes.js';
 export * from './decode-text.js';
 export * from './ellipses.js';
+export * from './error-text.js';
 export * from './errors.js';
 export * from './free-memory.js';
 export * from './in-flight-map.js';

@@ -1,4 +1,5 @@
 /** The keyrotate job. Only the sealed key changes: data, time, ETag, tags and locks stay. */
+import { errorMessage } from '../base/index.js';
 import {
   encryptionKind,
   kmsContextText,
@@ -20,7 +21,7 @@ export async function checkKeyrotate({ kms }: BatchTools, { bucket, keyName }: K
   try {
     await requireKms(kms).newDataKey({ [bucket]: bucket }, keyName && plainKeyName(keyName));
   } catch (error) {
-    throw new BatchError('invalid', `The KMS cannot provide the new key: ${(error as Error).message}`);
+    throw new BatchError('invalid', `The KMS cannot provide the new key: ${errorMessage(error)}`);
   }
 }
 

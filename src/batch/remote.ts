@@ -1,4 +1,5 @@
 /** The other server of a replicate job. */
+import { errorMessage } from '../base/index.js';
 import { childrenOf, isS3Error, parseResponse, readText, S3, textOf } from '../client/index.js';
 import type { ReplicateDefinition } from './definition/definition.js';
 import { BatchError, type BatchTools } from './types.js';
@@ -43,7 +44,7 @@ export class RemoteBucket {
       // Credentials that may only read or write objects are denied the location.
       if (!this.definition.keepsVersions && isS3Error(error, 'AccessDenied'))
         return { isVersioned: false, excludedPrefixes: [], server: error.fields.Server };
-      const reason = signal.aborted ? `no response within ${CHECK_MS / 1000} s` : (error as Error).message;
+      const reason = signal.aborted ? `no response within ${CHECK_MS / 1000} s` : errorMessage(error);
       throw new BatchError('invalid', `The remote bucket ${s3.alias.url}/${bucket} cannot be used: ${reason}`);
     }
   }

@@ -1,4 +1,5 @@
 /** The progress of a batch job in MinIO's JSON, and its delivery to the job's `notify` endpoint. */
+import { errorMessage } from '../base/index.js';
 import type { JobStatus } from '../jobs/index.js';
 import { openAgent } from '../net/index.js';
 import type { Definition } from './definition/definition.js';
@@ -78,7 +79,7 @@ export async function notify(
   } catch (error) {
     log.warn(`the report of job ${status.id} was not delivered`, {
       endpoint: origin,
-      reason: (error as Error).message,
+      reason: errorMessage(error),
     });
   } finally {
     await agent.destroy();

@@ -1,5 +1,5 @@
 /** One task of a running batch job: its walk, retries and counts. */
-import { isRejectionStatus, isStorageError, pause } from '../base/index.js';
+import { errorMessage, isRejectionStatus, isStorageError, pause } from '../base/index.js';
 import { clientSize } from '../content/index.js';
 import { encodeObjectPath } from '../format/index.js';
 import type { Task } from '../jobs/index.js';
@@ -86,7 +86,7 @@ export class Run<D extends Definition> {
         if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return 'skipped';
         if (attempt >= definition.retry.attempts || isPermanent(error)) {
           await checkPeer?.();
-          this.fail(item, error instanceof Error ? error.message : String(error));
+          this.fail(item, errorMessage(error));
           return 'failed';
         }
         task.count('retries');

@@ -1,5 +1,5 @@
 /** Parses aliases from mc's config.json (any version since 2016) or from a URL with credentials. */
-import { UsageError } from '../base/index.js';
+import { errorMessage, UsageError } from '../base/index.js';
 
 /** `s3v4` and `s3v2` are the signature versions. `path`: `on` puts the bucket into the path, `off` and `dns` into the host name. */
 export interface Alias {
@@ -73,7 +73,7 @@ export function parseAlias(name: string, stored: unknown, source: string, where:
   try {
     parseEndpoint(url);
   } catch (error) {
-    throw new UsageError(`${where}: ${(error as Error).message}`, (error as UsageError).hint);
+    throw new UsageError(`${where}: ${errorMessage(error)}`, (error as UsageError).hint);
   }
   const provider = choice('credentialProvider', { '': 'none', aws: 'aws' });
   if (provider === 'aws' ? field('accessKey') !== '' : field('awsProfile') !== '')

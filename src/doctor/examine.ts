@@ -1,4 +1,5 @@
 /** Runs all checks against a server, within one deadline. It changes nothing. */
+import { errorMessage } from '../base/index.js';
 import { ConnectionError, isS3Error, loadAdmin, loadTiers, type Admin, type ServerInfo } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
 import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
@@ -8,7 +9,7 @@ import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
 import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
-import { CHECKS, messageOf, shell, type Check, type Finding, type Severity } from './finding.js';
+import { CHECKS, shell, type Check, type Finding, type Severity } from './finding.js';
 import { IncompleteCheck, probe } from './requests.js';
 
 export interface ExamineOptions {
@@ -187,7 +188,7 @@ class Examination {
       check,
       severity: 'unknown',
       subject: this.#alias,
-      problem: `the check ${isLate ? this.#lateness : `could not run: ${messageOf(error)}`}`,
+      problem: `the check ${isLate ? this.#lateness : `could not run: ${errorMessage(error)}`}`,
       advice: isLate
         ? 'Allow more time.'
         : 'Remove the cause, for example by granting the permission, or skip the check.',

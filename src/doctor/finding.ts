@@ -48,8 +48,6 @@ export function shell(texts: TemplateStringsArray, ...values: readonly string[])
   return String.raw({ raw: texts }, ...values.map(quote));
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 export function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const item of items) {

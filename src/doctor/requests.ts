@@ -1,7 +1,8 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
+import { errorMessage } from '../base/index.js';
 import type { S3 } from '../client/index.js';
-import { messageOf, type Finding } from './finding.js';
+import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
 
@@ -53,7 +54,7 @@ export async function checkEach(
   const [first] = failures;
   if (first === undefined) return results.flat();
   const more = failures.length > 1 ? ` and ${failures.length - 1} more` : '';
-  throw new IncompleteCheck(`${first.subject}${more}: ${messageOf(first.error)}`, results.flat(), first.error);
+  throw new IncompleteCheck(`${first.subject}${more}: ${errorMessage(first.error)}`, results.flat(), first.error);
 }
 
 export interface Probe {

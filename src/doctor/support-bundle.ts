@@ -3,12 +3,11 @@
  * secret, and the values that were withheld are also removed from every other file. So are the credentials and paths
  * of URLs.
  */
-import { sanitize } from '../base/index.js';
+import { errorMessage, sanitize } from '../base/index.js';
 import { loadConfiguration, type Admin, type ServerInfo } from '../client/index.js';
 import { settingNamed, subsystemNamed } from '../config/index.js';
 import { writeZip } from '../zip/index.js';
 import { examine } from './examine.js';
-import { messageOf } from './finding.js';
 
 const REDACTED = '*REDACTED*';
 const TIMEOUT_MS = 30_000;
@@ -62,7 +61,7 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
       try {
         return [[name, await read()] as const];
       } catch (error) {
-        omissions.push(`${name}: ${messageOf(error)}`);
+        omissions.push(`${name}: ${errorMessage(error)}`);
         return [];
       }
     }),

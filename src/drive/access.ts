@@ -1,6 +1,7 @@
 /** Suggests the command that fixes a permission error, for the topmost directory or file that denies access. */
 import { constants, accessSync, lstatSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { isErrno } from '../base/index.js';
 
 /** The errno with which access to a path is denied: EPERM if even its owner may not change it. */
 type Refusal = (path: string, isFolder: boolean) => 'EACCES' | 'EPERM' | undefined;
@@ -36,7 +37,7 @@ function refusalNow(path: string, isFolder: boolean): ReturnType<Refusal> {
     accessSync(path, constants.R_OK | constants.W_OK | (isFolder ? constants.X_OK : 0));
     return undefined;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM' ? 'EPERM' : 'EACCES';
+    return isErrno(error, 'EPERM') ? 'EPERM' : 'EACCES';
   }
 }
 

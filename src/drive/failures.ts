@@ -2,7 +2,7 @@
  * What an operating system error means for a drive. Anything not known to be harmless counts as a faulty drive, never as
  * a missing file: a missing file makes the store forget data, a faulty drive only makes it try another.
  */
-import { StorageError, type DriveErrorCode } from '../base/index.js';
+import { StorageError, toError, type DriveErrorCode } from '../base/index.js';
 import { accessAdvice } from './access.js';
 
 const CODES: Readonly<Record<string, DriveErrorCode>> = {
@@ -57,7 +57,7 @@ export function isFull(error: unknown): boolean {
  */
 export function driveFailure(error: unknown, action: string, drive: string): Error {
   const name = errnoOf(error);
-  if (name === undefined) return error instanceof Error ? error : new Error(String(error));
+  if (name === undefined) return toError(error);
   const code = CODES[name] ?? 'drive-faulty';
   const advice = code === 'file-access-denied' ? accessAdvice(pathsOf(error), drive) : ADVICE[code];
   const message = `cannot ${action} on drive ${drive}: ${name}${advice === undefined ? '' : `; ${advice}`}`;

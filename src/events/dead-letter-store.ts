@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { Log } from '../base/index.js';
+import { isErrno, type Log } from '../base/index.js';
 import { QueueHome } from './queue-home.js';
 import { reasonOf } from './receiver.js';
 
@@ -55,7 +55,7 @@ export class DeadLetterStore {
         .sort();
       store.#lastMs = Number.parseInt(store.#ids.at(-1) ?? '0', 10);
     } catch (error) {
-      if (!isMissing(error))
+      if (!isErrno(error, 'ENOENT'))
         log.error(`cannot read the dead-letter store of target ${target}`, { reason: reasonOf(error) });
     }
     return store;
@@ -99,7 +99,7 @@ export class DeadLetterStore {
       const isValid = typeof path === 'string' && typeof record === 'string' && typeof reason === 'string';
       return isValid && typeof rejectedMs === 'number' ? { path, record, reason, rejectedMs } : damaged;
     } catch (error) {
-      if (error instanceof SyntaxError || isMissing(error)) return damaged;
+      if (error instanceof SyntaxError || isErrno(error, 'ENOENT')) return damaged;
       throw error;
     }
   }
@@ -148,8 +148,6 @@ export class DeadLetterStore {
 }
 
 const fileOf = (folder: string, id: string): string => join(folder, `${id}.json`);
-
-const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
 /** Flushes a directory, or creates and flushes a file. */
 async function sync(path: string, text?: string): Promise<void> {

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
+import { errorCode } from '../base/index.js';
 import { QueueHome } from './queue-home.js';
 
 /** These use a third less CPU time than those of fs/promises. */
@@ -144,7 +145,7 @@ export class EventQueue<E extends QueueRecord> {
       try {
         return this.parse(await this.home.read(join(this.folder, name), (place) => readFile(place, 'utf8')));
       } catch (error) {
-        if (!TRANSIENT.includes((error as NodeJS.ErrnoException).code)) return undefined;
+        if (!TRANSIENT.includes(errorCode(error))) return undefined;
       }
       await sleep(TRANSIENT_RETRY_MS, undefined, { ref: false });
     }

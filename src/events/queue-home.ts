@@ -4,6 +4,7 @@
  */
 import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
+import { isErrno } from '../base/index.js';
 
 export class QueueHome {
   /** Where files can be, in the order in which they move. New files go into the last. */
@@ -36,7 +37,7 @@ export class QueueHome {
         return await read(place);
       } catch (error) {
         const places = this.placesOf(path);
-        if (!isMissing(error) || places.at(-1) === place) throw error;
+        if (!isErrno(error, 'ENOENT') || places.at(-1) === place) throw error;
         index = places.indexOf(place);
       }
     }
@@ -92,9 +93,7 @@ async function flush(path: string): Promise<void> {
   await handle.sync().finally(() => handle.close());
 }
 
-const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
-
 function ifMissing(error: unknown): undefined {
-  if (!isMissing(error)) throw error;
+  if (!isErrno(error, 'ENOENT')) throw error;
   return undefined;
 }

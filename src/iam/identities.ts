@@ -2,7 +2,7 @@
  * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
  * is unknown, and reloaded when another process changes them.
  */
-import { isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
+import { errorMessage, isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
 import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
@@ -151,7 +151,7 @@ export class Identities {
         this.#unreadable.add(path);
         this.log.warn(`the changed IAM document ${path} cannot be read; it will be retried`, {
           path,
-          reason: reasonOf(error),
+          reason: errorMessage(error),
         });
       }
     });
@@ -189,7 +189,7 @@ export class Identities {
         return;
       } catch (error) {
         this.#locked = isStorageError(error, 'kms-away', 'kms-denied') ? error : undefined;
-        const reason = reasonOf(error);
+        const reason = errorMessage(error);
         if (reason !== said && !signal.aborted)
           this.log.warn('IAM data cannot be read yet; only the root user can authenticate', { reason });
         said = reason;
@@ -260,8 +260,6 @@ export class Identities {
 
 const notRead = (): StorageError =>
   new StorageError('not-initialized', 'IAM data has not been loaded from the drives yet');
-
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 async function inTurns(paths: readonly string[], work: (path: string) => Promise<void>): Promise<void> {
   for (let at = 0; at < paths.length; at += READ_AT_ONCE)

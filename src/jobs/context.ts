@@ -58,7 +58,3 @@ export async function tryLease(locker: Locker, name: string, signal?: AbortSigna
 export function isTransient(error: unknown): boolean {
   return isStorageError(error, 'read-quorum', 'write-quorum', 'timed-out', 'drive-not-found', 'drive-timeout');
 }
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

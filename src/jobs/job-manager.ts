@@ -1,7 +1,7 @@
 /** Starts, cancels and resumes jobs, and runs this node's share of them. */
-import { isStorageError, pause, type Random } from '../base/index.js';
+import { errorMessage, isStorageError, pause, type Random } from '../base/index.js';
 import { allSets } from '../cluster/index.js';
-import { isTransient, readStored, reasonOf, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
+import { isTransient, readStored, tryLease, JOBS_PREFIX, type JobContext } from './context.js';
 import { paramsDocument, type JobEntry } from './documents.js';
 import { changeIndex, isActive, paramsPath, readIndex, setsOf } from './job-index.js';
 import { hasFailed, jobStatus, type SetRecord } from './status.js';
@@ -277,7 +277,7 @@ export class JobManager implements Jobs {
         await (await this.#kind(entry.kind)).finish?.(await this.#job(entry), jobStatus(ended, records, endedMs));
       } catch (error) {
         if (isTransient(error)) throw error;
-        ended = { ...ended, state: 'failed', error: reasonOf(error) };
+        ended = { ...ended, state: 'failed', error: errorMessage(error) };
       }
       await lease.check();
       const { done, failed, error } = jobStatus(ended, records, endedMs);
@@ -293,7 +293,7 @@ export class JobManager implements Jobs {
 
   /** Missing quorums are reported where they are detected. */
   #report(error: unknown): void {
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     if (isTransient(error) || (isStorageError(error, 'state-unreadable') && reason === this.#reported)) return;
     this.#reported = reason;
     this.context.log.warn('running background jobs failed', { reason });

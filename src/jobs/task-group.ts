@@ -1,9 +1,9 @@
 /** The tasks of one run of a job, as one node sees them. It decides which of them this node runs, and runs those. */
 import { setMaxListeners } from 'node:events';
-import { isStorageError } from '../base/index.js';
+import { errorMessage, errorStack, isStorageError } from '../base/index.js';
 import type { ErasureSet } from '../cluster/index.js';
 import type { StoredDocument, StoredSchema } from '../schema/index.js';
-import { JOBS_PREFIX, isTransient, readStored, reasonOf, tryLease, type JobContext } from './context.js';
+import { JOBS_PREFIX, isTransient, readStored, tryLease, type JobContext } from './context.js';
 import { checkpointDocument } from './documents.js';
 import type { SetRecord } from './status.js';
 import { TaskRun, newRecord, type TaskRecord } from './task.js';
@@ -169,7 +169,7 @@ export class TaskGroup<State = unknown> {
       await task.save().catch(() => undefined);
       if (record.phase === 'ended') this.#ended.set(one, record);
     } catch (error) {
-      const reason = reasonOf(error);
+      const reason = errorMessage(error);
       if (isTransient(error) || this.#reported.has(reason)) return;
       this.#reported.add(reason);
       context.log.warn('a background job cannot continue', { name, reason });
@@ -186,11 +186,11 @@ export class TaskGroup<State = unknown> {
       task.stop(task.signal.aborted ? 'interrupted' : 'ended');
     } catch (error) {
       if (task.signal.aborted) task.stop('interrupted');
-      else task.stop(isTransient(error) ? 'interrupted' : 'ended', reasonOf(error) || 'unknown error');
+      else task.stop(isTransient(error) ? 'interrupted' : 'ended', errorMessage(error) || 'unknown error');
       if (!task.signal.aborted && !isStorageError(error))
         this.context.log.error('a background job failed', {
           name: this.options.name,
-          error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+          error: errorStack(error),
         });
     }
   }

@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 
-import { UsageError } from '../base/index.js';
+import { errorMessage, isErrno, UsageError } from '../base/index.js';
 
 interface KeyPair {
   /** PEM. */
@@ -62,7 +62,7 @@ async function loadPair(folder: string, password: string | undefined): Promise<K
     return pair;
   } catch (error) {
     throw new UsageError(
-      `${certPath} and ${keyPath} cannot be used for TLS: ${error instanceof Error ? error.message : String(error)}`,
+      `${certPath} and ${keyPath} cannot be used for TLS: ${errorMessage(error)}`,
       'both must be PEM files, and the key must match the first certificate in public.crt; if the key is ' +
         'encrypted, set MINIO_CERT_PASSWD',
     );
@@ -130,10 +130,9 @@ async function readIfThere(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path);
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
     throw new UsageError(
-      `${path} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+      `${path} cannot be read: ${errorMessage(error)}`,
       'make it readable by the user that runs the server',
     );
   }

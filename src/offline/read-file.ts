@@ -1,6 +1,6 @@
 /** Reads whole files with a size limit, so that a corrupted drive cannot exhaust memory. */
 import { open } from 'node:fs/promises';
-import { StorageError } from '../base/index.js';
+import { isErrno, StorageError } from '../base/index.js';
 
 /** Undefined if the file does not exist. Throws if it is larger than `sizeMax` or cannot be read. */
 export async function readIfThere(path: string, sizeMax: number): Promise<Uint8Array | undefined> {
@@ -22,9 +22,4 @@ export async function readIfThere(path: string, sizeMax: number): Promise<Uint8A
   } finally {
     await file.close();
   }
-}
-
-/** True for a system error with one of the codes. */
-export function isErrno(error: unknown, ...codes: readonly string[]): error is NodeJS.ErrnoException {
-  return error instanceof Error && codes.includes((error as NodeJS.ErrnoException).code ?? '');
 }

@@ -24,7 +24,3 @@ export class ReplicationError extends Error {
     super(message);
   }
 }
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

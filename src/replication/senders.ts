@@ -2,14 +2,13 @@
  * Decides which node sends for a bucket, and passes messages to that node. It is the one that holds the bucket's
  * replication lock; a node that takes the lock lists the bucket, so nothing depends on the memory of the previous one.
  */
-import { isStorageError } from '../base/index.js';
+import { errorMessage, isStorageError } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
-import { reasonOf } from './errors.js';
 import { LoadMeter } from './load-meter.js';
 import type { Owed } from './send/backlog.js';
 import type { BucketSender } from './send/bucket-sender.js';
@@ -216,7 +215,7 @@ export class Senders {
         if (this.#isRunning) await this.#apply(bucket);
         this.#problems.delete(bucket);
       } catch (error) {
-        const reason = reasonOf(error);
+        const reason = errorMessage(error);
         const isNew = this.#problems.get(bucket) !== reason && !isStorageError(error, 'read-quorum', 'write-quorum');
         if (isNew) this.options.log.warn('a bucket is not being replicated; its changes are kept', { bucket, reason });
         this.#problems.set(bucket, reason);

@@ -1,7 +1,8 @@
 /** Requests that find out whether a remote bucket can take replicas. None of them changes anything there. */
 import { randomUUID } from 'node:crypto';
+import { errorMessage } from '../base/index.js';
 import { childrenOf, isS3Error, parseResponse, readText, textOf, type S3 } from '../client/index.js';
-import { reasonOf, ReplicationError } from './errors.js';
+import { ReplicationError } from './errors.js';
 import { targetName, type RemoteTarget } from './targets.js';
 
 const CHECK_MS = 10_000;
@@ -71,7 +72,7 @@ function unusable(target: RemoteTarget, error: unknown): ReplicationError {
   // Some services repeat the request in their message; the code is enough.
   const problem = isS3Error(error)
     ? `rejected the request (${error.code})${error.status === 403 ? ': check its credentials and permissions' : ''}`
-    : `is unreachable: ${reasonOf(error)}`;
+    : `is unreachable: ${errorMessage(error)}`;
   return new ReplicationError(
     'XMinioAdminReplicationRemoteConnectionError',
     `The remote target ${targetName(target)} ${problem}.`,

@@ -1,12 +1,11 @@
 /** Delivers the outbox. For each peer and lane, one node of the deployment sends at a time. */
-import { backoffMs, isStorageError, withLimit } from '../base/index.js';
+import { backoffMs, errorMessage, isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
 import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
-import { reasonOf } from './errors.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { sendIdentity } from './identities/send.js';
 import { FORWARDED, LANES, type Entry, type Lane } from './outbox.js';
@@ -139,9 +138,9 @@ export class Delivery {
       if (signal.aborted || isStorageError(error, 'timed-out')) return;
       if (channel.outage === undefined)
         log.warn(`sending changes of ${lane} to site ${site?.name ?? id} failed; they stay queued`, {
-          reason: reasonOf(error),
+          reason: errorMessage(error),
         });
-      channel.outage = reasonOf(error);
+      channel.outage = errorMessage(error);
     }
   }
 
@@ -173,7 +172,7 @@ export class Delivery {
       } catch (error) {
         // Throws if the peer has gone offline, as opposed to refusing this entry.
         if (!isS3Error(error)) await clients.connect(site);
-        const reason = entry === undefined ? reasonOf(error) : `${describe(entry)}: ${reasonOf(error)}`;
+        const reason = entry === undefined ? errorMessage(error) : `${describe(entry)}: ${errorMessage(error)}`;
         const attempts = (refusal?.attempts ?? 0) + 1;
         const retryMs = clock.monotonicMs() + backoffMs(attempts, BACKOFF);
         if (attempts === 2) log.warn(`site ${site.name} refused a change; retrying`, { reason });

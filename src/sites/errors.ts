@@ -17,5 +17,3 @@ export class SiteError extends Error {
     super(message);
   }
 }
-
-export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

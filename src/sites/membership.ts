@@ -1,5 +1,5 @@
 /** Adding, changing and removing sites. The caller holds the membership lock. */
-import { isStorageError } from '../base/index.js';
+import { errorMessage, isStorageError } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
@@ -8,7 +8,7 @@ import { changeSiteState } from './buckets/identity.js';
 import { recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
-import { reasonOf, SiteError } from './errors.js';
+import { SiteError } from './errors.js';
 import { idpDifference, idpSettings } from './idp-settings.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import { encodeState, replicatesExpiry, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
@@ -287,7 +287,7 @@ export async function removeSites(
         await client.put('peer/remove', { ...removal, all: kept.length < 2, requestingDepID: deploymentId });
         return [];
       } catch (error) {
-        return [{ site, isRemoved: removed.includes(site), reason: reasonOf(error) }];
+        return [{ site, isRemoved: removed.includes(site), reason: errorMessage(error) }];
       }
     }),
   );

@@ -1,9 +1,9 @@
 /** Calls to another site. */
-import { withLimit, type Clock } from '../base/index.js';
+import { errorMessage, withLimit, type Clock } from '../base/index.js';
 import { S3 } from '../client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../wire/index.js';
-import { reasonOf, SiteError } from './errors.js';
+import { SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
 import type { Site } from './state.js';
@@ -145,7 +145,7 @@ export class PeerClients {
       return await work(client);
     } catch (error) {
       const code = error instanceof SiteError ? error.code : 'XMinioSiteReplicationPeerResp';
-      throw new SiteError(`Site ${access.name} (${access.endpoint}): ${reasonOf(error)}`, code);
+      throw new SiteError(`Site ${access.name} (${access.endpoint}): ${errorMessage(error)}`, code);
     } finally {
       client.s3.transport.close();
     }

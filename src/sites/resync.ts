@@ -1,10 +1,11 @@
 /** The resync of a site: one resync for each bucket, all with the same ID. */
 import { randomUUID } from 'node:crypto';
+import { errorMessage } from '../base/index.js';
 import { nsToMs } from '../format/index.js';
 import type { ResyncStatus } from '../replication/index.js';
 import { siteArn } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
-import { reasonOf, SiteError } from './errors.js';
+import { SiteError } from './errors.js';
 import { eachBucket } from './membership.js';
 import { wireTime, type Site } from './state.js';
 
@@ -34,7 +35,7 @@ export async function startResync(context: SiteContext, peer: Site): Promise<obj
       if (arn === undefined) throw new SiteError(`The bucket has no rule for site ${peer.name} yet`);
       await replication.resync.start(bucket, { arn, id });
     } catch (error) {
-      buckets.push({ bucket, status: 'Failed', errorDetail: reasonOf(error) });
+      buckets.push({ bucket, status: 'Failed', errorDetail: errorMessage(error) });
     }
   });
   const errorDetail = buckets.length === 0 ? undefined : `The resync of ${buckets.length} buckets did not start`;

@@ -1,6 +1,6 @@
 /** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
 import { setMaxListeners } from 'node:events';
-import { isStorageError, withLimit } from '../base/index.js';
+import { errorMessage, isStorageError, withLimit } from '../base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
 import { S3Error } from '../s3/index.js';
@@ -12,7 +12,7 @@ import { receiveRemoval, receiveUndatedRemoval } from './buckets/removal.js';
 import { linkBucket } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
 import { Delivery, RETRY_MS } from './delivery.js';
-import { reasonOf, SiteError } from './errors.js';
+import { SiteError } from './errors.js';
 import { healIdentities, ownIdentities } from './identities/heal.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
@@ -59,7 +59,7 @@ export class SiteService {
     this.#context = { ...options, outbox, clients, signal, known: new KnownIdentities(documents, outbox, signal, log) };
     this.#delivery = new Delivery(this.#context);
     const failed = (error: unknown): void =>
-      log.warn('site replication healing failed; retrying', { reason: reasonOf(error) });
+      log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
     const pauseMs = (): number => (this.#missedPeer ? 2 * RETRY_MS : HEAL_MS);
     this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
     const retry = async (): Promise<void> => (this.#delivery.hasFailures ? this.deliver() : undefined);
@@ -112,7 +112,7 @@ export class SiteService {
     let problems = ['It takes longer than this request waits, and continues in the background'];
     const synced = this.#synchronize(added).then(
       (errors) => (problems = errors),
-      (error: unknown) => (problems = [reasonOf(error)]),
+      (error: unknown) => (problems = [errorMessage(error)]),
     );
     await withLimit(synced, FIRST_SYNC_WAIT_MS);
     return {
@@ -343,7 +343,7 @@ export class SiteService {
       await healBuckets(context, { ...state, sites: state.sites.map((one) => withExpiry(one, agreed)) }, peer);
     } catch (error) {
       if (context.signal.aborted) throw error;
-      context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: reasonOf(error) });
+      context.log.warn(`comparing this site with site ${site.name} failed; retrying`, { reason: errorMessage(error) });
     }
   }
 }

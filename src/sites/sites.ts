@@ -1,9 +1,9 @@
 /** Loads the site replication service when this site has peers, or when an administrator calls it. */
+import { errorMessage } from '../base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../bucket/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
 import type { SiteOptions } from './context.js';
-import { reasonOf } from './errors.js';
 import type { SiteService } from './service.js';
 import { decodeState } from './state.js';
 
@@ -42,7 +42,7 @@ export class Sites {
     try {
       await (await this.service()).deliver(newBucket);
     } catch (error) {
-      this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: reasonOf(error) });
+      this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: errorMessage(error) });
     }
   }
 
@@ -60,7 +60,7 @@ export class Sites {
     const { documents, deploymentId, recorder } = this.options;
     const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
     if (state === undefined) return [];
-    const problem = typeof state === 'string' ? state : await recorder.secretKey().then(() => undefined, reasonOf);
+    const problem = typeof state === 'string' ? state : await recorder.secretKey().then(() => undefined, errorMessage);
     if (problem !== undefined || typeof state === 'string')
       return [
         `site replication is configured on these drives but is not running (${problem}): users and access keys that ` +

@@ -1,4 +1,5 @@
 /** `site-replication/status`: where the sites differ, in the form that mc reads. */
+import { errorMessage } from '../base/index.js';
 import { siteRuleId } from '../bucket/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, TargetStatus } from '../replication/index.js';
@@ -8,7 +9,6 @@ import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings
 import { canonicalJson } from './canonical.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
-import { reasonOf } from './errors.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { wireSites, wireTime, type Site, type SiteState } from './state.js';
@@ -247,7 +247,7 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
     const { client } = await context.clients.connect(site);
     return { site, info: await client.info(site, query), online: true, ...backlog, errors: delivery.errorsOf(site) };
   } catch (error) {
-    return { site, info: undefined, online: false, ...backlog, errors: [reasonOf(error)] };
+    return { site, info: undefined, online: false, ...backlog, errors: [errorMessage(error)] };
   }
 }
 

@@ -1,4 +1,5 @@
 /** Heals started from the dashboard: tracked until they finish, and stopped when the dashboard closes. */
+import { errorMessage } from '../base/index.js';
 import type { Admin } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
 import { loadHealView } from '../view/index.js';
@@ -45,7 +46,7 @@ export class Heals {
       this.#running.delete(target.path);
       tell({ atMs: Date.now(), failure: step.value.detail });
     } catch (error) {
-      tell({ atMs: Date.now(), failure: error instanceof Error ? error.message : String(error) });
+      tell({ atMs: Date.now(), failure: errorMessage(error) });
     }
   }
 

@@ -1,5 +1,6 @@
 /** Streams a cluster's S3 requests in batches, to avoid a redraw for each of a thousand requests a second. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../base/index.js';
 import type { Admin, TraceLine } from '../client/index.js';
 import { loadCluster, type SeenRequest } from '../operations/index.js';
 
@@ -32,7 +33,7 @@ export async function followTrace(admin: Admin, listener: TraceListener, signal:
       }
       if (!signal.aborted) listener.failed('the server closed the stream');
     } catch (error) {
-      if (!signal.aborted) listener.failed(error instanceof Error ? error.message : String(error));
+      if (!signal.aborted) listener.failed(errorMessage(error));
     }
     await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined);
   }

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { crc32, createDeflateRaw } from 'node:zlib';
+import { toError } from '../base/index.js';
 import { centralHeader, dataDescriptor, endOfArchive, localHeader, type FileRecord } from './records.js';
 
 export interface StreamedFile {
@@ -38,7 +39,7 @@ export class ZipStream {
       }
       deflate.end();
     })().catch((error: unknown) => {
-      deflate.destroy(error instanceof Error ? error : new Error(String(error)));
+      deflate.destroy(toError(error));
       throw error;
     });
     await Promise.all([read, written]);

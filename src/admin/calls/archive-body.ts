@@ -1,6 +1,6 @@
 /** Zip archives in admin requests and responses. */
 import { getHeapStatistics } from 'node:v8';
-import { shortened, Slots } from '../../base/index.js';
+import { errorMessage, shortened, Slots } from '../../base/index.js';
 import { S3Error } from '../../s3/index.js';
 import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
 import type { AdminCall, AdminResponse, AdminRequest } from '../context.js';
@@ -45,7 +45,7 @@ export async function readArchiveBody(request: AdminRequest): Promise<readonly Z
     if (long !== undefined) throw new Error(`the name ${shortened(long.name)} is longer than ${NAME_BYTES_MAX} bytes`);
     return entries;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new AdminError('XMinioAdminInvalidArgument', `The body cannot be read as a zip file: ${reason}.`);
   }
 }

@@ -1,5 +1,5 @@
 /** Validation that needs a connection or the drive count: whether a provider works, whether a parity fits the sets. */
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { storageClasses } from '../../cluster/index.js';
 import { nameOf, Settings, type Place, type StoredSettings } from '../../config/index.js';
 import { tryTarget } from '../../events/index.js';
@@ -58,7 +58,6 @@ async function checkTarget({ authorities }: AdminContext, settings: Settings, pl
   try {
     await tryTarget(settings, place.subsystem.name, place.target, authorities);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new UsageError(`${nameOf(place)} failed its connection test: ${reason}`, 'nothing was changed');
+    throw new UsageError(`${nameOf(place)} failed its connection test: ${errorMessage(error)}`, 'nothing was changed');
   }
 }

@@ -3,6 +3,7 @@ import { randomFillSync, randomUUID } from 'node:crypto';
 import { closeSync, constants, fdatasyncSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
+import { isErrno } from '../../base/index.js';
 import type { DriveSpeed, DriveSpeedQuery } from './speed.js';
 
 const WASM_PAGE_BYTES = 65_536;
@@ -15,7 +16,7 @@ function create(path: string): number {
   try {
     return openSync(path, flags | constants.O_DIRECT, 0o600);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+    if (!isErrno(error, 'EINVAL')) throw error;
     return openSync(path, flags, 0o600);
   }
 }

@@ -1,7 +1,7 @@
 /** Speed tests of this node's drives, and of its connections to the other nodes. */
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { startThread } from '../../base/index.js';
+import { errorMessage, startThread } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { Peer } from '../../net/index.js';
 
@@ -30,7 +30,7 @@ export async function driveSpeeds(
   for (const { path, isOnline } of drives) {
     const failed = (error: string): DriveSpeedResult => ({ path, readThroughput: 0, writeThroughput: 0, error });
     const result = isOnline
-      ? driveSpeed(path, query, signal).catch((error: unknown) => failed((error as Error).message))
+      ? driveSpeed(path, query, signal).catch((error: unknown) => failed(errorMessage(error)))
       : Promise.resolve(failed('the drive is offline'));
     results.push(result);
     if (query.isSerial) await result;
@@ -79,7 +79,7 @@ export function sendRates(peers: readonly Peer[], durationMs: number, signal?: A
       return {
         node: peer.node,
         bytesPerSecond: Math.round((bytes * 1000) / (performance.now() - startedMs)),
-        ...(failure !== undefined && { error: (failure.reason as Error).message }),
+        ...(failure !== undefined && { error: errorMessage(failure.reason) }),
       };
     }),
   );

@@ -1,4 +1,5 @@
 /** The admin API for users, groups, policies, access keys and identity providers. */
+import { errorMessage } from '../../base/index.js';
 import { readZip } from '../../zip/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
@@ -83,7 +84,7 @@ export class Identities {
 const notDisabled =
   (name: string) =>
   (error: unknown): never => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new Error(
       `The import completed, but ${name} is disabled in the archive and could not be disabled on the server: ` +
         `${reason}`,

@@ -1,5 +1,5 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
-import { compareKeys } from '../../base/index.js';
+import { compareKeys, errorMessage } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
 import { differingFacts } from './facts.js';
 import type { Described, Difference, ListedKey, ListedVersion, Side, Totals, VerifyLine } from './types.js';
@@ -36,7 +36,7 @@ export async function* compareBuckets(comparison: Comparison): AsyncGenerator<Ve
       yield line.difference === 'missing' ? { ...line, reason: UNLISTED } : line;
   } catch (error) {
     if (error instanceof ConnectionError || (error as Error).name === 'AbortError') throw error;
-    totals.unsearched = (error as Error).message;
+    totals.unsearched = errorMessage(error);
   }
   yield { totals };
 }
@@ -62,7 +62,7 @@ async function* differences(
 }
 
 function unreadable(error: unknown): Outcome {
-  return { difference: 'unreadable', reason: error instanceof Error ? error.message : String(error) };
+  return { difference: 'unreadable', reason: errorMessage(error) };
 }
 
 /** Groups the items whose requests are sent at a time. */

@@ -1,5 +1,5 @@
 /** Compares two deployments, to decide whether the old one can be switched off. It changes nothing. */
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { readZip } from '../../zip/index.js';
 import { Admin } from '../admin/admin.js';
 import type { ServerInfo } from '../admin/types.js';
@@ -65,7 +65,7 @@ class SiteComparison {
       yield* lines;
     } catch (error) {
       if (this.options.signal.aborted || error instanceof SameDeployment) throw error;
-      yield { ...subject, difference: 'unreadable', reason: (error as Error).message, isLoss: true };
+      yield { ...subject, difference: 'unreadable', reason: errorMessage(error), isLoss: true };
     }
   }
 
@@ -73,7 +73,7 @@ class SiteComparison {
   async #both<T>(read: (s3: S3) => Promise<T>): Promise<[T, T]> {
     const named = (s3: S3): Promise<T> =>
       read(s3).catch((cause: unknown) => {
-        throw new Error(`${s3.alias.name}: ${(cause as Error).message}`, { cause });
+        throw new Error(`${s3.alias.name}: ${errorMessage(cause)}`, { cause });
       });
     return Promise.all([named(this.old), named(this.next)]);
   }

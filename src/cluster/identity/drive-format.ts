@@ -1,5 +1,5 @@
 /** Reading and writing the identity of a drive: `.minio.sys/format.json` and the healing tracker beside it. */
-import { isStorageError, UsageError, type Clock } from '../../base/index.js';
+import { errorMessage, isStorageError, toError, UsageError, type Clock } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   decodeFormatJson,
@@ -37,7 +37,7 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
     return evidence === undefined ? answer : { ...answer, evidence };
   } catch (error) {
     if (isStorageError(error, 'drive-not-found')) return { kind: 'missing' };
-    return { kind: 'offline', reason: error instanceof Error ? error.message : String(error) };
+    return { kind: 'offline', reason: errorMessage(error) };
   }
 }
 
@@ -57,7 +57,7 @@ export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): Form
   try {
     format = decodeFormatJson(bytes);
   } catch (error) {
-    return { kind: 'damaged', reason: error instanceof Error ? error.message : String(error) };
+    return { kind: 'damaged', reason: errorMessage(error) };
   }
   const { generation, driveId, deploymentId } = format;
   if (generation === 'fs 1' || generation === 'fs 2')
@@ -143,7 +143,7 @@ export async function checkWritable(drive: Drive): Promise<Error | undefined> {
     // Another node may clean up the temporary directory at any time. A drive that just went offline is not read-only.
     if (isStorageError(error, 'file-not-found', 'drive-not-found', 'drive-foreign', 'drive-unformatted'))
       return undefined;
-    return error instanceof Error ? error : new Error(String(error));
+    return toError(error);
   }
 }
 

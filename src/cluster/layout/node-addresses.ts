@@ -3,7 +3,7 @@
  * address, 127.0.0.1, 127.0.0.2 and 127.0.0.3 on one port are three nodes. A server that listens on all addresses
  * matches all of them, as in MinIO.
  */
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { hostPort, type ListenAddress } from '../../net/index.js';
 import type { DriveUrl } from './drive-url.js';
 
@@ -87,7 +87,7 @@ async function addressesOrFailure(
   try {
     return { addresses: await hosts.addressesOf(host), failure: undefined };
   } catch (error) {
-    return { addresses: [], failure: error instanceof Error ? error.message : String(error) };
+    return { addresses: [], failure: errorMessage(error) };
   }
 }
 

@@ -1,5 +1,5 @@
 /** Writes format.json: formats the drives of a new pool and upgrades the files of old releases. */
-import { assert, UsageError } from '../../base/index.js';
+import { assert, errorMessage, UsageError } from '../../base/index.js';
 import {
   formatDrive,
   keepOldFormat,
@@ -46,7 +46,7 @@ export class FormatWriter {
       await Promise.allSettled(written.map((position) => this.drives.withFresh(position, restoreOldFormat)));
       throw new UsageError(
         `format.json on the drives of "${this.layout.commandLine}" (${first.plan.oldGeneration ?? ''}) cannot ` +
-          `be upgraded: ${error instanceof Error ? error.message : String(error)}`,
+          `be upgraded: ${errorMessage(error)}`,
         'no drive was left with the new format; make the drives writable, or start with --read-only',
       );
     }
@@ -79,8 +79,7 @@ export class FormatWriter {
       const outcome = outcomes[failed];
       const reason: unknown = outcome?.status === 'rejected' ? outcome.reason : undefined;
       throw new UsageError(
-        `drive ${layout.drives[failed]?.name ?? ''} cannot be formatted: ` +
-          `${reason instanceof Error ? reason.message : String(reason)}`,
+        `drive ${layout.drives[failed]?.name ?? ''} cannot be formatted: ` + `${errorMessage(reason)}`,
         'specify directories that this user can write to; no drive was left formatted',
       );
     }

@@ -1,5 +1,5 @@
 /** Opens the drives of one pool, reads their formats, and reopens a drive whose disk was replaced. */
-import { assert, type Log } from '../../base/index.js';
+import { assert, errorMessage, type Log } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { requestFormat, isEmptyDrive } from '../identity/drive-format.js';
 import type { FormatResponse, PoolFormat } from '../identity/pool-format.js';
@@ -108,8 +108,7 @@ export class OpenDrives {
         return { kind: 'formatted', format, driveId: drive.id, isEmpty: false, isRootDevice };
     } catch (error) {
       // The drive may be hung, and reopening it would hang too. It reports its own recovery.
-      if (drive.state === 'faulty')
-        return { kind: 'offline', reason: error instanceof Error ? error.message : String(error) };
+      if (drive.state === 'faulty') return { kind: 'offline', reason: errorMessage(error) };
     }
     return this.withFresh(position, requestFormat);
   }

@@ -1,5 +1,5 @@
 /** Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives. */
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
 import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
@@ -249,8 +249,7 @@ export class PoolDrives {
       await this.context.makeFolder(endpoint);
     } catch (error) {
       throw new UsageError(
-        `the drive directory ${endpoint.path} cannot be created: ` +
-          `${error instanceof Error ? error.message : String(error)}`,
+        `the drive directory ${endpoint.path} cannot be created: ` + `${errorMessage(error)}`,
         'specify a directory that this user can create and write to',
       );
     }

@@ -1,7 +1,7 @@
 /**
  * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
  */
-import { UsageError, isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
 import type { PoolFormat } from '../identity/pool-format.js';
@@ -124,7 +124,7 @@ export class PoolSlots {
       try {
         await this.claim(position);
       } catch (error) {
-        return { ...plan, condition: 'offline', remark: error instanceof Error ? error.message : String(error) };
+        return { ...plan, condition: 'offline', remark: errorMessage(error) };
       }
     }
     // A returning drive that still has the format from before its pool was migrated.
@@ -132,7 +132,7 @@ export class PoolSlots {
       try {
         await this.formats.migrate([[position, plan]], format);
       } catch (error) {
-        return { ...plan, condition: 'offline', remark: error instanceof Error ? error.message : String(error) };
+        return { ...plan, condition: 'offline', remark: errorMessage(error) };
       }
     }
     if (plan.isToFormat && isOwn(this.layout.drives[position])) {
@@ -151,7 +151,7 @@ export class PoolSlots {
           // An unmounted mount point is usually owned by root. Giving the server write access would fill it.
           remark:
             `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
-            `${error instanceof Error ? error.message : String(error)}`,
+            `${errorMessage(error)}`,
         };
       }
     }

@@ -1,5 +1,5 @@
 /** Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings. */
-import { closest, UsageError } from '../../base/index.js';
+import { closest, errorMessage, UsageError } from '../../base/index.js';
 import { cut, shown } from '../place.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';
 import { settingNamed, subsystemNamed } from '../table/index.js';
@@ -258,7 +258,7 @@ function parse(text: string, name: string): object {
     document = JSON.parse(text);
   } catch (error) {
     // The rest of the message may quote secrets.
-    const at = /position (\d+)/.exec(error instanceof Error ? error.message : '')?.[1];
+    const at = /position (\d+)/.exec(errorMessage(error))?.[1];
     const line = at === undefined ? '' : ` at line ${text.slice(0, Number(at)).split('\n').length}`;
     throw new UsageError(
       `${name} is not valid JSON${line}`,

@@ -1,4 +1,5 @@
 /** Compares an inventory with the tables by which the server itself applies, ignores and rejects settings. */
+import { errorMessage } from '../../base/index.js';
 import {
   isInUse,
   nameOf,
@@ -9,7 +10,7 @@ import {
 } from '../../config/index.js';
 import { narrowingsOf, parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
 import { givenVariables } from '../../server/index.js';
-import { groupBy, messageOf } from '../finding.js';
+import { groupBy } from '../finding.js';
 import type { BucketInventory, Inventory } from './inventory.js';
 
 /**
@@ -164,7 +165,7 @@ function policyUse(feature: string, name: string, stored: unknown, bucket?: stri
     if (bucket === undefined) parsePolicy(document);
     else parseBucketPolicy(document, bucket);
   } catch (error) {
-    return use('unsupported', feature, [name], `it grants nothing until it is corrected: ${messageOf(error)}`);
+    return use('unsupported', feature, [name], `it grants nothing until it is corrected: ${errorMessage(error)}`);
   }
   const narrowings = narrowingsOf(document, bucket !== undefined).map(({ text }) => text);
   if (narrowings.length > 0)
@@ -177,7 +178,7 @@ function policyUse(feature: string, name: string, stored: unknown, bucket?: stri
       'supported',
       feature,
       [name],
-      `it is applied, but cannot be saved again or imported unchanged: ${messageOf(error)}`,
+      `it is applied, but cannot be saved again or imported unchanged: ${errorMessage(error)}`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /** What a deployment uses, whether read from a running server or from its drives. */
+import { errorMessage } from '../../base/index.js';
 import type { Environment, StoredSettings } from '../../config/index.js';
-import { messageOf } from '../finding.js';
 import { mapLimited } from '../requests.js';
 
 export interface BucketInventory {
@@ -43,7 +43,7 @@ export class Gaps {
     try {
       return await work();
     } catch (error) {
-      this.all.push({ feature, reason: messageOf(error) });
+      this.all.push({ feature, reason: errorMessage(error) });
       return undefined;
     }
   }
@@ -61,7 +61,7 @@ export class Gaps {
         documentsOf(name).then(
           (documents) => [{ name, documents }],
           (error: unknown) => {
-            failures.set(name, messageOf(error));
+            failures.set(name, errorMessage(error));
             return [];
           },
         ),

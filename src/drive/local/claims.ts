@@ -11,7 +11,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { isStorageError, UsageError, type Log } from '../../base/index.js';
+import { isErrno, isStorageError, UsageError, type Log } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { KNOCK_PATH, type Drive } from '../drive.js';
 
@@ -154,7 +154,7 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return isErrno(error, 'EPERM');
   }
 }
 

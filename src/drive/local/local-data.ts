@@ -1,5 +1,5 @@
 /** The two streams of a local drive: a part file being written, and a data dir being read. */
-import { BULK_BYTES_MIN, StorageError } from '../../base/index.js';
+import { BULK_BYTES_MIN, StorageError, toError } from '../../base/index.js';
 import { arenaMemory } from '../../erasure/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
 import { ARENA, type BytesRef, type PartName } from '../messages.js';
@@ -46,7 +46,7 @@ export class LocalShardWriter implements ShardWriter {
     try {
       await call();
     } catch (error) {
-      this.#failure ??= error instanceof Error ? error : new Error(String(error));
+      this.#failure ??= toError(error);
       throw this.#failure;
     }
   }

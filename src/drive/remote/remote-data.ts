@@ -1,5 +1,5 @@
 /** The two streams of a remote drive. Each is bound to one connection and loses its open files if that breaks. */
-import { StorageError } from '../../base/index.js';
+import { StorageError, toError } from '../../base/index.js';
 import type { CallOptions } from '../../net/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
 import { checkFrame } from '../frame.js';
@@ -58,7 +58,7 @@ export class RemoteShardWriter implements ShardWriter {
     try {
       await this.#send(operation, data);
     } catch (error) {
-      this.#failure ??= error instanceof Error ? error : new Error(String(error));
+      this.#failure ??= toError(error);
       throw this.#failure;
     }
   }

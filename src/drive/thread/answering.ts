@@ -1,5 +1,5 @@
 /** Handles batches of calls and batches their responses, in order except for calls that wait for a sync. */
-import { StorageError, type DriveErrorCode } from '../../base/index.js';
+import { errorStack, StorageError, type DriveErrorCode } from '../../base/index.js';
 import { driveFailure } from '../failures.js';
 import type { OutgoingBatch } from '../mailbox.js';
 import {
@@ -85,5 +85,5 @@ export class Responder {
 
 function describe(error: unknown): Failure {
   if (error instanceof StorageError) return { code: error.code as DriveErrorCode, message: error.message };
-  return { code: undefined, message: error instanceof Error ? (error.stack ?? error.message) : String(error) };
+  return { code: undefined, message: errorStack(error) };
 }

@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import type { SslOptions } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
 
+import { errorCode } from '../../base/index.js';
 import { trusted } from '../../net/index.js';
 import { connectionFault } from './connection-fault.js';
 import type { MysqlAddress } from './mysql-address.js';
@@ -24,11 +25,11 @@ export async function connectMysql(address: MysqlAddress, authorities: readonly 
       : { ssl: { ca: await trusted(authorities), rejectUnauthorized: isChecked, verifyIdentity: isChecked } };
   try {
     return await open(address, ssl).catch((error: unknown) => {
-      if (mayBePlain && codeOf(error) === NO_TLS) return open(address, {});
+      if (mayBePlain && errorCode(error) === NO_TLS) return open(address, {});
       throw error;
     });
   } catch (error) {
-    if (codeOf(error) === NO_TLS)
+    if (errorCode(error) === NO_TLS)
       throw new Error('TLS is not enabled on the MySQL server: enable it, or remove tls from `dsn_string`');
     // Without an SQL state, the service is unreachable or is not MySQL.
     const isRefusal = (error as { readonly sqlState?: string }).sqlState !== undefined;
@@ -37,8 +38,6 @@ export async function connectMysql(address: MysqlAddress, authorities: readonly 
 }
 
 const NO_TLS = 'HANDSHAKE_NO_SSL_SUPPORT';
-
-const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
 
 async function open(address: MysqlAddress, ssl: { readonly ssl?: SslOptions }): Promise<MysqlConnection> {
   const { host, port, user, password, database, compress, enableCleartextPlugin } = address;

@@ -1,4 +1,5 @@
 /** MySQL or MariaDB: a table with a row for each object, or for each event. */
+import { errorCode } from '../../base/index.js';
 import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
@@ -55,7 +56,7 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
     for (const variable of address.session) await connection.query(`SET ${variable}`);
     const found = (await openTable({
       look: () => ask(`SHOW COLUMNS FROM ${table}`),
-      isMissing: (error) => codeOf(error) === 'ER_NO_SUCH_TABLE',
+      isMissing: (error) => errorCode(error) === 'ER_NO_SUCH_TABLE',
       create: () => ask(`CREATE TABLE ${table} ${create}`),
     })) as readonly { readonly Field: string; readonly Key: string }[];
     if (!columns.every((name) => found.some(({ Field }) => Field === name)))
@@ -89,15 +90,13 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
   };
 });
 
-const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
-
 /** Data exceptions, constraint violations and errors raised by triggers. */
 const BAD_ROW_STATE = /^(22|23|45)/;
 /** Incorrect string value and a violated CHECK constraint, for which MySQL has no specific state. */
 const BAD_ROW_NUMBERS: readonly unknown[] = [1366, 3819];
 
 function rejection(error: Error & { readonly sqlState?: string; readonly errno?: number }): Error | undefined {
-  const closesConnection = codeOf(error) === 'ER_NET_PACKET_TOO_LARGE';
+  const closesConnection = errorCode(error) === 'ER_NET_PACKET_TOO_LARGE';
   return closesConnection || BAD_ROW_STATE.test(error.sqlState ?? '') || BAD_ROW_NUMBERS.includes(error.errno)
     ? new RejectedError(`MySQL rejected the row (${error.message})`, { closesConnection })
     : undefined;
@@ -111,7 +110,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 /** The client's own errors contain the statement. */
 function refusal(error: Error & { readonly sqlState?: string }): Error {
   if (error.sqlState === undefined) return error;
-  const remedy = REMEDIES[codeOf(error)] ?? 'check `dsn_string` and the privileges of its user';
+  const remedy = REMEDIES[errorCode(error)] ?? 'check `dsn_string` and the privileges of its user';
   return new Error(`MySQL error (${error.message}): ${remedy}`);
 }
 

@@ -1,6 +1,7 @@
 /** PostgreSQL: a table with a row for each object, or for each event. */
 import { Socket } from 'node:net';
 
+import { errorCode } from '../../base/index.js';
 import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
@@ -53,7 +54,7 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
     await openTable({
       // EXPLAIN plans the statement without executing it, which checks that the table is compatible.
       look: () => ask(`EXPLAIN ${put}`, [], []),
-      isMissing: (error) => codeOf(error) === NO_TABLE,
+      isMissing: (error) => errorCode(error) === NO_TABLE,
       create: () => ask(create),
     });
   } catch (error) {
@@ -74,15 +75,13 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
           kept.map(({ path, time }) => (isByObject ? path : time)),
           kept.map(recordsOf),
         ).catch((error: unknown) => {
-          const isBadRow = error instanceof pg.DatabaseError && BAD_ROW.test(codeOf(error));
+          const isBadRow = error instanceof pg.DatabaseError && BAD_ROW.test(errorCode(error));
           throw isBadRow ? new RejectedError(`PostgreSQL rejected the row (${error.message})`) : error;
         });
     }),
     close,
   };
 });
-
-const codeOf = (error: unknown): string => (error as { readonly code?: string }).code ?? '';
 
 /** Data exceptions, constraint violations, values too large for an index, and errors raised by triggers. */
 const BAD_ROW = /^(22|23|54000|P0001)/;
@@ -95,7 +94,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 };
 
 function refusal(error: Error, table: string): Error {
-  const code = codeOf(error);
+  const code = errorCode(error);
   if (OTHER_TABLE.includes(code))
     return new Error(
       `${table} has an incompatible schema (${error.message}): set \`table\` to another name, or change \`format\``,

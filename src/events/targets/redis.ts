@@ -1,4 +1,5 @@
 /** Redis: one key, which is a hash with a field for each object, or a list of events. */
+import { errorMessage } from '../../base/index.js';
 import { RejectedError } from '../receiver.js';
 import type { SentEvent } from '../record.js';
 import { targetKind } from '../target.js';
@@ -54,7 +55,7 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   return {
     send: gather<SentEvent>((events) =>
       write(events).catch((error: unknown) => {
-        if (!(error as Error).message.includes('invalid bulk length')) throw refusal(error as Error);
+        if (!errorMessage(error).includes('invalid bulk length')) throw refusal(error as Error);
         throw new RejectedError('the event exceeds `proto-max-bulk-len` of Redis', { closesConnection: true });
       }),
     ),

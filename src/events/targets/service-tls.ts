@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 
+import { errorCode } from '../../base/index.js';
 import { certificatesAt, trusted } from '../../net/index.js';
 
 interface Files {
@@ -48,5 +49,5 @@ export async function readIdentity(
 
 export const readSettingFile = (path: string): Promise<Buffer> =>
   readFile(path).catch((error: unknown) => {
-    throw new Error(`cannot read ${path} (${(error as NodeJS.ErrnoException).code}): check its path and permissions`);
+    throw new Error(`cannot read ${path} (${errorCode(error)}): check its path and permissions`);
   });

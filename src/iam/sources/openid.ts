@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type * as Jose from 'jose';
 import type { JWTPayload, JWTVerifyGetKey } from 'jose';
-import { StorageError, UsageError, type Clock } from '../../base/index.js';
+import { errorMessage, StorageError, UsageError, type Clock } from '../../base/index.js';
 import { openAgent } from '../../net/index.js';
 import { namesIn } from '../accounts/documents.js';
 import type { Claims } from '../accounts/session-token.js';
@@ -240,10 +240,7 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
       if (error instanceof StorageError) throw error;
       if (error instanceof jose.errors.JWTExpired)
         refuseExternalUser('The token has expired; request a new one', error);
-      return refuseExternalUser(
-        `The token is not valid: ${error instanceof Error ? error.message.slice(0, 200) : ''}`,
-        error,
-      );
+      return refuseExternalUser(`The token is not valid: ${errorMessage(error).slice(0, 200)}`, error);
     }
   }
 

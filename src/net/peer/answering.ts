@@ -1,5 +1,5 @@
 /** The server side of a connection: dispatches calls and streams to their handlers, and sends the results. */
-import { InFlightMap } from '../../base/index.js';
+import { InFlightMap, toError } from '../../base/index.js';
 import { isExpected, PeerError } from './errors.js';
 import { DataResponse, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
 import { ChannelStream } from './stream.js';
@@ -133,7 +133,7 @@ export class InboundConnection {
     try {
       result = handler(incoming);
     } catch (error) {
-      result = Promise.reject(error instanceof Error ? error : new Error(String(error)));
+      result = Promise.reject(toError(error));
     }
     Promise.resolve(result).then(
       (value) => {

@@ -1,5 +1,5 @@
 /** Another node, over two connections that reconnect whenever they break. */
-import { backoffMs, pause, withJitter, type Random } from '../../base/index.js';
+import { backoffMs, errorMessage, pause, withJitter, type Random } from '../../base/index.js';
 import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
@@ -244,7 +244,7 @@ class LaneLink {
       });
       throw why;
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       const { key, formerKey = key } = this.options;
       if (error instanceof RefusedError) this.#key = this.#key === key ? formerKey : key;
       this.#set({ kind: error instanceof RefusedError ? 'refused' : 'unreachable', why });

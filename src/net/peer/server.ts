@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
-import { assert, type Clock, type Log } from '../../base/index.js';
+import { assert, errorStack, type Clock, type Log } from '../../base/index.js';
 import { InboundConnection } from './answering.js';
 import {
   channelOf,
@@ -210,7 +210,7 @@ export class PeerServer implements PeerService {
         refused: (why) => this.#warn(`node ${hello.node} refused this node: ${why}`),
         failed: (operation, error) =>
           log.error(`${operation} for node ${hello.node} failed`, {
-            error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+            error: errorStack(error),
           }),
         closed: () => this.#connections.delete(connection),
       },

@@ -5,7 +5,7 @@
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { createHash } from 'node:crypto';
-import { StorageError } from '../../base/index.js';
+import { errorMessage, StorageError } from '../../base/index.js';
 import { ConnectionError } from '../../client/index.js';
 import { withoutTier } from '../../format/index.js';
 import type { VersionInfo } from '../../store/index.js';
@@ -136,7 +136,7 @@ async function convertKey(
   const fail = (version: VersionInfo, error: unknown): void => {
     const endsAll = error instanceof ConnectionError || (error instanceof StorageError && error.code === 'aborted');
     if (endsAll) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const failure = { bucket, key: version.key, versionId: version.versionId, reason };
     outcome.failures.push(failure);
     listener.onFailure(failure);

@@ -1,10 +1,10 @@
 /** What is known of one drive before it is compared with others: its format.json, or why there is none. */
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expandRanges } from '../../base/index.js';
+import { errorMessage, expandRanges, isErrno } from '../../base/index.js';
 import { decodeFormatJson, decodeHealingTracker, SYSTEM_VOLUME, type FormatJson } from '../../format/index.js';
 import type { DriveCondition } from './findings.js';
-import { isErrno, readIfThere } from '../read-file.js';
+import { readIfThere } from '../read-file.js';
 
 export interface FormatObservation {
   /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
@@ -32,7 +32,7 @@ export async function lookAt(path: string): Promise<FormatObservation> {
     return observationOf(path, bytes, await isBeingHealed(path));
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return unseen(path, 'missing', 'the directory does not exist');
-    return unseen(path, 'unreadable', error instanceof Error ? error.message : String(error));
+    return unseen(path, 'unreadable', errorMessage(error));
   }
 }
 
@@ -42,7 +42,7 @@ export function observationOf(path: string, bytes: Uint8Array | undefined, isHea
   try {
     return { path, format: decodeFormatJson(bytes), bytes, isHealing };
   } catch (error) {
-    return { ...unseen(path, 'unreadable', error instanceof Error ? error.message : String(error), isHealing), bytes };
+    return { ...unseen(path, 'unreadable', errorMessage(error), isHealing), bytes };
   }
 }
 

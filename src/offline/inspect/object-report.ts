@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { StorageError } from '../../base/index.js';
+import { isErrno, StorageError } from '../../base/index.js';
 import { clientSize, isTransformed, transformations } from '../../content/index.js';
 import { framedFileSize, shardFileSize, shardSize } from '../../erasure/index.js';
 import {
@@ -28,7 +28,7 @@ import {
   type XlMeta,
   type XlVersionEntry,
 } from '../../format/index.js';
-import { isErrno, readIfThere } from '../read-file.js';
+import { readIfThere } from '../read-file.js';
 
 const XL_META = 'xl.meta';
 /** An xl.meta with 10,000 versions of 128 KiB inline data each would be larger, but is not inspected by hand. */

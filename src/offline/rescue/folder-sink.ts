@@ -2,12 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { StorageError, UsageError } from '../../base/index.js';
+import { isErrno, StorageError, UsageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
 import { driveFinder } from '../drive-around.js';
-import { isErrno } from '../read-file.js';
 import { readAround, readChecked, wrongBytes } from './content.js';
 import { writeOpened } from './partial-content.js';
 import type { CopyJob, CopySink, Hole } from './copy.js';

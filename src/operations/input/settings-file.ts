@@ -1,7 +1,7 @@
 /** Reads small user-edited files: aliases and related settings. */
 import { readFileSync, statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
-import { decodeText, UsageError } from '../../base/index.js';
+import { decodeText, isErrno, UsageError } from '../../base/index.js';
 
 /** Enough for ten thousand aliases. */
 const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
@@ -10,7 +10,7 @@ function statsOf(file: string): Stats | undefined {
   try {
     return statSync(file, { throwIfNoEntry: false });
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOTDIR') throw error;
+    if (!isErrno(error, 'ENOTDIR')) throw error;
     throw new UsageError(
       `${dirname(file)} is not a directory; a configuration directory was expected.`,
       'Specify the correct directory with --config-dir or MC_CONFIG_DIR, or remove the file at that path.',

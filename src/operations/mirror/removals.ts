@@ -4,7 +4,7 @@
  */
 import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { LIST_KEYS_MAX } from '../../base/index.js';
+import { isErrno, LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import { forEachParallel } from '../transfer/parallel.js';
@@ -115,8 +115,7 @@ async function removeFile(place: Place, listener: RemovalListener): Promise<void
     else await unlink(place.text);
     listener.onRemove(place);
   } catch (error) {
-    if (!['ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? ''))
-      listener.onRemoveFailed(place, error);
+    if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST')) listener.onRemoveFailed(place, error);
   }
 }
 

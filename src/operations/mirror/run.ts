@@ -2,6 +2,7 @@
  * A mirror run: executes the planned copies concurrently, then the removals.
  */
 import { Readable } from 'node:stream';
+import { errorCode } from '../../base/index.js';
 import { ConnectionError, isS3Error } from '../../client/index.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import type { Place } from '../transfer/place.js';
@@ -96,7 +97,7 @@ export async function runMirror(
       watch?.onCopied(entry.name);
     },
     onFailed: (item, error) => {
-      if (options.isRemoving && IN_THE_WAY.has((error as NodeJS.ErrnoException).code ?? '')) {
+      if (options.isRemoving && IN_THE_WAY.has(errorCode(error))) {
         totals.failedCount -= 1;
         blocked.push(item);
         return;
@@ -156,7 +157,7 @@ const FOR_ALL = new Set([
 /** True if the error will affect the other items too. An error specific to one item does not stop the run. */
 function isForAll(error: unknown): boolean {
   if (error instanceof ConnectionError) return true;
-  return isS3Error(error, ...FOR_ALL) || FOR_ALL.has((error as NodeJS.ErrnoException).code ?? '');
+  return isS3Error(error, ...FOR_ALL) || FOR_ALL.has(errorCode(error));
 }
 
 /** The totals of a dry run are those that the real one would have. */

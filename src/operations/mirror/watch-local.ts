@@ -4,6 +4,7 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isErrno } from '../../base/index.js';
 import { isPartial } from '../transfer/local-target.js';
 import type { DirectoryFilter } from '../transfer/walk.js';
 
@@ -99,5 +100,4 @@ export class FolderWatch {
 }
 
 /** inotify fails with ENOSPC for too many watches and EMFILE for too many instances. */
-const isShortage = (error: unknown): boolean =>
-  ['ENOSPC', 'EMFILE', 'ENOMEM'].includes((error as NodeJS.ErrnoException).code ?? '');
+const isShortage = (error: unknown): boolean => isErrno(error, 'ENOSPC', 'EMFILE', 'ENOMEM');

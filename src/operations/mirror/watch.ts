@@ -2,7 +2,7 @@
  * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
  * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
  */
-import { backoffMs } from '../../base/index.js';
+import { backoffMs, isErrno } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { placeName, type Place } from '../transfer/place.js';
 import type { TransferContext } from '../transfer/send.js';
@@ -208,4 +208,4 @@ class Watch {
 
 /** The source entry was removed or replaced after it was listed, which is routine. */
 const isOutdated = (error: unknown): boolean =>
-  isS3Error(error, 'NoSuchKey', 'PreconditionFailed') || (error as NodeJS.ErrnoException).code === 'ENOENT';
+  isS3Error(error, 'NoSuchKey', 'PreconditionFailed') || isErrno(error, 'ENOENT');

@@ -3,7 +3,7 @@
  * path, and neither form may select what the other was meant to exclude.
  */
 import { posix } from 'node:path';
-import { matchesWildcard, UsageError } from '../../base/index.js';
+import { errorMessage, matchesWildcard, UsageError } from '../../base/index.js';
 
 export interface PathPatterns {
   readonly name?: string | undefined;
@@ -125,6 +125,6 @@ function construct(text: string, source: string, flags: string): RegExp {
   try {
     return new RegExp(source, flags);
   } catch (error) {
-    throw new UsageError(`\`${text}\` is not a valid regular expression: ${(error as Error).message}.`);
+    throw new UsageError(`\`${text}\` is not a valid regular expression: ${errorMessage(error)}.`);
   }
 }

@@ -5,6 +5,7 @@
 import { lstat, opendir, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
 import type { Place, RemotePlace } from '../transfer/place.js';
 
@@ -166,7 +167,7 @@ async function* listFolder(
 ): AsyncGenerator<Listed> {
   // A subdirectory may have been deleted since its parent was read.
   const names = await namesIn(path).catch((error: unknown) => {
-    if (above !== '' && (error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    if (above !== '' && isErrno(error, 'ENOENT')) return [];
     throw error;
   });
   for (const name of names) {

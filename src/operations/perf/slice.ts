@@ -1,6 +1,7 @@
 /**
  * One slice of closed-loop load: for a given time, each client sends its next request as soon as it has a response.
  */
+import { errorMessage } from '../../base/index.js';
 import { Histogram } from './histogram.js';
 import { LightClient, type Payload } from './light-client.js';
 import type { PerfEndpoint } from './light-signer.js';
@@ -66,7 +67,7 @@ export async function runSlice(
           before = after;
         } catch (error) {
           tally.errors += 1;
-          tally.firstError ||= error instanceof Error ? error.message : String(error);
+          tally.firstError ||= errorMessage(error);
           errorsInARow += 1;
           if (errorsInARow >= ERRORS_IN_A_ROW_MAX) return;
           before = performance.now();

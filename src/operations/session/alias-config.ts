@@ -7,7 +7,7 @@ import { copyFileSync, existsSync, mkdirSync, renameSync, writeFileSync } from '
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { ALIAS_NAME, aliasDocument, parseAlias, type Alias } from '../../client/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
@@ -143,7 +143,7 @@ function parseConfig(text: string, file: string): StoredConfig {
     throw new UsageError(
       isEmpty
         ? `The configuration ${file} is empty.`
-        : `The configuration ${file} is not valid JSON: ${(error as Error).message}.`,
+        : `The configuration ${file} is not valid JSON: ${errorMessage(error)}.`,
       existsSync(`${file}.old`)
         ? `Repair the file, or replace it with ${file}.old.`
         : 'Repair the file, or remove it and set the aliases again.',

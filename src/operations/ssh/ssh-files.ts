@@ -8,7 +8,7 @@ import { createConnection } from 'node:net';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAuthMethod, Client, ClientChannel, ConnectConfig, SFTPWrapper, ServerHostKeyAlgorithm } from 'ssh2';
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import { fingerprint, judgeHostKey, knownKeyTypes } from './known-hosts.js';
 import { settingsFor, type HostSettings } from './ssh-config.js';
 
@@ -72,7 +72,7 @@ export async function openSsh(target: SshTarget, options: SshOptions): Promise<S
     chain.forEach((client) => client.destroy());
     if (error instanceof UsageError) throw error;
     throw new UsageError(
-      `the SSH session with ${target.host} failed: ${messageOf(error)}`,
+      `the SSH session with ${target.host} failed: ${errorMessage(error)}`,
       'test the connection manually with `ssh`',
     );
   }
@@ -281,7 +281,7 @@ async function agentTrouble(agent: string): Promise<string | undefined> {
     await Promise.race([once(socket, 'data'), hungUp]);
     return undefined;
   } catch (error) {
-    return messageOf(error);
+    return errorMessage(error);
   } finally {
     socket.destroy();
   }
@@ -298,7 +298,7 @@ function connectFailure(name: string, error: unknown, skipped: readonly string[]
     );
   }
   return new UsageError(
-    `${name} cannot be reached over SSH: ${messageOf(error)}`,
+    `${name} cannot be reached over SSH: ${errorMessage(error)}`,
     'check the host, its port and the network',
   );
 }
@@ -372,8 +372,4 @@ async function bounded<T>(timeoutMs: number, sentence: string, work: Promise<T>)
 
 async function textOf(file: string): Promise<string> {
   return readFile(file, 'utf8').catch(() => '');
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -3,7 +3,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { UsageError } from '../../base/index.js';
+import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { NameFilter } from './name-filter.js';
 import {
@@ -129,7 +129,7 @@ async function* planLocal(
 ): AsyncGenerator<CopyItem> {
   const path = resolve(source.text);
   const stats = await stat(path).catch((error: unknown) => {
-    const isMissing = ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
+    const isMissing = isErrno(error, 'ENOENT', 'ENOTDIR');
     throw isMissing ? new UsageError(`Requested path \`${path}\` not found`) : error;
   });
   if (!stats.isDirectory()) {

@@ -20,6 +20,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isErrno } from '../../base/index.js';
 import { refuseCaseCollision } from './case-collisions.js';
 import { absent, lstatIfPresent, mkdirAll, rename } from './quick-files.js';
 
@@ -115,7 +116,7 @@ async function copyOwnerAndMode(path: string, { uid, gid, mode }: Stats): Promis
     try {
       await chown(path, uid, gid);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EPERM') return false;
+      if (isErrno(error, 'EPERM')) return false;
       throw error;
     }
   }
@@ -150,7 +151,7 @@ async function openWhenRead(path: string, signal: AbortSignal): Promise<FileHand
       const probe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK);
       return await open(path, constants.O_WRONLY).finally(() => probe.close());
     } catch (error) {
-      const isUnread = (error as NodeJS.ErrnoException).code === 'ENXIO' && (await stat(path)).isFIFO();
+      const isUnread = isErrno(error, 'ENXIO') && (await stat(path)).isFIFO();
       if (!isUnread) throw error;
       await sleep(PIPE_POLL_MS, undefined, { signal });
     }

@@ -3,6 +3,7 @@
  */
 import { chmod, chown, utimes } from 'node:fs/promises';
 import { readFileSync, type BigIntStats } from 'node:fs';
+import { isErrno } from '../../base/index.js';
 import type { ObjectHead } from '../../client/index.js';
 
 /** Header names that S3 keeps as they are; every other attribute becomes user metadata. */
@@ -88,7 +89,7 @@ export async function applyFileAttributes(path: string, text: string): Promise<v
   const [uid, gid, mode] = [number('uid'), number('gid'), number('mode')];
   if (uid !== undefined && gid !== undefined) {
     await chown(path, uid, gid).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
+      if (!isErrno(error, 'EPERM')) throw error;
     });
   }
   if (mode !== undefined) await chmod(path, mode & 0o7777);

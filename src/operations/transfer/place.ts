@@ -3,7 +3,7 @@
  */
 import { lstat, stat } from 'node:fs/promises';
 import { join, normalize, resolve } from 'node:path';
-import { UsageError } from '../../base/index.js';
+import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
 
 export interface LocalPlace {
@@ -65,7 +65,7 @@ export async function exists(place: Place, signal: AbortSignal): Promise<boolean
     await (place.kind === 'local' ? lstat(place.text) : place.s3.head(place.bucket, place.key, { signal }));
     return true;
   } catch (error) {
-    if (isS3Error(error) ? error.status === 404 : (error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    if (isS3Error(error) ? error.status === 404 : isErrno(error, 'ENOENT')) return false;
     // HEAD without the key of an SSE-C object fails with 400.
     if (place.kind === 'remote' && isS3Error(error) && error.status === 400) return isObject(place, signal);
     throw error;

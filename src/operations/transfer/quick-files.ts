@@ -5,6 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
+import { isErrno } from '../../base/index.js';
 
 /** Longer than a call that needs neither the disk nor the network. */
 const SLOW_MS = 0.25;
@@ -31,7 +32,7 @@ function adaptive<A extends unknown[], R>(
 }
 
 export function absent(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+  if (isErrno(error, 'ENOENT')) return undefined;
   throw error;
 }
 

@@ -1,6 +1,6 @@
 /** Writes data from a socket to a file in large blocks and computes its digest. */
 import type { FileHandle } from 'node:fs/promises';
-import { freeMemory } from '../../base/index.js';
+import { freeMemory, isErrno } from '../../base/index.js';
 import type { Digest } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 import { finishHex } from './body-digest.js';
@@ -53,7 +53,7 @@ export class RangeWriter {
         return await writeFully(this.direct, block, at);
       } catch (error) {
         // The file system accepted O_DIRECT when the file was opened, but not this write.
-        if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+        if (!isErrno(error, 'EINVAL')) throw error;
         this.direct = undefined;
       }
     }

@@ -9,6 +9,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync, appendFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { isErrno } from '../../base/index.js';
 
 /** What makes two transfers the same: the same bytes going to the same place. */
 export interface SessionKey {
@@ -145,6 +146,6 @@ function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return isErrno(error, 'EPERM');
   }
 }

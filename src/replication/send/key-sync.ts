@@ -2,7 +2,7 @@
  * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
  * while anything is sent; a version that changed meanwhile stays pending.
  */
-import { isRejectionStatus, isStorageError, StorageError, type Clock } from '../../base/index.js';
+import { errorMessage, isRejectionStatus, isStorageError, StorageError, type Clock } from '../../base/index.js';
 import {
   afterDeletion,
   afterUpdate,
@@ -38,7 +38,6 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { exportVersion, type Store } from '../../store/index.js';
-import { reasonOf } from '../errors.js';
 import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
 import type { Amount } from '../status.js';
 import { TransferRefusal, type Destination } from '../transfer/destination.js';
@@ -312,5 +311,5 @@ function failureOf(error: unknown): KeyFailure {
     'tier-data-lost',
     'object-on-tier',
   );
-  return { message: reasonOf(error), isRejection: error instanceof TransferRefusal || isUnreadable };
+  return { message: errorMessage(error), isRejection: error instanceof TransferRefusal || isUnreadable };
 }

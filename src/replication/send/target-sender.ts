@@ -1,9 +1,8 @@
 /** Sends one bucket's changes to one target: schedules keys, retries them, and follows the target's health. */
 import { setMaxListeners } from 'node:events';
-import type { Log } from '../../base/index.js';
+import { errorMessage, type Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
 import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
-import { reasonOf } from '../errors.js';
 import { LoadMeter, type LoadSample } from '../load-meter.js';
 import { owedVersions, totalOf } from '../owed.js';
 import type { Amount, TargetStatus } from '../status.js';
@@ -323,11 +322,11 @@ export class TargetSender {
     } catch (error) {
       // On a saturated link the check can time out while transfers advance.
       if (stopped.aborted || (deadline.signal.aborted && this.#progressMs > startedMs + CHECK_SOON_MS)) return;
-      this.#setError(reasonOf(error));
+      this.#setError(errorMessage(error));
       if (!this.#health.failed()) return;
       log.warn('a replication target is offline; changes are kept until it returns', {
         ...fields,
-        reason: reasonOf(error),
+        reason: errorMessage(error),
       });
       this.#transfers.abort();
       this.#transfers = newController();
@@ -369,7 +368,7 @@ export class TargetSender {
       this.#needsScan = true;
       if (signal.aborted) return;
       this.#scanNotBeforeMs = clock.monotonicMs() + SCAN_RETRY_MS;
-      this.#setError(`The bucket could not be listed: ${reasonOf(error)}`);
+      this.#setError(`The bucket could not be listed: ${errorMessage(error)}`);
     } finally {
       this.#scan = undefined;
     }

@@ -1,5 +1,5 @@
 /** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: the permissions of anonymous users and services. */
-import { isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError } from '../../base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../bucket/index.js';
 import {
   decideForBucket,
@@ -65,10 +65,7 @@ function parsed(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch (error) {
-    throw new S3Error(
-      'MalformedPolicy',
-      `The stored policy is not valid JSON: ${error instanceof Error ? error.message : ''}`,
-    );
+    throw new S3Error('MalformedPolicy', `The stored policy is not valid JSON: ${errorMessage(error)}`);
   }
 }
 

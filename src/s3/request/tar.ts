@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import type { Header } from 'tar-stream';
+import { toError } from '../../base/index.js';
 import { ByteFeed, decodeFrames } from '../../content/index.js';
 import { S3Error } from '../errors.js';
 
@@ -88,7 +89,7 @@ async function* mapErrors<T>(items: AsyncIterable<T>, map: (error: Error) => Err
   try {
     yield* items;
   } catch (error) {
-    throw map(error instanceof Error ? error : new Error(String(error)));
+    throw map(toError(error));
   }
 }
 

@@ -1,5 +1,5 @@
 /** Migrates the settings of a `config.json` to the drives once, as MinIO did in 2019. */
-import type { Log } from '../../base/index.js';
+import { errorMessage, type Log } from '../../base/index.js';
 import type { OldConfig } from '../settings/index.js';
 import type { SettingsDocument } from './settings-document.js';
 
@@ -20,7 +20,7 @@ export async function adoptOldConfig(
     }
   } catch (error) {
     log.error(`the settings in ${file} could not be migrated`, {
-      reason: error instanceof Error ? error.message : String(error),
+      reason: errorMessage(error),
     });
   }
 }

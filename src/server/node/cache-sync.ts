@@ -2,8 +2,16 @@
  * Keeps a process's caches of system documents (IAM, settings) in step with the drives. Notifications only make a change
  * take effect sooner: each process polls the change log, and reloads the documents that it names.
  */
-import { CACHE_AGE_MAX_MS, isStorageError, Revalidated, withLimit, type Clock, type Log } from '../../base/index.js';
-import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import {
+  CACHE_AGE_MAX_MS,
+  errorMessage,
+  isStorageError,
+  Revalidated,
+  withLimit,
+  type Clock,
+  type Log,
+} from '../../base/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { ChangeLog, type ChangeLogOptions, type LoggedChange } from './change-log.js';
 
 const POLL_MS = CACHE_AGE_MAX_MS / 2;
@@ -137,7 +145,9 @@ export class CacheSync {
     } catch (error) {
       if (!isStorageError(error, 'state-unreadable')) throw error;
       if (!this.#hasWarned)
-        this.options.log.warn(`${reasonOf(error)}. Until then, all IAM documents are listed every ${POLL_MS / 1000} s`);
+        this.options.log.warn(
+          `${errorMessage(error)}. Until then, all IAM documents are listed every ${POLL_MS / 1000} s`,
+        );
       this.#hasWarned = true;
       return [];
     }

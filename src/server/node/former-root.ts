@@ -1,5 +1,5 @@
 /** Migrates stored data from the previous root credentials to the current ones while the server is running. */
-import { isStorageError, pause, type Log } from '../../base/index.js';
+import { errorMessage, isStorageError, pause, type Log } from '../../base/index.js';
 import type { Kms } from '../../content/index.js';
 import { adoptRoot, type Changes, type RootUser } from '../../iam/index.js';
 import type { Store } from '../../store/index.js';
@@ -62,7 +62,7 @@ export function adoptFormerRoot(
         if (isStorageError(error, 'identity-refused'))
           return log.warn(`${error.message} in MINIO_ROOT_USER_OLD, or unset the _OLD variables`);
         log.warn('migrating data from the previous root credentials failed; retrying', {
-          reason: error instanceof Error ? error.message : String(error),
+          reason: errorMessage(error),
         });
         await pause(AGAIN_MS, closing.signal);
       }

@@ -1,8 +1,8 @@
 /** Keeps this node's processes and event queues in step with decommissions and rebalances, and continues MinIO's. */
-import { isStorageError, type Log } from '../../base/index.js';
+import { errorMessage, isStorageError, type Log } from '../../base/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
 import { QueueHome, moveQueueFiles } from '../../events/index.js';
-import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import type { Pools } from '../../store/index.js';
 import type { Closing } from '../closing.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
@@ -70,7 +70,7 @@ export class NodePools {
     };
     const task = new PeriodicTask(scheduleByTimers, CHECK_EVERY_MS, check, (error) => {
       if (!isStorageError(error, 'read-quorum', 'write-quorum'))
-        log.warn('a decommission or rebalance cannot be continued; retrying', { reason: reasonOf(error) });
+        log.warn('a decommission or rebalance cannot be continued; retrying', { reason: errorMessage(error) });
     });
     task.start();
     services.defer(() => task.close());
@@ -102,6 +102,6 @@ export class NodePools {
   }
 
   #warnOfQueues(error: unknown): void {
-    this.options.log.warn('event queues could not be moved to another drive', { reason: reasonOf(error) });
+    this.options.log.warn('event queues could not be moved to another drive', { reason: errorMessage(error) });
   }
 }

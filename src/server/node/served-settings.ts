@@ -1,5 +1,5 @@
 /** A process's effective settings: the environment, plus the stored settings as soon as they can be read. */
-import { pause, type Log } from '../../base/index.js';
+import { errorMessage, pause, type Log } from '../../base/index.js';
 import { openStored, Settings, type Environment, type StoredSettings } from '../../config/index.js';
 import { SETTINGS_PATH } from './settings-document.js';
 import type { SystemDocuments } from './system-documents.js';
@@ -109,7 +109,7 @@ export class ServedSettings {
       document = await this.#documents.read(SETTINGS_PATH);
     } catch (error) {
       reads.failed = Math.max(reads.failed, number);
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
     if (number < reads.applied) return undefined;
     const stored = document === undefined ? {} : openStored(document);

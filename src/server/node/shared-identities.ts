@@ -1,6 +1,6 @@
 /** Synchronizes identities across processes: a change takes effect in all of them before it is acknowledged. */
 import type { IdentitySync } from '../../admin/index.js';
-import type { Clock, Log } from '../../base/index.js';
+import { errorMessage, type Clock, type Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { Changes } from '../../iam/index.js';
@@ -54,7 +54,7 @@ export function shareIdentities(options: Options): SharedIdentities {
       sync = { ...sync, failures: sync.failures + 1 };
       if (!isFailing)
         log.warn('checking other nodes for user and policy changes failed; retrying', {
-          reason: error instanceof Error ? error.message : String(error),
+          reason: errorMessage(error),
         });
       isFailing = true;
       throw error;

@@ -1,6 +1,6 @@
 /** Reloads the server's certificate when its files change, as MinIO does, or immediately on SIGHUP. */
-import { UsageError, type Log } from '../../base/index.js';
-import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import { errorMessage, UsageError, type Log } from '../../base/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import { certificateFault, isSameCertificate, type Certificate } from '../../net/index.js';
 import type { OpenServer } from '../server.js';
 
@@ -45,7 +45,7 @@ export function followCertificate(
     scheduleByTimers,
     LOOK_MS,
     () => look(false),
-    (error) => log.error(`reloading the certificate in ${folder} failed`, { reason: reasonOf(error) }),
+    (error) => log.error(`reloading the certificate in ${folder} failed`, { reason: errorMessage(error) }),
   );
   loop.start({ isDelayed: true });
   process.on('SIGHUP', onHangUp);

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
-import { decodeText, UsageError } from '../../base/index.js';
+import { decodeText, errorMessage, isErrno, UsageError } from '../../base/index.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -67,12 +67,12 @@ async function textOf(path: string, variable: string, secretsFolder: string): Pr
     } catch (error) {
       if (error instanceof UsageError) throw error;
       failure = error;
-      if (!isMissing(error)) break;
+      if (!isErrno(error, 'ENOENT', 'ENOTDIR')) break;
     }
   }
-  if (isMissing(failure) && NAMED_BY_IMAGE.has(path)) return undefined;
+  if (isErrno(failure, 'ENOENT', 'ENOTDIR') && NAMED_BY_IMAGE.has(path)) return undefined;
   throw new UsageError(
-    `${path} (set by ${variable}) cannot be read: ${failure instanceof Error ? failure.message : String(failure)}`,
+    `${path} (set by ${variable}) cannot be read: ${errorMessage(failure)}`,
     `make the file readable by the user that runs the server, or unset ${variable}`,
   );
 }
@@ -109,9 +109,4 @@ export function parseConfigFile(text: string, path: string): Environment {
 
 function isEmpty(value: string | undefined): value is '' | undefined {
   return value === undefined || value === '';
-}
-
-function isMissing(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  return code === 'ENOENT' || code === 'ENOTDIR';
 }

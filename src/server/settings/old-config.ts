@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-import { decodeText, UsageError, type Log } from '../../base/index.js';
+import { decodeText, errorMessage, UsageError, type Log } from '../../base/index.js';
 import { readConfigJson, type ConfigJson } from '../../config/index.js';
 import type { Environment } from './environment.js';
 
@@ -34,7 +34,7 @@ export async function readOldConfig(
   } catch (error) {
     if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
       return undefined;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     if (folder !== undefined && !hasKeys(environment))
       throw new UsageError(
         `${error instanceof UsageError ? '' : `${file} cannot be read: `}${reason}, and no root credentials ` +

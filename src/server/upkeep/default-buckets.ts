@@ -1,5 +1,5 @@
 /** Creates the buckets of MINIO_DEFAULT_BUCKETS. Existing buckets and their policies are left as they are. */
-import { isStorageError, pause, type Log } from '../../base/index.js';
+import { errorMessage, isStorageError, pause, type Log } from '../../base/index.js';
 import type { ObjectStore } from '../../store/index.js';
 import type { DefaultBucket } from '../settings/index.js';
 
@@ -29,7 +29,7 @@ export async function createDefaultBuckets(
         await create(bucket);
       } catch (error) {
         if (!isStorageError(error, 'bucket-exists')) {
-          const reason = error instanceof Error ? error.message : String(error);
+          const reason = errorMessage(error);
           return log.warn(`creating the default bucket ${bucket.name} failed; retrying in 5 s`, { reason });
         }
       }

@@ -1,6 +1,6 @@
 /** Periodic cleanup: stale multipart uploads and interrupted writes. */
-import type { Log, Random } from '../../base/index.js';
-import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import { errorMessage, type Log, type Random } from '../../base/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 
 interface TidyStore {
   /** Removes uploads begun longer ago than this. */
@@ -32,13 +32,13 @@ export function startHousekeeping(store: TidyStore, options: HousekeepingOptions
       // Jitter keeps servers that started together from working in the same minute.
       () => Math.min(HOUR_MS, lifecycleDayMs / 4) * (0.75 + random.fraction() / 2),
       async () => void (await store.expireUploads(options.staleUploadMs())),
-      (error) => log.warn('removing stale uploads failed; retrying in an hour', { reason: reasonOf(error) }),
+      (error) => log.warn('removing stale uploads failed; retrying in an hour', { reason: errorMessage(error) }),
     ),
     new PeriodicTask(
       scheduleByTimers,
       RECOVERY_PAUSE_MS,
       async () => void (await store.recover({ abandonedMs: ABANDONED_MS })),
-      (error) => log.warn('recovery of interrupted writes failed; retrying shortly', { reason: reasonOf(error) }),
+      (error) => log.warn('recovery of interrupted writes failed; retrying shortly', { reason: errorMessage(error) }),
     ),
   ];
   for (const loop of loops) loop.start({ isDelayed: true });

@@ -1,5 +1,5 @@
 /** Logs, once after startup, the features that MinIO's drives have configured and mts does not support. */
-import type { Log } from '../../base/index.js';
+import { errorMessage, type Log } from '../../base/index.js';
 import { notificationRules } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
 import type { Sites } from '../../sites/index.js';
@@ -49,7 +49,7 @@ export async function logUnsupportedRules(
       log.warn(`configured on the drives but not supported: ${sentence}`);
   } catch (error) {
     log.warn('checking the drives for unsupported features failed', {
-      reason: error instanceof Error ? error.message : String(error),
+      reason: errorMessage(error),
     });
   }
 }

@@ -1,7 +1,7 @@
 /** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
 import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
-import { assert, pause, type Log, type Tracer } from '../../base/index.js';
-import { PeriodicTask, reasonOf, scheduleByTimers } from '../../jobs/index.js';
+import { assert, errorMessage, pause, type Log, type Tracer } from '../../base/index.js';
+import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
 import type { Certificate, Listener } from '../../net/index.js';
 import type { FreezeGate } from '../endpoints/gate.js';
 import { Demand } from './demand.js';
@@ -72,7 +72,7 @@ export class RequestWorkers implements Listener {
       scheduleByTimers,
       HEARTBEAT_MS,
       () => Promise.resolve(this.#supervise()),
-      (error) => log.error('supervising the request workers failed', { reason: reasonOf(error) }),
+      (error) => log.error('supervising the request workers failed', { reason: errorMessage(error) }),
     );
     endpoint.service.handle('node.expected', ({ payload }) => dispatcher.expectNode(String(payload)));
     peers?.handle(RECONNECT_CALL, () => dispatcher.hasWorkers);

@@ -2,8 +2,7 @@
  * Keeps the wanted number of request workers serving: starts them, replaces one that exits or stops responding, and
  * retires them when they are no longer wanted and their last connection has closed.
  */
-import { backoffMs, pause, withLimit, type Log } from '../../base/index.js';
-import { reasonOf } from '../../jobs/index.js';
+import { backoffMs, errorMessage, pause, withLimit, type Log } from '../../base/index.js';
 import type { WorkerStatus } from './messages.js';
 import type { WorkerLink } from './worker-link.js';
 
@@ -190,8 +189,8 @@ export class Supervisor<Link extends SupervisedLink> {
       worker.missed = 0;
       this.#publish();
     } catch (error) {
-      if (worker === undefined) log.warn(`request worker ${number} cannot be started: ${reasonOf(error)}`);
-      worker?.link.kill(reasonOf(error));
+      if (worker === undefined) log.warn(`request worker ${number} cannot be started: ${errorMessage(error)}`);
+      worker?.link.kill(errorMessage(error));
     }
     return worker;
   }

@@ -2,12 +2,11 @@
  * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
  * bucket, and continues at the first key that was missing.
  */
-import { isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError } from '../../base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../bucket/index.js';
 import type { Marker, VersionEntry } from '../../client/index.js';
 import { isHidden, nsToMs, NULL_VERSION_ID } from '../../format/index.js';
 import type { SiteContext } from '../context.js';
-import { reasonOf } from '../errors.js';
 import type { Peer } from '../peer.js';
 import { SKEW_MS, type SiteState } from '../state.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
@@ -58,7 +57,9 @@ export class CatchUp {
             isIncomplete = true;
             if (isStorageError(error, 'bucket-not-found') || this.#reported.has(name)) continue;
             this.#reported.add(name);
-            log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, { reason: reasonOf(error) });
+            log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, {
+              reason: errorMessage(error),
+            });
           }
         }
         return isIncomplete;

@@ -1,8 +1,7 @@
 /** Compares the buckets of this site with those of a peer, and repairs what no outbox entry covers. */
-import { isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError } from '../../base/index.js';
 import { bucketSiteState, siteRuleId } from '../../bucket/index.js';
 import type { SiteContext } from '../context.js';
-import { reasonOf } from '../errors.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
@@ -33,7 +32,7 @@ export async function healBuckets(context: SiteContext, state: SiteState, peer: 
       if (signal.aborted) throw error;
       if (!isStorageError(error, 'bucket-not-found', 'bucket-not-empty'))
         log.warn(`comparing the bucket ${name} with site ${peer.site.name} failed; retrying`, {
-          reason: reasonOf(error),
+          reason: errorMessage(error),
         });
     }
   }

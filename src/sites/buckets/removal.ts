@@ -2,7 +2,7 @@
  * Deletes a bucket that a peer has deleted. Versions that the deleting site never had are kept, and the bucket is
  * restored with them on all sites.
  */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, StorageError } from '../../base/index.js';
 import {
   bucketSiteState,
   hasExcludedPrefix,
@@ -15,7 +15,7 @@ import { decodeVersion, isHidden, type Version } from '../../format/index.js';
 import { keyPages } from '../../replication/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import type { SiteContext } from '../context.js';
-import { reasonOf, SiteError } from '../errors.js';
+import { SiteError } from '../errors.js';
 import type { BucketInfo } from '../messages.js';
 import type { BucketRemoval } from '../outbox.js';
 import type { Peer } from '../peer.js';
@@ -219,7 +219,7 @@ export async function resyncBucket(
     log.warn(
       `the resync of bucket ${bucket} to site ${peer.name} did not start; run "mts admin replicate resync start"`,
       {
-        reason: reasonOf(error),
+        reason: errorMessage(error),
       },
     );
   }

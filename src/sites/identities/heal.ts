@@ -2,11 +2,11 @@
  * Compares the identities of this site with those of a peer, and repairs what no outbox entry covers: changes that a MinIO
  * peer could not deliver, and differences that MinIO left on these drives.
  */
+import { errorMessage } from '../../base/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
 import { namesIn, tokenClaims } from '../../iam/index.js';
 import { canonicalJson } from '../canonical.js';
 import type { SiteContext } from '../context.js';
-import { reasonOf } from '../errors.js';
 import type { SiteInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
@@ -131,7 +131,7 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       }
     } catch (error) {
       if (signal.aborted) throw error;
-      log.warn(`comparing ${name} with site ${site.name} failed; retrying`, { kind, reason: reasonOf(error) });
+      log.warn(`comparing ${name} with site ${site.name} failed; retrying`, { kind, reason: errorMessage(error) });
     }
   }
   return true;

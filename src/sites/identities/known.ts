@@ -3,9 +3,8 @@
  * so an identity that is on this list and missing on the peer was removed there. The list of an mts peer has the
  * identities that came from it.
  */
-import { pause, type Log } from '../../base/index.js';
+import { errorMessage, pause, type Log } from '../../base/index.js';
 import { storedDocument } from '../../schema/index.js';
-import { reasonOf } from '../errors.js';
 import type { Outbox, Subject } from '../outbox.js';
 import { OWN_PREFIX, type Site, type SiteDocuments } from '../state.js';
 
@@ -72,7 +71,7 @@ export class KnownIdentities {
             await this.documents.writePlain(pathOf(id), stored.encode([...keys]));
           })
           .catch((error: unknown) =>
-            this.log.warn("saving a peer site's identities failed", { reason: reasonOf(error) }),
+            this.log.warn("saving a peer site's identities failed", { reason: errorMessage(error) }),
           );
       if (this.#unsaved.size > 0) await pause(WRITE_GAP_MS, this.signal);
     }

@@ -1,6 +1,7 @@
 /**
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
  */
+import { errorMessage } from '../../base/index.js';
 import { halfOf, type LockHandle } from '../../cluster/index.js';
 import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -87,9 +88,7 @@ export async function healRemnants(
   if (failure?.ok === false)
     return {
       outcome: 'failed',
-      reason:
-        'the orphaned data of the deleted object cannot be removed: ' +
-        `${failure.error instanceof Error ? failure.error.message : String(failure.error)}`,
+      reason: 'the orphaned data of the deleted object cannot be removed: ' + `${errorMessage(failure.error)}`,
     };
   const holders = slots.filter((slot) => missedBy?.has(slot) !== true);
   if (holders.length === 0) return { outcome: 'healed', reason: 'the orphaned data of the deleted object was removed' };

@@ -3,7 +3,14 @@
  * healing tracker on the drive itself, so it needs no write quorum and MinIO can continue it. Until the tracker is
  * finished, an object's absence from the drive proves nothing.
  */
-import { StorageError, type Clock, type Log, type Random, type StorageErrorCode } from '../../base/index.js';
+import {
+  errorMessage,
+  StorageError,
+  type Clock,
+  type Log,
+  type Random,
+  type StorageErrorCode,
+} from '../../base/index.js';
 import { halfOf, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -16,7 +23,6 @@ import {
 import {
   TaskRun,
   newRecord,
-  reasonOf,
   tryLease,
   type Schedule,
   type Task,
@@ -113,7 +119,7 @@ export class DriveHeal {
       task.stop('ended');
       return true;
     } catch (error) {
-      task.stop('interrupted', reasonOf(error));
+      task.stop('interrupted', errorMessage(error));
       if (!(error instanceof StorageError)) throw error;
       if (this.drive.state === 'online') await this.#save().catch(() => undefined);
       if (signal.aborted) throw error;

@@ -1,5 +1,5 @@
 /** The report of an object heal: an item for each version, with a drive for each slot. */
-import { StorageError, type StorageErrorCode } from '../../base/index.js';
+import { errorMessage, StorageError, type StorageErrorCode } from '../../base/index.js';
 import { SYSTEM_VOLUME, decodeObjectPath } from '../../format/index.js';
 import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
@@ -62,7 +62,7 @@ export function healItems(
 
 /** The item fields that describe a drive's failure. */
 export function failureReason(error: unknown): { readonly reason: string; readonly code?: StorageErrorCode } {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   return error instanceof StorageError ? { reason, code: error.code } : { reason };
 }
 

@@ -1,5 +1,5 @@
 /** The store's healing: requested heals and background healing. */
-import { StorageError } from '../../base/index.js';
+import { errorStack, StorageError } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
@@ -102,7 +102,7 @@ export class StoreHealing implements Healing {
     // A bug in background work must not crash the server.
     const onFailure = (error: unknown): void =>
       log.error('a healing step failed; healing continues', {
-        error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+        error: errorStack(error),
       });
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 
-import { StorageError, isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, StorageError, toError } from '../../base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -140,7 +140,7 @@ export class DriveQuarantine implements Quarantine {
       const drive = subject.set.drives[slot];
       const moved = drive && (await outcomeOf(move(drive)));
       if (moved?.ok === false)
-        return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${messageOf(moved.error)}` };
+        return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${errorMessage(moved.error)}` };
     }
     this.context.log.warn('an unreadable object was moved to quarantine', { ...about, id });
     return { outcome: 'quarantined', reason: `${about.reason}; quarantined as ${id}` };
@@ -311,7 +311,7 @@ async function aboutOf(drives: readonly Drive[], id: string): Promise<About | Er
     );
     if (read.ok) return read.value;
     if (isStorageError(read.error, 'file-not-found') || isStorageError(failure, 'state-unreadable')) continue;
-    failure = read.error instanceof Error ? read.error : new Error(String(read.error));
+    failure = toError(read.error);
   }
   return failure;
 }
@@ -346,8 +346,4 @@ async function refuseWhereThere(
       );
     }
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,4 +1,5 @@
 /** Removes versions from drives that missed their removal. */
+import { errorMessage } from '../../base/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive } from './change-drive.js';
 import type { VersionResult } from './heal-items.js';
@@ -30,7 +31,7 @@ export async function removeStale({
   if (failed === undefined) return { outcome: 'healed', reason: 'the missed deletion was applied' };
   return {
     outcome: 'failed',
-    reason: `${verdict.reason}; removing it failed: ${failed instanceof Error ? failed.message : 'unknown'}`,
+    reason: `${verdict.reason}; removing it failed: ${errorMessage(failed)}`,
     failures,
   };
 }

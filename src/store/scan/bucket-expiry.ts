@@ -2,7 +2,7 @@
  * Lifecycle expiration. The scan only nominates versions. Each deletion is decided again under the object's lock, from
  * the bucket's current settings and the versions that a quorum of drives holds at that moment.
  */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, StorageError } from '../../base/index.js';
 import {
   awaitsReplication,
   datedVersion,
@@ -152,7 +152,7 @@ class BucketExpiry implements ScanVisitor {
       // The next cycle evaluates the key again.
       if (isStorageError(error, 'precondition-failed')) return;
       this.#failed++;
-      this.#reason = error instanceof Error ? error.message : String(error);
+      this.#reason = errorMessage(error);
       this.options.fail?.({ bucket: this.options.bucket, key, reason: this.#reason });
     } finally {
       this.options.totals.expiring--;

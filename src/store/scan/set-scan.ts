@@ -1,7 +1,7 @@
 /** The scanner's task: one erasure set in one cycle. Each key is checked, passed to the hooks, and counted. */
-import { isStorageError, type Clock } from '../../base/index.js';
+import { errorMessage, isStorageError, type Clock } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { reasonOf, type Task } from '../../jobs/index.js';
+import type { Task } from '../../jobs/index.js';
 import { SYSTEM_PREFIXES } from '../heal/system-prefixes.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
@@ -152,6 +152,6 @@ export class SetScan {
   };
 
   #hookFailed(bucket: string, key: string, error: unknown): void {
-    if (!this.task.signal.aborted) this.#retryLater({ bucket, key, reason: reasonOf(error) });
+    if (!this.task.signal.aborted) this.#retryLater({ bucket, key, reason: errorMessage(error) });
   }
 }

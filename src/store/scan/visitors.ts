@@ -1,6 +1,5 @@
 /** Opens the visitors of all scan hooks for a bucket. */
-import type { Log } from '../../base/index.js';
-import { reasonOf } from '../../jobs/index.js';
+import { errorMessage, type Log } from '../../base/index.js';
 import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
 import type { BucketScan, ScanHook, ScanVisitor } from './hooks.js';
 
@@ -13,7 +12,7 @@ export async function openVisitors(
 ): Promise<ScanVisitor[]> {
   const { bucket } = scan;
   const failed = (error: unknown): undefined => {
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     log.warn('the scanner cannot apply the rules of a bucket; the next scan cycle retries', { bucket, reason });
     scan.fail({ bucket, key: '', reason });
   };

@@ -1,6 +1,6 @@
 /** Schedules tier work: for keys that requests or the scanner name, and for the journal. */
 import { setMaxListeners } from 'node:events';
-import { isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError } from '../../base/index.js';
 import { transitionsAtOnce } from '../../bucket/index.js';
 import { SYSTEM_VOLUME, tierOf } from '../../format/index.js';
 import { PeriodicTask, type Schedule } from '../../jobs/index.js';
@@ -137,7 +137,7 @@ export class StoreTiering implements Tiering {
       const onFailure: KeyWorkTools['onFailure'] = (ref, error) => {
         this.#warn(ref, error);
         // Another cycle would not help with a tier that this server cannot use.
-        if (!isStorageError(error, 'object-on-tier')) fail({ bucket, key, reason: reasonOf(error) });
+        if (!isStorageError(error, 'object-on-tier')) fail({ bucket, key, reason: errorMessage(error) });
       };
       const { health } = this.#tools;
       let skipped: Obstacle | undefined;
@@ -237,7 +237,7 @@ export class StoreTiering implements Tiering {
     const { quietUntilMs, suppressed } = this.#warnings;
     if (clock.monotonicMs() < quietUntilMs) return void this.#warnings.suppressed++;
     this.#warnings = { quietUntilMs: clock.monotonicMs() + WARNING_PAUSE_MS, suppressed: 0 };
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     log.warn('a transition, restore or remote deletion failed', {
       bucket,
       key,
@@ -259,5 +259,3 @@ export class StoreTiering implements Tiering {
     this.#sweepPauseMs = remaining === 0 ? SWEEP_IDLE_MS : Math.max(SWEEP_SOON_MS, restMs);
   }
 }
-
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

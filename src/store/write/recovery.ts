@@ -7,7 +7,7 @@
  * been acknowledged, so it is committed on the drives that staged it. Any other is dropped, once it is certain that it
  * was not acknowledged.
  */
-import { StorageError, isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, StorageError } from '../../base/index.js';
 import { allSets, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, StagedTransaction } from '../../drive/index.js';
 import { parseXlMeta, type XlVersionEntry } from '../../format/index.js';
@@ -129,7 +129,7 @@ async function recoverOne(
       if (isDone && transaction.state === 'staged' && !isBehind) {
         const committed = await outcomeOf(drive.commit(transaction.id));
         if (!committed.ok) {
-          const reason = committed.error instanceof Error ? committed.error.message : String(committed.error);
+          const reason = errorMessage(committed.error);
           context.log.warn('a drive could not complete an interrupted write', {
             drive: drive.endpoint,
             object: `${transaction.volume}/${transaction.path}`,

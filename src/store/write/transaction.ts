@@ -2,7 +2,7 @@
  * One change of one object on all drives of its set: stage, commit, settle (docs/internals/writes.md). The caller holds the
  * object's write lock from before `runTransaction` until it resolves.
  */
-import { StorageError, type Log } from '../../base/index.js';
+import { errorMessage, StorageError, type Log } from '../../base/index.js';
 import { majorityOf, type LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../format/index.js';
@@ -296,7 +296,7 @@ function watchMissed(
   void driveProgress.committed.then((outcome) => {
     if (outcome.ok || drive.state !== 'online') return;
     const { bucket, key } = request;
-    const reason = outcome.error instanceof Error ? outcome.error.message : String(outcome.error);
+    const reason = errorMessage(outcome.error);
     log.warn('a drive missed a write', { drive: drive.endpoint, bucket, key, reason });
   });
 }

@@ -7,7 +7,7 @@
 import { createHash, createPrivateKey, createPublicKey, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import { UsageError } from '../../../base/index.js';
+import { errorMessage, UsageError } from '../../../base/index.js';
 
 export type Credentials =
   | { readonly apiKey: string }
@@ -47,7 +47,7 @@ async function identityOfFiles({
     return identity;
   } catch (error) {
     throw new UsageError(
-      `MINIO_KMS_KES_CERT_FILE (${certFile}) and MINIO_KMS_KES_KEY_FILE (${keyFile}) cannot be used: ${error instanceof Error ? error.message : String(error)}`,
+      `MINIO_KMS_KES_CERT_FILE (${certFile}) and MINIO_KMS_KES_KEY_FILE (${keyFile}) cannot be used: ${errorMessage(error)}`,
       'both must be PEM files, and the key must match the certificate; if the key is encrypted, set ' +
         'MINIO_KMS_KES_KEY_PASSWORD',
     );

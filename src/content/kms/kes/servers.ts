@@ -1,6 +1,6 @@
 /** Failover between KES servers: each request goes to the first that responds, over keep-alive connections. */
 import type { Dispatcher } from 'undici';
-import { isInterruptedCode, pause, StorageError, UsageError } from '../../../base/index.js';
+import { errorCode, isInterruptedCode, pause, StorageError, UsageError } from '../../../base/index.js';
 import { certificatesAt, openAgent } from '../../../net/index.js';
 import { NO_COUNTS, type KmsCounts } from '../kms.js';
 import { clientIdentity, fingerprint, type Credentials } from './identity.js';
@@ -155,7 +155,7 @@ export class KesServers {
       return { status: statusCode, text: await answer.text() };
     } catch (error) {
       // The server may have closed the connection just as it was reused.
-      if (!isRepeated && isInterruptedCode((error as NodeJS.ErrnoException).code))
+      if (!isRepeated && isInterruptedCode(errorCode(error)))
         return this.#send({ url }, method, path, body, limitMs, true);
       return reasonOf(error, limitMs);
     }

@@ -4,6 +4,7 @@
  */
 import { close, closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
 
+import { toError } from '../../../base/index.js';
 import { isErrno } from '../../failures.js';
 import { keepsOrder } from './fs-journal.js';
 import type { DriveRoot } from './root.js';
@@ -98,7 +99,7 @@ export class Syncs {
         try {
           start(done);
         } catch (error) {
-          done(error instanceof Error ? error : new Error(String(error)));
+          done(toError(error));
         }
       };
       if (this.#running < RUNNING_MAX) begin();

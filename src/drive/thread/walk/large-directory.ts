@@ -1,6 +1,7 @@
 /** The names of a large directory: read in short steps, then kept up to date for as long as the directory is watched. */
 import { lstatSync, statSync, type BigIntStats, type Dirent, type Stats } from 'node:fs';
 
+import { toError } from '../../../base/index.js';
 import { entriesIn } from '../files/entries.js';
 import type { DriveRoot } from '../files/root.js';
 import { DirectoryWatch } from './directory-watch.js';
@@ -107,7 +108,7 @@ export class LargeDirectory implements DirectoryNames {
         this.#names.add(keyPartOf(entry.value.name));
       }
     } catch (error) {
-      this.#failure = error instanceof Error ? error : new Error(String(error));
+      this.#failure = toError(error);
       this.options.onStale();
       throw error;
     }

@@ -1,7 +1,7 @@
 /** Values and failures as bytes. */
 import { Decoder, Encoder } from '@msgpack/msgpack';
 
-import { STORAGE_ERROR_CODES, StorageError, type StorageErrorCode } from '../../../base/index.js';
+import { errorMessage, STORAGE_ERROR_CODES, StorageError, type StorageErrorCode } from '../../../base/index.js';
 import { PeerError, type PeerFault } from '../errors.js';
 import { ProtocolError } from './frames.js';
 
@@ -29,7 +29,7 @@ export function decodeValue(bytes: Uint8Array): unknown {
     const reader = bytes.length <= REUSED_BYTES_MAX ? decoder : new Decoder(OPTIONS);
     return reader.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (error) {
-    throw new ProtocolError(`invalid MessagePack value: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ProtocolError(`invalid MessagePack value: ${errorMessage(error)}`);
   }
 }
 
@@ -40,8 +40,7 @@ export function encodeFailure(error: unknown): Uint8Array {
     // Release 0.1.0 reads only the code, and treats all of these as drive failures.
     return encodeValue({ code: fault === 'late' ? 'drive-timeout' : 'drive-not-found', message, fault });
   }
-  if (!(error instanceof StorageError))
-    return encodeValue({ message: error instanceof Error ? error.message : String(error) });
+  if (!(error instanceof StorageError)) return encodeValue({ message: errorMessage(error) });
   const { code, message, bucket, key, versionId, uploadId, partNumber, modTimeNs, drive } = error;
   return encodeValue({ code, message, bucket, key, versionId, uploadId, partNumber, modTimeNs, drive });
 }

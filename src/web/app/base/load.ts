@@ -1,5 +1,6 @@
 /** Hooks for loading data and running actions. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { toError } from '../../../base/error-text.js';
 import { Cell } from './cell.js';
 
 export interface Loaded<T> {
@@ -8,8 +9,6 @@ export interface Loaded<T> {
   readonly error: Error | undefined;
   readonly reload: () => Promise<void>;
 }
-
-const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
 /**
  * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible.

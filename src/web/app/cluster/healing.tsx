@@ -1,6 +1,7 @@
 /** Healing progress, manual healing and the quarantine. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { toError } from '../../../base/error-text.js';
 import type { DriveView } from '../../../operations/cluster/cluster-views.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
 import { ask, listBuckets, tell } from '../base/admin.js';
@@ -157,7 +158,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
         await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       }
     };
-    poll().catch((reason: unknown) => setError(reason instanceof Error ? reason : new Error(String(reason))));
+    poll().catch((reason: unknown) => setError(toError(reason)));
     return () => {
       isGone = true;
     };

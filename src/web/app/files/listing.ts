@@ -1,5 +1,6 @@
 /** A folder listing, fetched page by page as the user scrolls: a million objects are a thousand pages. */
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { toError } from '../../../base/error-text.js';
 import { Cell, useCell } from '../base/cell.js';
 import { listObjects, listVersions, type Page, type StoredObject, type Version } from '../base/s3.js';
 
@@ -68,7 +69,7 @@ export class Listing {
       while (!this.isComplete && !signal.aborted && this.entries.length < enough);
     } catch (error) {
       if (signal.aborted) return;
-      this.error = error instanceof Error ? error : new Error(String(error));
+      this.error = toError(error);
     }
     this.#isLoading = false;
     this.#changed();

@@ -1,6 +1,7 @@
 /** The dialog that creates a bucket. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { errorMessage } from '../../../base/error-text.js';
 import { useAction } from '../base/load.js';
 import { addressOf, go } from '../base/place.js';
 import { pathOf, put } from '../base/s3.js';
@@ -27,7 +28,7 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
       setCreated(name);
       if (keepsVersions && !hasLocks)
         await put(pathOf(name, '', { versioning: '' }), VERSIONS).catch((failure: unknown) => {
-          const reason = failure instanceof Error ? failure.message : String(failure);
+          const reason = errorMessage(failure);
           throw new Error(
             t('The bucket {name} was created, but versioning is not enabled: {reason}', { name, reason }),
           );

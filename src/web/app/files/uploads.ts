@@ -1,4 +1,5 @@
 /** Concurrent uploads. Large files use multipart upload and resume after an interruption. */
+import { errorMessage } from '../../../base/error-text.js';
 import { Cell } from '../base/cell.js';
 import { API, call, CallError, isThere, refusalOf, serverBack, xml } from '../base/http.js';
 import { escapeXml, pathOf } from '../base/s3.js';
@@ -93,7 +94,7 @@ function start(): void {
       .catch((error: unknown) => {
         if (controller.signal.aborted) return;
         const exists = error instanceof CallError && error.status === 412;
-        const message = error instanceof Error ? error.message : '';
+        const message = errorMessage(error);
         change(one.id, { state: exists ? 'exists' : 'failed', sentBytes: 0, message });
       })
       .finally(() => {

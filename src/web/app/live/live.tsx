@@ -1,6 +1,7 @@
 /** Live request traces and server logs. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { toError } from '../../../base/error-text.js';
 import type { LogLine, TraceLine } from '../../../client/admin/types.js';
 import { stream } from '../base/admin.js';
 import { clock, latency, size } from '../base/format.js';
@@ -49,7 +50,7 @@ function useLines<T>(
       }
     };
     listen().catch((reason: unknown) => {
-      if (!closed.signal.aborted) setError(reason instanceof Error ? reason : new Error(String(reason)));
+      if (!closed.signal.aborted) setError(toError(reason));
     });
     const timer = setInterval(() => {
       if (waiting.current.length === 0) return;
