@@ -23,10 +23,16 @@ const virtualTime = [
 /** Tests against a real MinIO: `npm run test:minio`. */
 const besideMinio = 'test/beside-minio/*.test.ts';
 
+/** Tests of the executable and the packages: `npm run test:release`. They need root and the npm registry. */
+const release = 'test/release/*.test.ts';
+const withRelease = process.env['MTS_TEST_RELEASE'] !== undefined;
+
 /** Tests wait for disks, processes and timers nearly half of the time, so two extra workers keep the cores busy. */
 const maxWorkers = availableParallelism() + 2;
 
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
+if (withRelease && process.env['NODE_EXTRA_CA_CERTS'])
+  process.env['npm_config_cafile'] ??= process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
 // `mts server` runs with request workers on every machine, as it does in production. A test of one process sets 1.
@@ -63,7 +69,7 @@ export default defineConfig({
         test: {
           name: 'modules',
           include: ['test/**/*.test.{ts,tsx}'],
-          exclude: [...timed, ...virtualTime, seeds, besideMinio],
+          exclude: [...timed, ...virtualTime, seeds, besideMinio, release],
           isolate: false,
           maxWorkers,
           sequence: { groupOrder: 1 },
@@ -76,6 +82,9 @@ export default defineConfig({
       // Two files at once, in the order of the projects' names: the seeds, and beside them one timed file after the other.
       { extends: true, test: { name: 'seeds', include: [seeds], maxWorkers: 2, sequence: { groupOrder: 2 } } },
       { extends: true, test: { name: 'timed', include: timed, maxWorkers: 2, sequence: { groupOrder: 2 } } },
+      ...(withRelease
+        ? [{ extends: true as const, test: { name: 'release', include: [release], sequence: { groupOrder: 4 } } }]
+        : []),
       ...(process.env['MTS_MINIO'] === undefined
         ? []
         : [

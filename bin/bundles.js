@@ -1,37 +1,86 @@
 'use strict';
-// Loads the bundles of the everyday commands (see esbuild.config.js) with V8's code cache. The cache is written when mts
-// is built or installed and lies beside the code, so it is as trustworthy as the code. Without it, a command is only slower.
-const { existsSync, readdirSync, readFileSync, writeFileSync } = require('node:fs');
+// Loads the scripts in dist/bundles (see esbuild.config.js), which hold all code of mts and of the packages that it uses.
+// V8's code caches are written when mts is built or installed and lie beside the code, so they are as trustworthy as the
+// code. Without them, a command is only slower.
+const fs = require('node:fs');
 const { join } = require('node:path');
 const { Script } = require('node:vm');
 
-const FOLDER = join(__dirname, '../dist/bundles');
+const ROOT = join(__dirname, '..');
 
-const cacheOf = (file) => `${file}.v8`;
-const compile = (file, cachedData) => new Script(readFileSync(file, 'utf8'), { filename: file, cachedData });
+/** Commands that scripts call many times, by the small bundle that has them. The `main` bundle has all commands. */
+const COMMANDS = {
+  transfer: ['cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'],
+  listing: ['cat', 'du', 'find', 'ls', 'mb', 'stat'],
+};
 
-/** Resolves to the function that runs the named command, or to undefined if the command has no bundle. */
-exports.load = async (name) => {
-  const file = join(FOLDER, `${name}.js`);
-  if (!/^[a-z]+$/.test(name) || !existsSync(file)) return undefined;
-  let cachedData;
+const CACHED = ['main', ...Object.keys(COMMANDS)];
+
+/** Packages with a native add-on. npm installs the right one for the platform, so they are not bundled. */
+const NATIVE = ['highwayhasher', 'lz4-napi', 'snappy'];
+
+const fileOf = (name) => join(ROOT, 'dist/bundles', `${name}.js`);
+const compile = (file, cachedData) => new Script(fs.readFileSync(file, 'utf8'), { filename: file, cachedData });
+const loaded = new Map();
+
+/** Evaluates a bundle once. Returns its exports, or a promise of them if it has a top-level await. */
+function load(name) {
+  if (!loaded.has(name)) {
+    const file = fileOf(name);
+    const script = compile(file, CACHED.includes(name) ? readCache(file) : undefined);
+    loaded.set(name, script.runInThisContext()(requireModule, importPackage, load, ROOT));
+  }
+  return loaded.get(name);
+}
+
+function readCache(file) {
   try {
-    cachedData = readFileSync(cacheOf(file));
+    return fs.readFileSync(`${file}.v8`);
   } catch {
     // V8 compiles the source, as it does if the cache is from another version.
+    return undefined;
   }
-  return compile(file, cachedData).runInThisContext()(require, (specifier) => import(specifier), join(__dirname, '..'));
-};
+}
+
+/** The packages of one scope share a bundle, because they share most of their dependencies. */
+const packageBundle = (specifier) => `package-${specifier.replace(/^@|\/.*/g, '')}`;
+
+/** The `require` of bundled code. It finds no package that merely happens to be installed. */
+function requireModule(specifier) {
+  if (specifier.endsWith('.json'))
+    return JSON.parse(
+      fs.readFileSync(
+        specifier.replace(/^mts(?=\/)/, () => ROOT),
+        'utf8',
+      ),
+    );
+  const builtin = process.getBuiltinModule(specifier);
+  if (builtin !== undefined) return builtin;
+  const bundle = packageBundle(specifier);
+  if (fs.existsSync(fileOf(bundle))) return load(bundle).require[specifier]();
+  if (NATIVE.includes(specifier)) return require(specifier);
+  throw Object.assign(new Error(`Cannot find module '${specifier}'`), { code: 'MODULE_NOT_FOUND' });
+}
+
+/** The `import()` of bundled code. */
+async function importPackage(specifier) {
+  if (!specifier.startsWith('node:') && !NATIVE.includes(specifier))
+    return load(packageBundle(specifier)).import[specifier]();
+  const exports = requireModule(specifier);
+  return { __proto__: exports, default: exports };
+}
 
 /** Writes the caches for the running version of Node.js. */
-exports.writeCaches = () => {
+function writeCaches() {
   const { setFlagsFromString } = require('node:v8');
-  for (const name of readdirSync(FOLDER).filter((name) => name.endsWith('.js'))) {
-    const file = join(FOLDER, name);
-    // Compiles every function. The flag is reset first, because a cache is valid only for the flags that it records.
-    setFlagsFromString('--no-lazy');
+  for (const name of CACHED) {
+    const file = fileOf(name);
+    // Compiles every function of a small bundle. The flag is reset, because a cache is valid only for the flags that it records.
+    if (name in COMMANDS) setFlagsFromString('--no-lazy');
     const script = compile(file);
     setFlagsFromString('--lazy');
-    writeFileSync(cacheOf(file), script.createCachedData());
+    fs.writeFileSync(`${file}.v8`, script.createCachedData());
   }
-};
+}
+
+module.exports = { COMMANDS, NATIVE, load, packageBundle, writeCaches };

@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 'use strict';
-// CommonJS on purpose: both settings of the server must come before its first ES module.
+// CommonJS on purpose: an ES module would use the thread pool before its size is set.
 if (process.argv[2] === 'server') {
   refuseFewFiles();
-  // libuv reads this at the pool's first use, and loading an ES module already uses it. The drives share the pool for their
-  // concurrent fdatasync calls; four threads would make drives wait for each other.
+  // libuv reads this at the pool's first use. The drives share the pool for their concurrent fdatasync calls; four
+  // threads would make drives wait for each other.
   process.env.UV_THREADPOOL_SIZE ??= '32';
   // Keeps startup garbage from staying in every thread. src/server/process/heap-limits.ts takes over once the server is
   // up.
@@ -45,8 +45,9 @@ if (process.argv.length === 3 && ['--version', '-v', '-version'].includes(proces
 }
 
 async function run(argv) {
-  const runBundled = await require('./bundles.js').load(argv.find((text) => !text.startsWith('-')) ?? '');
-  if (await runBundled?.(argv)) return;
-  const { main } = await import('../dist/src/view/main.js');
-  await main(require('node:path').join(__dirname, '..'), argv);
+  const { COMMANDS, load } = require('./bundles.js');
+  const name = argv.find((text) => !text.startsWith('-'));
+  const bundle = Object.keys(COMMANDS).find((key) => COMMANDS[key].includes(name));
+  if (bundle !== undefined && (await (await load(bundle)).run(name, argv))) return;
+  await load('main').run(argv);
 }

@@ -14,6 +14,19 @@ const ROOT = join(import.meta.dirname, '../..');
 const folder = temporaryFolder('package');
 afterAll(() => folder[Symbol.dispose]());
 
+it('admits no version of Node.js that a dependency rejects', () => {
+  const { satisfies, minVersion } = createRequire(join(ROOT, 'node_modules/@oclif/core/'))('semver') as {
+    satisfies: (version: unknown, range: string) => boolean;
+    minVersion: (range: string) => unknown;
+  };
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { optional?: boolean; engines?: { node?: string } }>;
+  };
+  for (const range of packages['']!.engines!.node!.split('||'))
+    for (const [path, { optional, engines }] of Object.entries(packages))
+      expect(optional === true || satisfies(minVersion(range), engines?.node ?? '*'), path).toBe(true);
+});
+
 describe('require', () => {
   it('works in a context that loads no ES modules, as that of Jest', async () => {
     const path = join(ROOT, 'bin/require.js');

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
@@ -7,11 +7,11 @@ import { temporaryFolder } from '../e2e/server-process.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** An installation with only the bundles, so that a command that falls back to the modules fails. */
+/** An installation with neither packages nor the `main` bundle, so that a command that falls back to it fails. */
 function install(folder: string): (...args: string[]) => Promise<{ stdout: string }> {
   for (const path of ['bin', 'dist/bundles', 'package.json'])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  rmSync(join(folder, 'dist/bundles/main.js'));
   mkdirSync(join(folder, 'files'));
   writeFileSync(join(folder, 'files/a.txt'), 'text');
   return (...args) =>
@@ -26,7 +26,7 @@ it('runs a command from its bundle, also with global flags first and a single da
   const { stdout } = await mts('--json', 'ls', '-recursive', 'files');
   expect(stdout.match(/"key":"[^"]*"/g)).toEqual(['"key":"a.txt"', '"key":"b.txt"']);
   // Here `ls` is the value of a flag.
-  await expect(mts('--config-dir', 'ls', 'alias', 'list')).rejects.toThrow(/view\/main\.js/);
+  await expect(mts('--config-dir', 'ls', 'alias', 'list')).rejects.toThrow(/bundles\/main\.js/);
 });
 
 it('runs a command whose code cache is missing or from another version of V8', async () => {
@@ -34,14 +34,30 @@ it('runs a command whose code cache is missing or from another version of V8', a
   const mts = install(String(folder));
   const bundles = join(String(folder), 'dist/bundles');
   for (const name of readdirSync(bundles)) if (name.endsWith('.v8')) rmSync(join(bundles, name));
-  writeFileSync(join(bundles, 'ls.js.v8'), Buffer.alloc(4096, 7));
+  writeFileSync(join(bundles, 'listing.js.v8'), Buffer.alloc(4096, 7));
   expect((await mts('cat', 'files/a.txt')).stdout).toBe('text');
   expect((await mts('ls', 'files')).stdout).toMatch(/ a\.txt\n$/);
 });
 
-it('waits for every module that is evaluated asynchronously', () => {
-  const text = readFileSync(join(ROOT, 'dist/bundles/cp.js'), 'utf8');
-  const names = [...text.matchAll(/(init_\w+) = __esm\(\{\s+async /g)].map(([, name]) => name);
+it.each(['transfer', 'main'])('waits for every asynchronous module of the %s bundle', (bundle) => {
+  const text = readFileSync(join(ROOT, `dist/bundles/${bundle}.js`), 'utf8');
+  const names = [...text.matchAll(/(init_\w+)=\s*__esm\(\s*\{\s*async/g)].map(([, name]) => name);
+  const unawaited = new Set([...text.matchAll(/(?<!await\s+)\b(init_\w+)\(\s*\)\s*[;}]/g)].map(([, name]) => name));
   expect(names).toContain('init_digest');
-  expect(names.filter((name) => new RegExp(`^ *${name}\\(\\);`, 'm').test(text))).toEqual([]);
+  expect(names.filter((name) => unawaited.has(name))).toEqual([]);
+});
+
+it('has every package that is loaded on first use, without node_modules', async () => {
+  using folder = temporaryFolder('bundles');
+  install(String(folder));
+  const names = readdirSync(join(ROOT, 'dist/bundles')).flatMap((file) => /^package-.*(?=\.js$)/.exec(file) ?? []);
+  const script = `for (const name of process.argv.slice(1)) {
+    const bundle = require('./bin/bundles.js').load(name);
+    for (const [specifier, load] of [bundle.import, bundle.require].flatMap(Object.entries))
+      if (specifier !== 'oclif/typescript') Promise.resolve(load()).then(() => console.log(specifier));
+  }`;
+  const { stdout } = await promisify(execFile)(process.execPath, ['-e', script, ...names], { cwd: String(folder) });
+  expect(stdout.split('\n')).toEqual(
+    expect.arrayContaining(['ssh2', 'pg', '@platformatic/kafka', '@aws-sdk/client-s3']),
+  );
 });

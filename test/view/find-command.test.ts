@@ -1,10 +1,17 @@
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { expect, it } from 'vitest';
 
 import { findCommand } from '../../src/view/cli/find-command.js';
 
-const isFound = (...args: string[]): boolean => findCommand(join(import.meta.dirname, '../..'), args) !== undefined;
+const ROOT = join(import.meta.dirname, '../..');
+const modules = Object.fromEntries(
+  readdirSync(join(ROOT, 'commands'), { recursive: true, encoding: 'utf8' })
+    .map((file) => `dist/commands/${file.replace(/\.ts$/, '.js')}`)
+    .map((file) => [file, () => import(join(ROOT, file))]),
+);
+const isFound = (...args: string[]): boolean => findCommand(ROOT, modules, args) !== undefined;
 
 it('finds commands by their names, whatever follows', () => {
   for (const line of [

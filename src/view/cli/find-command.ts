@@ -1,28 +1,30 @@
 /**
- * Fast path that loads a command from the file named after it. The framework first reads the table of all commands and
+ * Fast path that loads a command by the file named after it. The framework first reads the table of all commands and
  * flags twice, which takes half of a small command's run time.
  */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { asksForHelp, runCommand, type CommandClass } from './run-command.js';
 
+/** Loaders of the bundled commands, by the path of their compiled file: `dist/commands/admin/info.js`. */
+export type CommandModules = Readonly<Record<string, () => Promise<{ readonly default: CommandClass }>>>;
+
 /** Returns undefined if the framework must resolve it: help, aliases, topics and unknown commands. */
-export function findCommand(root: string, args: readonly string[]): (() => Promise<void>) | undefined {
+export function findCommand(
+  root: string,
+  modules: CommandModules,
+  args: readonly string[],
+): (() => Promise<void>) | undefined {
   if (asksForHelp(args)) return undefined;
+  const files = Object.keys(modules);
   const words: string[] = [];
-  let folder = join(root, 'dist/commands');
+  let folder = 'dist/commands';
   for (const word of args) {
     if (!/^[a-z][a-z0-9-]*$/.test(word)) break;
-    const path = join(folder, word);
-    if (!existsSync(path) && !existsSync(`${path}.js`)) break;
+    const path = `${folder}/${word}`;
+    if (!files.some((file) => file === `${path}.js` || file.startsWith(`${path}/`))) break;
     words.push(word);
     folder = path;
   }
-  const file = `${folder}.js`;
-  if (words.length === 0 || !existsSync(file)) return undefined;
-  return async () => {
-    const { default: Found } = (await import(pathToFileURL(file).href)) as { default: CommandClass };
-    await runCommand(root, words.join(':'), Found, args.slice(words.length));
-  };
+  const load = modules[`${folder}.js`];
+  if (load === undefined) return undefined;
+  return async () => runCommand(root, words.join(':'), (await load()).default, args.slice(words.length));
 }

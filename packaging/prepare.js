@@ -1,0 +1,37 @@
+/** npm runs this in a checkout: after `npm ci`, before `npm pack`, and in its clone for an installation from a git URL. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+const { env } = process;
+
+// The settings of a global installation would apply to the commands below.
+const localEnv = Object.fromEntries(
+  Object.entries(env).filter(([name]) => !/^npm_config_(?:global|location)$/i.test(name)),
+);
+const npm = (...args) => execFileSync('npm', args, { env: localEnv, stdio: ['ignore', 2, 2] });
+
+/**
+ * To install the clone's dependencies, npm runs `npm install` in it with the user's settings. With `--global`, that
+ * installs nothing there, and replaces the package's future directory with a link to the clone, which npm then deletes.
+ */
+function undoGlobalLink() {
+  const target = join(env.npm_config_global_prefix ?? '', 'lib/node_modules/mts');
+  if (!lstatSync(target, { throwIfNoEntry: false })?.isSymbolicLink()) return;
+  if (!existsSync(target) || realpathSync(target) !== realpathSync('.')) return;
+  unlinkSync(target);
+  mkdirSync(target);
+}
+
+if (basename(process.cwd()).startsWith('git-clone')) {
+  // npm runs this twice; the first time is part of that `npm install`.
+  if (env._PACOTE_NO_PREPARE_ === undefined) {
+    undoGlobalLink();
+    if (!existsSync('node_modules/esbuild')) npm('ci', '--ignore-scripts', '--include=dev', '--include=optional');
+    // An installation needs neither the compiler's output nor a type check, and oclif.manifest.json is committed.
+    for (const step of ['build:wasm', 'build:console', 'build:commands']) npm('run', step);
+  }
+} else if (env.npm_config_ignore_scripts !== 'true' && !(env.npm_command === 'exec' && existsSync('dist/bundles'))) {
+  // npm 10 runs this script even with --ignore-scripts, and `npx mts` runs it every time.
+  npm('run', 'build');
+}

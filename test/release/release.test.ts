@@ -1,0 +1,185 @@
+/** The files that `npm run release` writes, installed and used as users do. Needs root. */
+import { execFile, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { inBareRoot, inOverlay } from './private-root.js';
+
+const ROOT = join(import.meta.dirname, '../..');
+const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
+const folder = temporaryFolder('release');
+const at = (...path: string[]): string => join(String(folder), ...path);
+const EXECUTABLE = at(`release/mts-linux-${process.arch}`);
+
+/** Without the variables that describe this checkout to npm. */
+const environment = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^npm_config_.*prefix$|^INIT_CWD$/.test(name)),
+);
+
+async function run(program: string, args: string[], cwd = at(), env: NodeJS.ProcessEnv = {}): Promise<string> {
+  return (await promisify(execFile)(program, args, { cwd, env: { ...environment, ...env } })).stdout;
+}
+
+const aliasOf = ({ url }: ServerProcess): NodeJS.ProcessEnv => ({
+  MC_HOST_srv: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`),
+});
+
+/** @param [inside] the path of `directory` for `mts` */
+async function expectRoundTrip(
+  mts: (...args: string[]) => Promise<string>,
+  directory: string,
+  inside = directory,
+): Promise<void> {
+  const content = randomBytes(20_000_000);
+  writeFileSync(join(directory, 'in.bin'), content);
+  await mts('mb', 'srv/files');
+  await mts('cp', `${inside}/in.bin`, 'srv/files/a.bin');
+  await mts('cp', 'srv/files/a.bin', `${inside}/out.bin`);
+  expect(readFileSync(join(directory, 'out.bin')).equals(content)).toBe(true);
+}
+
+beforeAll(() => run(process.execPath, [join(ROOT, 'packaging/release.js'), at('release')]));
+afterAll(() => folder[Symbol.dispose]());
+
+it('has checksums and the licences of what it contains', async () => {
+  const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], at('release'));
+  expect(checked.match(/: OK$/gm)).toHaveLength(4);
+  const licenses = readFileSync(at('release/THIRD-PARTY-LICENSES'), 'utf8');
+  for (const name of ['Node.js', 'highwayhasher', '@oclif/core', '@aws-sdk/client-s3', 'ssh2', 'ink', 'preact'])
+    expect(licenses.includes(`${name} `), name).toBe(true);
+});
+
+describe('the executable', () => {
+  it('is at most 35 MB larger than Node.js', () => {
+    expect(statSync(EXECUTABLE).size - statSync(process.execPath).size).toBeLessThan(35e6);
+  });
+
+  it('works for a non-root user in a read-only root file system without Node.js', async () => {
+    const { data, program } = inBareRoot(at('bare'), EXECUTABLE, 'exec');
+    const env = { MINIO_BROWSER: 'on', MINIO_COMPRESSION_ENABLE: 'on', MINIO_CI_CD: '1', MTS_REQUEST_WORKERS: '2' };
+    await using server = await ServerProcess.start(['/data/drive{1...4}'], env, { program: program('minio') });
+    const mts = (...args: string[]): Promise<string> => run(program('mc'), args, at(), aliasOf(server));
+    const workers = (): string[] =>
+      readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, 'utf8').match(/\d+/g) ?? [];
+    await expect.poll(workers).toHaveLength(2);
+    expect(statSync(`/proc/${server.pid}`).uid).toBe(65534);
+    expect(await run(program('minio'), ['--version'])).toMatch(/^minio version RELEASE/);
+
+    await expectRoundTrip(mts, data, '/data');
+    writeFileSync(join(data, 'a.csv'), `name,total\n${'a,1\n'.repeat(5000)}b,2\n`);
+    await mts('cp', '/data/a.csv', 'srv/files');
+    expect(await mts('sql', '-e', "select name from s3object where total = '2'", 'srv/files/a.csv')).toBe('b\n');
+    expect(await mts('format', 'inspect', '/data/drive{1...4}')).toContain('/data/drive4');
+    expect(await mts('admin', 'user', 'add', '--help')).toContain('USAGE');
+    expect(await mts('autocomplete', 'words', 'bash', '--', 'mts ls srv/fi')).toContain('srv/files/');
+    await mts('admin', 'user', 'add', 'srv', 'reader', 'reader-secret');
+
+    const page = await (
+      await fetch(server.url, { headers: { accept: 'text/html', 'user-agent': 'Mozilla/5.0' } })
+    ).text();
+    const script = await fetch(new URL(/src="([^"]+\.js)"/.exec(page)![1]!, server.url));
+    expect([script.status, script.headers.get('content-type')]).toEqual([200, 'text/javascript; charset=utf-8']);
+
+    const command = `stty rows 40 cols 140; ${program('mts')} dashboard srv`;
+    const dashboard = spawn('script', ['--quiet', '--return', '--flush', '--command', command, '/dev/null'], {
+      env: { PATH: process.env['PATH'], TERM: 'xterm', ...aliasOf(server) },
+    });
+    let screen = '';
+    dashboard.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
+    await expect.poll(() => screen).toContain(`127.0.0.1:${server.port}`);
+    dashboard.stdin.write('q');
+    expect(await once(dashboard, 'exit')).toEqual([0, null]);
+
+    await mts('admin', 'service', 'restart', '--json', 'srv');
+    await expect.poll(() => mts('cat', 'srv/files/a.csv')).toMatch(/b,2\n$/);
+    // The add-ons are loaded, and no file is left of them.
+    expect(readFileSync(`/proc/${server.pid}/maps`, 'utf8')).toMatch(/r-xp .*\/tmp\/\.mts-\S+ \(deleted\)/);
+    expect(readdirSync(`/proc/${server.pid}/root/tmp`)).toEqual([]);
+    expect(server.output).not.toMatch(/native/);
+    expect(await server.end()).toBe(0);
+  });
+
+  it('works without its add-ons if /tmp is mounted with noexec, and says so', async () => {
+    const { data, program } = inBareRoot(at('noexec'), EXECUTABLE, 'noexec');
+    await using server = await ServerProcess.start(['/data/drive'], {}, { program: program('mts') });
+    await expectRoundTrip((...args) => run(program('mts'), args, at(), aliasOf(server)), data, '/data');
+    expect(server.output.match(/Set TMPDIR/g)).toHaveLength(1);
+  });
+});
+
+it('has a Debian package that keeps configuration and data through an upgrade and a removal', async () => {
+  const shell = inOverlay(at('debian'));
+  const sh = (script: string): Promise<string> => run(shell, [script]);
+  const deb = at(
+    'release',
+    readdirSync(at('release')).find((name) => name.endsWith('.deb'))!,
+  );
+  await sh(`dpkg-deb --raw-extract ${deb} older && sed -i 's/^Version: .*/Version: 0.0.1/' older/DEBIAN/control
+    dpkg-deb -Znone --build older older.deb && dpkg --install older.deb
+    echo MINIO_SITE_NAME=kept >>/etc/default/mts
+    install -d -o mts -g mts /var/lib/mts && echo kept >/var/lib/mts/data`);
+  await sh(`dpkg --install ${deb}`);
+  expect(await sh('dpkg-query --show mts')).toBe(`mts\t${version}\n`);
+  expect(await sh('setpriv --reuid mts /usr/bin/mts --version')).toContain(`mts version ${version} `);
+  expect(await sh('stat -c %a /etc/default/mts; tail -1 /etc/default/mts')).toBe('600\nMINIO_SITE_NAME=kept\n');
+  expect(await sh('systemd-analyze verify --man=no --recursive-errors=no mts.service 2>&1')).toBe('');
+  const complete = 'COMP_WORDS=(mts); COMP_LINE="mts dashb"; COMP_POINT=9; _mts; echo $COMPREPLY';
+  expect(await sh(`bash -c '. /usr/share/bash-completion/completions/mts; ${complete}'`)).toBe('dashboard\n');
+
+  await sh('dpkg --remove mts; test ! -e /usr/bin/mts');
+  expect(await sh('tail -1 /etc/default/mts')).toBe('MINIO_SITE_NAME=kept\n');
+  await sh('dpkg --purge mts; test ! -e /etc/default/mts');
+  expect(await sh('cat /var/lib/mts/data; stat -c %U /var/lib/mts')).toBe('kept\nmts\n');
+});
+
+describe('the npm package', () => {
+  const tarball = (): string => at(`release/mts-${version}.tgz`);
+
+  /** A repository with the files of the working tree. */
+  function gitUrl(): string {
+    const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: at('repository') });
+    if (!existsSync(at('repository'))) {
+      const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '--', ':!test'], {
+        cwd: ROOT,
+        encoding: 'utf8',
+      });
+      for (const file of files.trim().split('\n')) cpSync(join(ROOT, file), at('repository', file));
+      git('init', '--quiet');
+      git('add', '.');
+      git('-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '--quiet', '--message=Test');
+    }
+    return `git+file://${at('repository')}`;
+  }
+
+  async function expectInstallation(source: string, isGlobal: boolean): Promise<void> {
+    using home = temporaryFolder('installation');
+    const prefix = String(home);
+    mkdirSync(join(prefix, 'lib'));
+    writeFileSync(join(prefix, 'package.json'), '{}');
+    const flags = ['--prefer-offline', '--no-audit', ...(isGlobal ? ['--global', '--prefix', prefix] : [])];
+    await run('npm', ['install', ...flags, source], prefix, { CC: 'false', CXX: 'false' });
+    const packages = join(prefix, isGlobal ? 'lib/node_modules' : 'node_modules');
+    expect(parseInt(await run('du', ['--summarize', '--block-size=1', packages]))).toBeLessThan(50e6);
+
+    const program = join(prefix, isGlobal ? 'bin/mts' : 'node_modules/.bin/mts');
+    await using server = await ServerProcess.start([join(prefix, 'drive')], { MINIO_BROWSER: 'on' }, { program });
+    await expectRoundTrip((...args) => run(program, args, prefix, aliasOf(server)), prefix);
+    expect(readFileSync(`/proc/${server.pid}/maps`, 'utf8')).toMatch(/highwayhasher-.*\.node/);
+    if (isGlobal) return;
+    const test = `import { startServer } from 'mts'; const server = await startServer();
+      console.log((await fetch(server.url + '/minio/health/live')).status); await server.close();`;
+    expect(await run(process.execPath, ['--input-type=module', '--eval', test], prefix)).toBe('200\n');
+  }
+
+  it('installs globally from the tarball', () => expectInstallation(tarball(), true));
+  it('installs into a project from the tarball', () => expectInstallation(tarball(), false));
+  it('installs globally from a git URL', { timeout: 900_000 }, () => expectInstallation(gitUrl(), true));
+  it('installs into a project from a git URL', { timeout: 900_000, tags: ['soak'] }, () =>
+    expectInstallation(gitUrl(), false),
+  );
+});
