@@ -8,6 +8,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
 import type { Place, RemotePlace } from '../transfer/place.js';
+import { pagesAhead } from './pages-ahead.js';
 
 export interface Listed {
   readonly type: 'file' | 'folder';
@@ -91,7 +92,7 @@ async function* listBucket(
       yield* folders(page);
     }
   } else {
-    for await (const page of pages((marker) => s3.listObjects(bucket, { ...common, marker }))) {
+    for await (const page of pagesAhead((marker) => s3.listObjects(bucket, { ...common, marker }))) {
       for (const object of page.entries) {
         const type = !isRecursive && object.key.endsWith('/') && object.sizeBytes === 0 ? 'folder' : 'file';
         yield { ...object, bucket, name: nameOf(object.key), type, versionOrdinal: 1 };
