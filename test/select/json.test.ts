@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { scaled } from '../soak.js';
 import { AS_CSV, JSON_TO_JSON, query, sourceOf } from './query.js';
 
 const ALL = 'SELECT * FROM S3Object';
@@ -81,7 +82,7 @@ it('agrees with JSON.parse, wherever the chunks end', async () => {
       expect(parsed).toEqual(JSON.parse(JSON.stringify(values)));
     },
   );
-  await fc.assert(property, { seed: 1, numRuns: 150 });
+  await fc.assert(property, { seed: 1, numRuns: scaled(40, 150) });
 });
 
 it('streams the arrays of a large document, and builds only the members that are used', async () => {

@@ -15,7 +15,7 @@ import {
 import { startServer } from '../../src/index.js';
 import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
 import { sealPayload } from '../../src/wire/index.js';
-import { temporaryFolder } from '../e2e/server-process.js';
+import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { request } from '../s3/requester.js';
 import { AccessServer, ROOT, type Keys } from './access-fixture.js';
 
@@ -88,7 +88,7 @@ describe('drives of Silo', () => {
         expect(readdirSync(join(drives[0]!, SYSTEM_VOLUME, 'config/iam'), { recursive: true }).join()).not.toContain(
           'alice.json',
         ),
-      { timeout: 60_000 },
+      { timeout: WAIT_MS },
     );
   });
 });

@@ -32,7 +32,7 @@ it('breaks the download if reading an object fails midway', async () => {
   const { download, object } = await startDownload();
   object.destroy();
   await expect(download.arrayBuffer()).rejects.toThrow('terminated');
-}, 15_000);
+});
 
 it('stops reading the object if the download is cancelled', async () => {
   const { download, object } = await startDownload();

@@ -8,8 +8,10 @@ const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
 
 function statsOf(file: string): Stats | undefined {
   try {
-    return statSync(file, { throwIfNoEntry: false });
+    // Since Node.js 22, `throwIfNoEntry: false` also hides ENOTDIR.
+    return statSync(file);
   } catch (error) {
+    if (isErrno(error, 'ENOENT')) return undefined;
     if (!isErrno(error, 'ENOTDIR')) throw error;
     throw new UsageError(
       `${dirname(file)} is not a directory; a configuration directory was expected.`,

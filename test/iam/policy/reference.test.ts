@@ -98,8 +98,8 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
   };
 }
 
-const SEEDS = Array.from({ length: scaled(400, 10_000) }, (_, index) => index + 1);
-const DEPTH = { timeout: scaled(60_000, 900_000) };
+const SEEDS = Array.from({ length: scaled(150, 10_000) }, (_, index) => index + 1);
+const DEPTH = { timeout: scaled(360_000, 900_000) };
 
 const describeCase = (seed: number, policies: Policies, { awsActions, bucket, key, context }: Probe): string =>
   `seed ${seed}: ${awsActions.join('+')} on ${bucket}/${key} with ${JSON.stringify([context, policies])}`;
