@@ -1,11 +1,9 @@
 /**
- * The S3 request pipeline: request ID, signature, routing, handler, response. Handlers return values; only this file
- * and `send.ts` touch the response.
+ * The S3 request pipeline: request ID, signature, routing, handler, response. Handlers return values; only
+ * `response/responder.ts` and `response/send.ts` write the response.
  */
-import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { isStorageError, type Clock, type Log, type Random, type Tracer } from '../base/index.js';
-import type { EventName } from '../bucket/index.js';
+import { isStorageError, type Tracer } from '../base/index.js';
 import type { CompressionRules, Kms } from '../content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
 import type { Authority, PolicyListener, Requester } from '../iam/index.js';
@@ -15,24 +13,24 @@ import { AccessLog } from './access-log/access-log.js';
 import { Access, requirePermissions, neededFor, type Permission } from './access/access.js';
 import { bucketPolicyFor } from './access/bucket-policies.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
-import { bucketCorsHeaders, corsHeaders, corsRulesOf, isPreflight, preflight } from './response/cors.js';
-import { errorResponse } from './response/error-response.js';
+import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
-import type { EventSubject, S3Context, S3Request, S3Response } from './handler.js';
-import { ClientDisconnected, send } from './response/send.js';
-import { S3Error, reasonsOf, toS3Error } from './errors.js';
+import type { S3Context, S3Response } from './handler.js';
+import { Responder, type ResponderOptions } from './response/responder.js';
+import { HandlerRequest, type Publisher } from './handler-request.js';
+import { S3Error } from './errors.js';
 import { Exchange } from './exchange.js';
 import { readForm } from './form/reader.js';
 import { acceptForm, isForm } from './form/upload.js';
 import { handlers } from './handlers/index.js';
 import { postObject } from './handlers/post-object.js';
 import { actionsOf, type OperationName } from './operations.js';
-import { checkBucketName, trimKey, checkKey } from './parameters/values.js';
+import { checkBucketName, checkKey } from './parameters/values.js';
 import { formParameters } from './parameters/write.js';
-import { payloadKind, RequestBody, type UploadBody } from './request/body.js';
+import { payloadKind, RequestBody } from './request/body.js';
 import { refuseRepeatedHeaders, restoreHoistedHeaders } from './request/headers.js';
 import { parseTarget, Query, type RequestTarget } from './request/query.js';
-import { header, type Identity, type MessageHead, type RawRequest } from './request/request.js';
+import { header, type Identity, type RawRequest } from './request/request.js';
 import { bucketOfHost } from './request/virtual-host.js';
 import { route } from './router.js';
 import { authenticate, isAnonymous, sessionToken } from './signature/auth.js';
@@ -42,7 +40,7 @@ import type { AuthContext, Verified } from './signature/sigv4/verify.js';
 import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
 import type { Traffic } from './traffic.js';
 
-interface S3HandlerOptions {
+interface S3HandlerOptions extends ResponderOptions {
   readonly store: ObjectStore;
   readonly kms?: Kms | undefined;
   /** Encrypts new objects even if encryption is not requested: MINIO_KMS_AUTO_ENCRYPTION. */
@@ -58,19 +56,8 @@ interface S3HandlerOptions {
   readonly sites?: S3Context['sites'];
   readonly proxy?: S3Context['proxy'];
   readonly deploymentId?: string | undefined;
-  /** Region that signatures must name and GetBucketLocation returns; empty accepts any. */
-  readonly region: string;
   /** Base domains for virtual-hosted-style requests: MINIO_DOMAIN. */
   readonly domains?: readonly string[] | undefined;
-  /** The web console shares its origin with objects shown in a browser, whose scripts must not run in that origin. */
-  readonly isBesideConsole?: boolean | undefined;
-  /** Allowed CORS origins, with `*` wildcards: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
-  readonly origins?: (() => readonly string[]) | undefined;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
-  /** The Server header, e.g. `mts/0.1.0`. */
-  readonly serverName: string;
   /** Request counters. */
   readonly traffic: Traffic;
   /** Receives every request while it has subscribers. */
@@ -90,17 +77,6 @@ export function createS3Handler(
   return (message, response) => void handler.answer(message, response);
 }
 
-/** A CSP sandbox that lets a page from a bucket work as usual, but in an opaque origin. */
-const WITHOUT_ORIGIN =
-  'sandbox allow-downloads allow-forms allow-modals allow-popups allow-popups-to-escape-sandbox allow-presentation allow-scripts allow-top-navigation-by-user-activation';
-
-/**
- * The rest of a rejected upload is drained up to this limit, so that the client sees the response and not a connection
- * reset: many read only after sending the last byte. Clients send parts of 5 to 16 MiB.
- */
-const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
-const DRAIN_MS_MAX = 5000;
-
 const NO_TARGET: RequestTarget = {
   rawPath: '/',
   rawQuery: '',
@@ -116,7 +92,7 @@ class S3Handler {
   readonly #keys = new SigningKeys();
   readonly #access: Access;
   readonly #accessLog: AccessLog;
-  readonly #hostId: string;
+  readonly #responder: Responder;
   readonly #idPrefix: string;
   #requestCount = 0;
 
@@ -141,7 +117,7 @@ class S3Handler {
     this.#access = new Access(options.authority, options.store, options.clock);
     this.#accessLog = new AccessLog(this.#context, options);
     options.defer(() => this.#accessLog.close());
-    this.#hostId = createHash('sha256').update(options.random.bytes(16)).digest('hex');
+    this.#responder = new Responder(options);
     this.#idPrefix = Buffer.from(options.random.bytes(4)).toString('hex').toUpperCase();
   }
 
@@ -161,7 +137,7 @@ class S3Handler {
             'A CORS preflight (OPTIONS) request requires the Origin and Access-Control-Request-Method headers.',
           );
         // A load balancer's health check.
-        await this.#send(exchange, { status: 200 });
+        await this.#responder.send(exchange, { status: 200 });
         return;
       }
       request = {
@@ -173,9 +149,9 @@ class S3Handler {
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
         : await this.#handle(request, exchange);
-      await this.#send(exchange, answer);
+      await this.#responder.send(exchange, answer);
     } catch (error) {
-      await this.#fail(request, exchange, error);
+      await this.#responder.fail(request, exchange, error);
     } finally {
       exchange.end(request.target, clock, traffic, tracer);
       this.#accessLog.note(exchange, request.target);
@@ -276,7 +252,7 @@ class S3Handler {
       userAgent: message.headers['user-agent'] ?? '',
       range: message.headers.range,
       requestId,
-      hostId: this.#hostId,
+      hostId: this.#responder.hostId,
     };
     return (name, about) => publishEvent(context, events, { bucket: target.bucket, name, about }, cause);
   }
@@ -340,118 +316,9 @@ class S3Handler {
     return { nowMs: clock.now(), region, keys: this.#keys, lookup: identityLookup(authority) };
   }
 
-  async #fail(request: RawRequest, exchange: Exchange, error: unknown): Promise<void> {
-    exchange.error = error;
-    if (error instanceof ClientDisconnected) return;
-    const { response, requestId } = exchange;
-    const s3Error = toS3Error(error);
-    exchange.error = s3Error;
-    const { bucket, key, rawPath } = request.target;
-    if (s3Error.status >= 500 && s3Error.status !== 501) {
-      const { cause: error } = s3Error;
-      // Expected errors are explained by their messages; unexpected ones need a stack trace.
-      const cause =
-        error instanceof Error ? (s3Error.code !== 'InternalError' && reasonsOf(error)) || error.stack : error;
-      this.#options.log.error(`${request.method} ${rawPath} failed: ${s3Error.code}`, {
-        requestId,
-        bucket,
-        key,
-        cause,
-      });
-    }
-    if (response.headersSent || response.destroyed) {
-      // The status was already sent: only a broken connection shows the client that the body is incomplete.
-      response.destroy();
-      return;
-    }
-    const context = { method: request.method, bucket, key, resource: rawPath, requestId, hostId: this.#hostId };
-    try {
-      await this.#send(exchange, errorResponse(s3Error, context));
-    } catch (failure) {
-      if (!(failure instanceof ClientDisconnected))
-        this.#options.log.error('sending an error response failed', { requestId, cause: failure });
-      response.destroy();
-    }
-  }
-
-  async #send(exchange: Exchange, answer: S3Response): Promise<void> {
-    const { message, response, requestId } = exchange;
-    const headers: Record<string, string> = {
-      Server: this.#options.serverName,
-      'x-amz-request-id': requestId,
-      'x-amz-id-2': this.#hostId,
-      Vary: 'Origin',
-      'X-Content-Type-Options': 'nosniff',
-      ...answer.headers,
-    };
-    // The AWS SDKs read the region from any response, including an error.
-    if (this.#options.region !== '') headers['x-amz-bucket-region'] = this.#options.region;
-    if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
-    else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
-    // Browsers never navigate with an Authorization header. PDF files have no origin, and their viewer fails in a
-    // sandbox.
-    if (
-      this.#options.isBesideConsole === true &&
-      message.headers.authorization === undefined &&
-      headers['Content-Type'] !== 'application/pdf'
-    )
-      headers['Content-Security-Policy'] = WITHOUT_ORIGIN;
-    const hasUnread = hasUnreadBody(message);
-    if (hasUnread) headers['Connection'] = 'close';
-    const { clock } = this.#options;
-    const sent = await send(response, answer, headers, { isLast: !hasUnread, monotonicMs: () => clock.monotonicMs() });
-    exchange.recordResponse(answer, headers, sent);
-    if (!hasUnread) return;
-    await drain(message);
-    response.end();
-  }
-
   #nextId(): string {
     this.#requestCount = (this.#requestCount + 1) % 0x1_0000_0000;
     return this.#idPrefix + this.#requestCount.toString(16).toUpperCase().padStart(8, '0');
-  }
-}
-
-type Publisher = (name: EventName, about: EventSubject) => Promise<void>;
-
-/** The request as handlers and parameter parsers see it. Its abort signal is created on first use. */
-class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRequest {
-  readonly message: MessageHead;
-  readonly method: string;
-  readonly target: RequestTarget;
-  readonly bucket: string;
-  readonly key: string;
-  #abort: AbortController | undefined;
-
-  constructor(
-    raw: RawRequest,
-    readonly body: B,
-    readonly permission: Permission,
-    readonly response: ServerResponse,
-    private readonly publisher: Publisher | undefined,
-  ) {
-    this.message = raw.message;
-    this.method = raw.method;
-    this.target = raw.target;
-    this.bucket = raw.target.bucket;
-    this.key = trimKey(raw.target.key);
-  }
-
-  tell(name: EventName, about: EventSubject): Promise<void> | undefined {
-    return this.publisher?.(name, about);
-  }
-
-  get signal(): AbortSignal {
-    if (!this.#abort) {
-      const abort = new AbortController();
-      this.#abort = abort;
-      const onClose = (): void => {
-        if (!this.response.writableFinished) abort.abort(new S3Error('IncompleteBody', 'The client disconnected.'));
-      };
-      if (this.response.destroyed) onClose();
-      else this.response.once('close', onClose);
-    }
-    return this.#abort.signal;
   }
 }
 
@@ -462,37 +329,4 @@ function acceptsAnyRegion({ method, target: { bucket, key, query } }: RawRequest
 
 function ignore(): void {
   // Without a listener, an `error` event would crash the process.
-}
-
-function hasUnreadBody(message: IncomingMessage): boolean {
-  if (message.complete || message.readableEnded) return false;
-  const length = message.headers['content-length'];
-  return (length !== undefined && length !== '0') || message.headers['transfer-encoding'] !== undefined;
-}
-
-/** Discards the body until it ends, the client disconnects, or a limit is reached. */
-function drain(message: IncomingMessage): Promise<void> {
-  // A client that still waits for "100 Continue" sends nothing.
-  if (message.headers.expect !== undefined && message.readableFlowing === null) return Promise.resolve();
-  return new Promise((resolve) => {
-    let drained = 0;
-    const timer = setTimeout(done, DRAIN_MS_MAX);
-    function done(): void {
-      clearTimeout(timer);
-      message.off('data', onData);
-      message.off('end', done);
-      message.off('close', done);
-      resolve();
-    }
-    function onData(chunk: Buffer): void {
-      drained += chunk.length;
-      if (drained > DRAIN_BYTES_MAX) done();
-    }
-    // A body reader that the store never consumed would pause the socket once its buffer is full.
-    message.removeAllListeners('data');
-    message.on('data', onData);
-    message.on('end', done);
-    message.on('close', done);
-    message.resume();
-  });
 }
