@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Flags } from '@oclif/core';
@@ -58,7 +59,7 @@ export default class Watch extends MtsCommand<typeof Watch> {
         if (!hasBegun) throw new Failure('Unable to watch on the specified bucket.', error);
       }
       this.itemFailed('The server is unreachable; events resume after reconnecting.');
-      await new Promise((again) => setTimeout(again, RETRY_MS));
+      await sleep(RETRY_MS);
     }
   }
 

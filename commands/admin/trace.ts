@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { parseDurationMs, UsageError } from '../../src/base/index.js';
 import { loadAdmin, type TraceType } from '../../src/client/index.js';
-import { loadCluster, parseDurationMs } from '../../src/operations/index.js';
+import { loadCluster } from '../../src/operations/index.js';
 import { AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/view/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;

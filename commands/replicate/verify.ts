@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { plural, UsageError } from '../../src/base/index.js';
 import {
   isS3Error,
   loadVerify,
@@ -131,14 +131,12 @@ function describe({ difference, key, versionId, isDeleteMarker, fields, reason, 
   return `${JSON.stringify(key)} (${version}): ${WORDS[difference]}${detail === undefined ? '' : ` (${detail})`}${repair}`;
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
 function summary(target: string, totals: Totals, oneSided = 'on one side only, as the rules allow'): string {
   const { versions, differences, outsideRules, sealed, unsearched } = totals;
   return (
-    `${target}: ${counted(versions, 'version')} compared, ${counted(differences, 'difference')}` +
+    `${target}: ${plural(versions, 'version')} compared, ${plural(differences, 'difference')}` +
     (outsideRules === 0 ? '' : `; ${outsideRules} ${oneSided}`) +
-    (sealed === 0 ? '' : `; ${counted(sealed, 'SSE-C object')} compared by time and size only`) +
+    (sealed === 0 ? '' : `; ${plural(sealed, 'SSE-C object')} compared by time and size only`) +
     (unsearched === undefined
       ? ''
       : `; not searched for keys that MinIO does not list, which needs admin:InspectData (${unsearched})`)
@@ -150,11 +148,11 @@ function describeSiteLine(line: SiteLine, old: string, next: string): string {
   if ('key' in line) return `${line.bucket}: ${describe(line)}`;
   if ('result' in line) {
     const { buckets, versions, losses, notCompared } = line.result;
-    const compared = `${counted(buckets, 'bucket')} and ${counted(versions, 'version')} compared.`;
+    const compared = `${plural(buckets, 'bucket')} and ${plural(versions, 'version')} compared.`;
     const result =
       losses === 0
         ? `${next} has everything that was compared.`
-        : `Do not switch off ${old}: ${counted(losses, 'problem')}.`;
+        : `Do not switch off ${old}: ${plural(losses, 'problem')}.`;
     return ['Not compared:', ...notCompared.map((text) => `  ${text}`), `${compared} ${result}`].join('\n');
   }
   const { bucket, kind, name, difference, fields, reason, isLoss, isNotReplicated } = line;

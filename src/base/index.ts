@@ -2,12 +2,12 @@
  * base: errors, limits, clock, logging and key order, shared by all modules. It does no I/O and imports no other
  * module.
  */
-export * from './typed-flags.js';
 export * from './clock.js';
 export * from './closest.js';
 export * from './content-type.js';
 export * from './copy-bytes.js';
 export * from './decode-text.js';
+export * from './duration.js';
 export * from './ellipses.js';
 export * from './error-text.js';
 export * from './errors.js';
@@ -17,13 +17,17 @@ export * from './key-order.js';
 export * from './limits.js';
 export * from './log.js';
 export * from './most-frequent.js';
+export * from './parallel.js';
 export * from './pause.js';
 export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';
 export * from './shared-places.js';
+export * from './signing-key.js';
 export * from './sizes.js';
 export * from './slots.js';
 export * from './thread.js';
 export * from './trace.js';
+export * from './typed-flags.js';
+export * from './values.js';
 export * from './wildcard.js';

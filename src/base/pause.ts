@@ -1,16 +1,44 @@
-/** Resolves after this time, or at once when the signal is or gets aborted; it never rejects, and does not keep the process alive. */
-export function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+/**
+ * Waiting. Foreground code uses `setTimeout` of `node:timers/promises`, which keeps the process alive and rejects when
+ * aborted. Background loops use `pause`, which does neither, and whose timer tests can replace.
+ */
+
+/** Calls back once after a delay; the result cancels the timer. */
+export type Schedule = (callback: () => void, delayMs: number) => () => void;
+
+export const scheduleByTimers: Schedule = (callback, delayMs) => {
+  const timer = setTimeout(callback, delayMs);
+  timer.unref();
+  return () => clearTimeout(timer);
+};
+
+/** Resolves after this time, or at once when the signal is or gets aborted. */
+export function pause(ms: number, signal: AbortSignal | undefined, schedule = scheduleByTimers): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
+    const abort = (): void => {
+      cancel();
       resolve();
     };
-    const timer = setTimeout(end, ms);
-    timer.unref();
-    signal?.addEventListener('abort', end, { once: true });
+    const cancel = schedule(() => {
+      signal?.removeEventListener('abort', abort);
+      resolve();
+    }, ms);
+    signal?.addEventListener('abort', abort, { once: true });
   });
+}
+
+/** Rejects with the error from `timedOut` if the work takes longer. The work is not canceled. */
+export async function withTimeout<T>(work: Promise<T>, timeoutMs: number, timedOut: () => Error): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(timedOut()), timeoutMs);
+  });
+  try {
+    return await Promise.race([work, timeout]);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Waits for a promise that never rejects, at most this long. */

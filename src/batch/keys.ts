@@ -1,7 +1,8 @@
 /** The keys that a job visits, each with its versions, newest first. */
+import { mapInOrder } from '../base/index.js';
 import { decodeVersion, isHidden, type XlVersionEntry } from '../format/index.js';
 import type { Task } from '../jobs/index.js';
-import { inOrder, type ObjectStore, type VersionInfo } from '../store/index.js';
+import type { ObjectStore, VersionInfo } from '../store/index.js';
 
 export const KEYS_AT_ONCE = 8;
 const PAGE = 1000;
@@ -58,7 +59,7 @@ export async function walkListing<V extends { readonly key: string }>(
   const { pass: firstPass = 0, key: after = '' } = task.position ?? {};
   for (const [pass, prefix] of prefixes.entries()) {
     if (pass < firstPass) continue;
-    const visited = inOrder(byKey(list(prefix, pass === firstPass ? after : '')), KEYS_AT_ONCE, async (listed) => {
+    const visited = mapInOrder(byKey(list(prefix, pass === firstPass ? after : '')), KEYS_AT_ONCE, async (listed) => {
       await task.paced(() => visit(listed));
       return listed.key;
     });

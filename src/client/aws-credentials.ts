@@ -1,7 +1,7 @@
 /** Credentials from the AWS SDK's providers, which cache them and renew temporary ones before they expire. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
-import { UsageError } from '../base/index.js';
+import { errorMessage, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import { silenceSdk } from './amazon.js';
 import { canonicalQuery, type Credentials, type Query } from './sign.js';
@@ -51,7 +51,7 @@ export async function awsCredentials(
   return async () => {
     const found = await provide().catch((error: unknown) => {
       throw new UsageError(
-        `No AWS credentials for the alias \`${name}\`: ${error instanceof Error ? error.message : String(error)}`,
+        `No AWS credentials for the alias \`${name}\`: ${errorMessage(error)}`,
         profile === undefined
           ? 'Set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this machine a role.'
           : `Check the profile \`${profile}\` in ~/.aws/config and ~/.aws/credentials.`,

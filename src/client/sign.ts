@@ -3,6 +3,7 @@
  * for servers and aliases that still require it. Pure functions of the request, the credentials and a time.
  */
 import { createHmac, hash } from 'node:crypto';
+import { deriveSigningKey } from '../base/index.js';
 
 export interface Credentials {
   readonly accessKey: string;
@@ -73,7 +74,7 @@ export function signingKey({ credentials, date, region }: SigningContext): Buffe
   const origin = `${day}/${region}/${credentials.secretKey}`;
   const known = signingKeys.get(credentials);
   if (known?.origin === origin) return known.key;
-  const key = hmac(hmac(hmac(hmac(`AWS4${credentials.secretKey}`, day), region), 's3'), 'aws4_request');
+  const key = deriveSigningKey(credentials.secretKey, day, region);
   signingKeys.set(credentials, { origin, key });
   return key;
 }

@@ -1,11 +1,12 @@
 /**
  * Precedence: the environment, then the stored value, then the default. An invalid stored value is treated as unset.
  */
+import { parseGoDurationMs } from '../base/index.js';
 import { nameOf, shown } from './place.js';
 import { MAIN_TARGET, storedValue, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed, SUBSYSTEMS, subsystemNamed, type SettingName } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
-import { milliseconds, normalizedValue, expectedValues } from './value-types.js';
+import { normalizedValue, expectedValues } from './value-types.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -66,7 +67,7 @@ export class Settings {
 
   /** Parses a duration setting. */
   milliseconds(name: SettingName, target = MAIN_TARGET): number {
-    return milliseconds(this.text(name, target));
+    return parseGoDurationMs(this.text(name, target)) ?? 0;
   }
 
   /** Parses a comma-separated setting. */

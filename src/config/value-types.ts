@@ -1,8 +1,5 @@
 /** Validates setting values. A type with a bar is a choice (`on|off`); a type with dots is a range (`1..500`). */
-import { switchOf } from '../base/index.js';
-
-const DURATION = /^[-+]?(0|(\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))*)$/;
-const MS_OF = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
+import { parseGoDurationMs, switchOf } from '../base/index.js';
 
 const TYPES = {
   string: { isRight: () => true, wanted: '' },
@@ -14,7 +11,10 @@ const TYPES = {
   },
   number: { isRight: (text: string) => /^\d{1,19}$/.test(text), wanted: 'a whole number of 0 or more' },
   count: { isRight: (text: string) => /^0*[1-9]\d{0,18}$/.test(text), wanted: 'a whole number of 1 or more' },
-  duration: { isRight: (text: string) => DURATION.test(text), wanted: 'a duration such as 30s, 10m or 1h30m' },
+  duration: {
+    isRight: (text: string) => parseGoDurationMs(text) !== undefined,
+    wanted: 'a duration such as 30s, 10m or 1h30m',
+  },
   url: {
     isRight: (text: string) => isUrl(text, /^https?:$/),
     wanted: 'a URL that begins with http:// or https://',
@@ -79,15 +79,6 @@ function rangeOf(type: ValueType): readonly [number, number] | undefined {
 
 const typeOf = (type: ValueType): (typeof TYPES)[keyof typeof TYPES] | undefined =>
   Object.hasOwn(TYPES, type) ? TYPES[type as keyof typeof TYPES] : undefined;
-
-/** @param text a valid duration */
-export function milliseconds(text: string): number {
-  const sum = [...text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)].reduce(
-    (total, [, count, unit]) => total + Number(count) * MS_OF[unit as keyof typeof MS_OF],
-    0,
-  );
-  return text.startsWith('-') ? -sum : sum;
-}
 
 function isUrl(text: string, scheme: RegExp): boolean {
   return URL.canParse(text) && scheme.test(new URL(text).protocol) && /^[^:]+:\/\/[^/]/.test(text);

@@ -1,23 +1,21 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
-import { errorMessage } from '../base/index.js';
+import { errorMessage, mapParallel } from '../base/index.js';
 import type { S3 } from '../client/index.js';
 import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
 
 /** Results in order. Stops at the first failure. */
-export async function mapLimited<T, R>(
+export function mapLimited<T, R>(
   items: readonly T[],
   signal: AbortSignal,
   work: (item: T) => Promise<R>,
 ): Promise<R[]> {
-  const results: R[] = [];
-  for (let start = 0; start < items.length; start += REQUESTS_AT_ONCE) {
+  return mapParallel(items, REQUESTS_AT_ONCE, (item) => {
     signal.throwIfAborted();
-    results.push(...(await Promise.all(items.slice(start, start + REQUESTS_AT_ONCE).map(work))));
-  }
-  return results;
+    return work(item);
+  });
 }
 
 /** A check that failed for some of its subjects, with the findings for the others. */
@@ -37,20 +35,16 @@ export async function checkEach(
   signal: AbortSignal,
   check: (subject: string) => Promise<Finding[]>,
 ): Promise<Finding[]> {
-  const results = subjects.map((): Finding[] => []);
   const failures: { subject: string; error: unknown }[] = [];
-  const pending = subjects.entries();
-  const work = async (): Promise<void> => {
-    for (const [index, subject] of pending) {
-      try {
-        signal.throwIfAborted();
-        results[index] = await check(subject);
-      } catch (error) {
-        failures.push({ subject, error });
-      }
+  const results = await mapParallel(subjects, REQUESTS_AT_ONCE, async (subject) => {
+    try {
+      signal.throwIfAborted();
+      return await check(subject);
+    } catch (error) {
+      failures.push({ subject, error });
+      return [];
     }
-  };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
+  });
   const [first] = failures;
   if (first === undefined) return results.flat();
   const more = failures.length > 1 ? ` and ${failures.length - 1} more` : '';

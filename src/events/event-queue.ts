@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { errorCode } from '../base/index.js';
+import { errorCode, mapParallel } from '../base/index.js';
 import { QueueHome } from './queue-home.js';
 
 /** These use a third less CPU time than those of fs/promises. */
@@ -177,9 +177,7 @@ interface LeftEvent {
 /** The oldest first. */
 async function eventsIn(folder: string): Promise<LeftEvent[]> {
   const names = (await readdir(folder)).filter((name) => name.endsWith(ENDING));
-  const left: LeftEvent[] = [];
-  for (let at = 0; at < names.length; at += READ_AT_ONCE)
-    left.push(...(await Promise.all(names.slice(at, at + READ_AT_ONCE).map((name) => dated(folder, name)))));
+  const left = await mapParallel(names, READ_AT_ONCE, (name) => dated(folder, name));
   return left.sort((a, b) => a.ms - b.ms || (a.name < b.name ? -1 : 1));
 }
 

@@ -1,4 +1,5 @@
 /** The interface between delivery and a target's client, and the classification of its failures. */
+import { withTimeout } from '../base/index.js';
 
 /** Applies to connecting, and to sending unless the receiver sets its own. */
 const TIMEOUT_MS = 15_000;
@@ -35,17 +36,8 @@ export class RejectedError extends Error {
 }
 
 /** Rejects if the target does not respond in time. */
-export async function limited<T>(work: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`no response within ${timeoutMs / 1000} s`)), timeoutMs);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
+export const limited = <T>(work: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> =>
+  withTimeout(work, timeoutMs, () => new Error(`no response within ${timeoutMs / 1000} s`));
 
 /** The message of an error, or of its causes if it has none. */
 export function reasonOf(error: unknown): string {

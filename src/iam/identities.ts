@@ -2,7 +2,15 @@
  * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
  * is unknown, and reloaded when another process changes them.
  */
-import { errorMessage, isStorageError, pause, StorageError, withLimit, type Log } from '../base/index.js';
+import {
+  errorMessage,
+  forEachParallel,
+  isStorageError,
+  pause,
+  StorageError,
+  withLimit,
+  type Log,
+} from '../base/index.js';
 import { Directory } from './accounts/directory.js';
 import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
 import { sessionPolicyOf } from './accounts/session-token.js';
@@ -141,7 +149,7 @@ export class Identities {
 
   /** @param listed the tags of a listing that preceded this call */
   async #reload(paths: readonly string[], listed?: ReadonlyMap<string, string>): Promise<void> {
-    await inTurns(paths, async (path) => {
+    await forEachParallel(paths, READ_AT_ONCE, async (path) => {
       try {
         await this.#learn(path, listed?.get(path));
       } catch (error) {
@@ -199,20 +207,10 @@ export class Identities {
   }
 
   async #read(folder: string): Promise<void> {
-    let some: string[] = [];
-    const learn = (): Promise<void> =>
-      inTurns(some, async (path) => {
-        if (!(await this.#learn(path)))
-          this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
-      });
-    for await (const { path, tag } of this.documents.list(folder)) {
+    await forEachParallel(this.documents.list(folder), READ_AT_ONCE, async ({ path, tag }) => {
       this.#tags.set(path, tag);
-      some.push(path);
-      if (some.length < READ_AT_ONCE) continue;
-      await learn();
-      some = [];
-    }
-    await learn();
+      if (!(await this.#learn(path))) this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
+    });
   }
 
   /** Returns false if the document is missing or unusable. Records `tag` only once the document is read. */
@@ -260,8 +258,3 @@ export class Identities {
 
 const notRead = (): StorageError =>
   new StorageError('not-initialized', 'IAM data has not been loaded from the drives yet');
-
-async function inTurns(paths: readonly string[], work: (path: string) => Promise<void>): Promise<void> {
-  for (let at = 0; at < paths.length; at += READ_AT_ONCE)
-    await Promise.all(paths.slice(at, at + READ_AT_ONCE).map(work));
-}

@@ -1,9 +1,8 @@
 /** The services that jobs run on. */
-import { isStorageError, type Clock, type Log } from '../base/index.js';
+import { isStorageError, type Clock, type Log, type Schedule } from '../base/index.js';
 import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { StoredDocument } from '../schema/index.js';
-import type { Schedule } from './timers.js';
 
 /** Small objects below `.minio.sys`. */
 interface JobDocuments {

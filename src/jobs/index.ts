@@ -10,5 +10,5 @@ export { jobStatus, type SetRecord } from './status.js';
 export { TaskGroup } from './task-group.js';
 export { TaskRun, newRecord, type TaskRecord } from './task.js';
 export { Throttle, type Speed } from './throttle.js';
-export { PeriodicTask, scheduleByTimers, sleep, type Schedule } from './timers.js';
+export { PeriodicTask } from './timers.js';
 export * from './types.js';

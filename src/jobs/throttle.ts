@@ -1,6 +1,5 @@
 /** Limits the share of time that background work takes while foreground requests are being served. */
-import type { Clock } from '../base/index.js';
-import { sleep, type Schedule } from './timers.js';
+import { pause, type Clock, type Schedule } from '../base/index.js';
 
 export interface Speed {
   /** A pause lasts this many times as long as the work before it. 0 disables the throttle. */
@@ -105,7 +104,7 @@ export class Throttle {
       this.#debtMs = 0;
       dueMs = 0;
       leftMs -= delayMs;
-      await sleep(this.options.schedule, delayMs, signal).catch(() => undefined);
+      await pause(delayMs, signal, this.options.schedule);
     } while (this.#debtMs > 0 && leftMs > 0 && !signal.aborted);
     this.#pausedMs = this.pausedMs;
     this.#pause = undefined;

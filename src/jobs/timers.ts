@@ -1,30 +1,5 @@
-/** Pauses and background loops, on timers that tests can replace. */
-import { StorageError } from '../base/index.js';
-
-/** Calls back once after a delay; the result cancels the timer. */
-export type Schedule = (callback: () => void, delayMs: number) => () => void;
-
-export const scheduleByTimers: Schedule = (callback, delayMs) => {
-  const timer = setTimeout(callback, delayMs);
-  timer.unref();
-  return () => clearTimeout(timer);
-};
-
-/** Throws aborted. */
-export async function sleep(schedule: Schedule, delayMs: number, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    const stop = (): void => {
-      cancel();
-      reject(new StorageError('aborted', 'The operation was stopped'));
-    };
-    const cancel = schedule(() => {
-      signal.removeEventListener('abort', stop);
-      resolve();
-    }, delayMs);
-    if (signal.aborted) stop();
-    else signal.addEventListener('abort', stop, { once: true });
-  });
-}
+/** Background loops, on timers that tests can replace. */
+import type { Schedule } from '../base/index.js';
 
 /** A background loop: a round, a pause, a round. A failed round is reported, and the loop continues. */
 export class PeriodicTask {

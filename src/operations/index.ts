@@ -11,7 +11,7 @@ export { chooseVersion, openObject, type ReadChoice } from './objects/open-objec
 export type { PlaceUse } from './session/place-guard.js';
 export { Session, type SessionOptions } from './session/session.js';
 export { readSettings } from './input/settings-file.js';
-export { parseCutoff, parseDurationMs, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
+export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
 export type { LocalPlace, Place, RemotePlace } from './transfer/place.js';
 export type {
   CopyItem,

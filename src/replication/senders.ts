@@ -2,11 +2,11 @@
  * Decides which node sends for a bucket, and passes messages to that node. It is the one that holds the bucket's
  * replication lock; a node that takes the lock lists the bucket, so nothing depends on the memory of the previous one.
  */
-import { errorMessage, isStorageError } from '../base/index.js';
+import { errorMessage, isStorageError, scheduleByTimers } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
-import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
+import { PeriodicTask } from '../jobs/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { LoadMeter } from './load-meter.js';

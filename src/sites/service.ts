@@ -1,8 +1,8 @@
 /** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, isStorageError, withLimit } from '../base/index.js';
+import { errorMessage, isStorageError, scheduleByTimers, withLimit } from '../base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
-import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
+import { PeriodicTask } from '../jobs/index.js';
 import { S3Error } from '../s3/index.js';
 import { CatchUp } from './buckets/catch-up.js';
 import { healBuckets } from './buckets/heal.js';

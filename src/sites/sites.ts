@@ -1,8 +1,8 @@
 /** Loads the site replication service when this site has peers, or when an administrator calls it. */
-import { errorMessage } from '../base/index.js';
+import { errorMessage, scheduleByTimers } from '../base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../bucket/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
-import { PeriodicTask, scheduleByTimers } from '../jobs/index.js';
+import { PeriodicTask } from '../jobs/index.js';
 import type { SiteOptions } from './context.js';
 import type { SiteService } from './service.js';
 import { decodeState } from './state.js';

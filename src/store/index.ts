@@ -17,7 +17,6 @@
  *
  * Quorum decisions are pure functions in quorum.ts; store.ts opens the parts in order.
  */
-export { inOrder } from './in-order.js';
 export { isBucketName, isNewBucketName } from './buckets/bucket-name.js';
 export * from './heal/types.js';
 export { FsStore } from './fs/fs-store.js';

@@ -1,9 +1,9 @@
 /** The object store: every operation, each in a file of its own, over one context. */
-import type { Clock, Log, Random } from '../base/index.js';
+import { scheduleByTimers, type Clock, type Log, type Random, type Schedule } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
 import type { Deployment, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME, type XlVersionEntry } from '../format/index.js';
-import { JobManager, Throttle, scheduleByTimers, type Jobs, type Schedule } from '../jobs/index.js';
+import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './buckets/bucket-settings.js';

@@ -2,7 +2,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { SystemClock } from '../../src/base/index.js';
 import type { ErasureSet } from '../../src/cluster/index.js';
-import { TaskRun, Throttle, newRecord, scheduleByTimers, type Speed } from '../../src/jobs/index.js';
+import { scheduleByTimers } from '../../src/base/index.js';
+import { TaskRun, Throttle, newRecord, type Speed } from '../../src/jobs/index.js';
 import { DEFAULT_SPEEDS } from '../../src/store/index.js';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -1,6 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { parseDurationMs } from '../../../src/operations/index.js';
+import { parseDurationMs, UsageError } from '../../../src/base/index.js';
 import { AdminCommand, EXIT_HELP, Failure, plural } from '../../../src/view/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { loadReplicationRules, parseDurationMs } from '../../../src/operations/index.js';
+import { parseDurationMs, UsageError } from '../../../src/base/index.js';
+import { loadReplicationRules } from '../../../src/operations/index.js';
 import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/view/index.js';
 
 export default class ReplicateResyncStart extends ReplicationCommand<typeof ReplicateResyncStart> {

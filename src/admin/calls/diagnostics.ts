@@ -5,7 +5,7 @@ import { DURATION_MAX_MS, type Diagnostics } from '../diagnostics/diagnostics.js
 import { AdminError } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
 import { nanoseconds, wireTime } from '../wire.js';
-import { parseGoDurationMs } from './streams.js';
+import { queryDurationMs } from './streams.js';
 
 const MIB = 2 ** 20;
 const LOCKS_MAX = 10_000;
@@ -20,7 +20,7 @@ function integer({ query }: AdminRequest, name: string, fallback: number, min: n
 }
 
 function duration({ query }: AdminRequest): number {
-  const durationMs = parseGoDurationMs(query.get('duration') || '10s');
+  const durationMs = queryDurationMs(query.get('duration') || '10s');
   if (!(durationMs >= 100 && durationMs <= DURATION_MAX_MS))
     throw new AdminError('XMinioAdminInvalidArgument', `duration must be from 100ms to ${DURATION_MAX_MS / 60_000}m.`);
   return durationMs;

@@ -1,6 +1,6 @@
 /** `mts/narrowed-policies`: the stored policies that grant less than they do on MinIO. */
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, mapInOrder } from '../../base/index.js';
 import { narrowingsOf, sessionPolicyOf, type NarrowedPolicy } from '../../iam/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 
@@ -31,11 +31,12 @@ export async function listNarrowedPolicies(
   for (const [name, { sessionToken }] of [...directory.accessKeys])
     await check('access key', name, sessionPolicyOf(sessionToken));
   const buckets = await store.listBuckets();
-  for (let at = 0; at < buckets.length; at += BUCKETS_AT_ONCE) {
-    const some = buckets.slice(at, at + BUCKETS_AT_ONCE);
-    const documents = await Promise.all(some.map(({ name }) => policyOfBucket(store, name)));
-    for (const [index, { name }] of some.entries()) await check('bucket', name, documents[index]);
-  }
+  const documents = mapInOrder(
+    buckets,
+    BUCKETS_AT_ONCE,
+    async ({ name }) => [name, await policyOfBucket(store, name)] as const,
+  );
+  for await (const [name, document] of documents) await check('bucket', name, document);
   return { json: { policies, hidden } };
 }
 

@@ -1,6 +1,14 @@
 /** `trace`, `log` and `metrics`: streams of JSON values that last until the client disconnects. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sanitize, type RecordKind, type TraceEvent, type TraceKind, type Tracer } from '../../base/index.js';
+import {
+  parseDurationMs,
+  parseGoDurationMs,
+  sanitize,
+  type RecordKind,
+  type TraceEvent,
+  type TraceKind,
+  type Tracer,
+} from '../../base/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { RecentLog, LogRecord } from '../recent-log.js';
 import { nanoseconds, wireTime } from '../wire.js';
@@ -37,7 +45,7 @@ export function trace(context: AdminContext, request: AdminRequest): AdminRespon
   const options: TraceOptions = {
     kinds: (Object.keys(KINDS) as (keyof typeof KINDS)[]).filter((kind) => query.get(KINDS[kind].flag) === 'true'),
     onlyErrors: query.get('err') === 'true',
-    thresholdMs: parseGoDurationMs(query.get('threshold') ?? '0s'),
+    thresholdMs: queryDurationMs(query.get('threshold') ?? '0s'),
   };
   return {
     contentType: STREAM_TYPE,
@@ -192,7 +200,7 @@ export function realtimeMetrics(context: AdminContext, request: AdminRequest): A
   const { query } = request;
   const types = Number(query.get('types') ?? 0) || SCANNER + DISK + NET + MEMORY + CPU;
   const rounds = Number(query.get('n') ?? 0) || Infinity;
-  const intervalMs = Math.max(100, parseGoDurationMs(query.get('interval') ?? '3s'));
+  const intervalMs = Math.max(100, queryDurationMs(query.get('interval') ?? '3s'));
   return {
     contentType: 'application/json',
     stream: async (write, signal) => {
@@ -306,23 +314,8 @@ async function pushed(
   }
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** `1m30s`, `5ms`; 0 if the text is not a duration. */
-export function parseGoDurationMs(text: string): number {
-  return sum(
-    [...text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)].map(
-      ([, count = '0', unit = '']) => Number(count) * (UNIT_MS[unit] ?? 0),
-    ),
-  );
-}
+/** `1m30s`, `5ms`; 0 if the text is not a duration. A sign is ignored; `+` arrives as a space. */
+export const queryDurationMs = (text: string): number =>
+  Math.abs(parseGoDurationMs(text.trim()) ?? parseDurationMs(text.trim()) ?? 0);
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -1,27 +1,15 @@
 /** The scalar values of job definitions. Parsers return undefined for invalid text. */
 import type { GenericSchema } from 'valibot';
+import { parseDurationMs } from '../../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../format/index.js';
 import type { SchemaBuilders } from '../../schema/index.js';
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-};
-const DURATION_PIECE = /(\d{1,12}(?:\.\d{1,9})?)(ns|us|ms|s|m|h|d|w)/g;
 const TEXT_LENGTH_MAX = 4096;
 
-function durationMs(text: string): number | undefined {
-  if (text === '0') return 0;
-  if (text === '' || text.replace(DURATION_PIECE, '') !== '') return undefined;
-  let sum = 0;
-  for (const [, count, unit = ''] of text.matchAll(DURATION_PIECE)) sum += Number(count) * (UNIT_MS[unit] ?? 0);
-  return sum;
+/** Only the units that MinIO reads in a job, and numbers that stay finite. */
+export function durationMs(text: string): number | undefined {
+  if (/[^\d.nusmhdw]|\d{13}|\.\d{10}/.test(text)) return undefined;
+  return text === '0' ? 0 : parseDurationMs(text);
 }
 
 function timeMs(text: string): number | undefined {

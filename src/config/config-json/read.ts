@@ -1,5 +1,5 @@
 /** Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings. */
-import { closest, errorMessage, UsageError } from '../../base/index.js';
+import { closest, errorMessage, isRecord, UsageError } from '../../base/index.js';
 import { cut, shown } from '../place.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';
 import { settingNamed, subsystemNamed } from '../table/index.js';
@@ -56,7 +56,7 @@ export function openStored(bytes: Uint8Array): StoredSettings | undefined {
 
 /** Keeps only well-formed settings, because the file may have been edited by hand. */
 function wellFormed(document: object): StoredSettings {
-  const subsystems = Object.entries(document).filter(([, targets]) => isObject(targets));
+  const subsystems = Object.entries(document).filter(([, targets]) => isRecord(targets));
   return Object.fromEntries(
     subsystems.map(([name, targets]: [string, object]) => [
       name,
@@ -71,11 +71,7 @@ function wellFormed(document: object): StoredSettings {
 }
 
 const isSetting = (value: unknown): value is { readonly key: string; readonly value: string } =>
-  isObject(value) &&
-  'key' in value &&
-  typeof value.key === 'string' &&
-  'value' in value &&
-  typeof value.value === 'string';
+  isRecord(value) && typeof value['key'] === 'string' && typeof value['value'] === 'string';
 
 class Reader {
   readonly #environment: Record<string, string> = {};
@@ -265,7 +261,7 @@ function parse(text: string, name: string): object {
       'correct the file, or use the original file written by MinIO',
     );
   }
-  if (isObject(document)) return document;
+  if (isRecord(document)) return document;
   throw new UsageError(`${name} contains no settings`, 'the file must be a JSON object with a "version" field');
 }
 
@@ -282,7 +278,7 @@ function versionOf(document: object, name: string): number {
 function leavesOf(value: object, path: readonly string[]): Leaf[] {
   return Object.entries(value).flatMap(([key, member]: [string, unknown]) => {
     const inner = [...path, key];
-    return isObject(member)
+    return isRecord(member)
       ? leavesOf(member, inner)
       : [{ name: inner.join('.'), path: sinceVersion6(inner), value: member }];
   });
@@ -296,6 +292,3 @@ const sinceVersion6 = ([log = '', kind = '', ...rest]: readonly string[]): reado
 
 const fits = (pattern: readonly string[], path: readonly string[]): boolean =>
   pattern.length === path.length && pattern.every((segment, index) => segment === '*' || segment === path[index]);
-
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

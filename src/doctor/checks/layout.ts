@@ -1,7 +1,8 @@
 /** Checks of redundancy: quorum now, and what one disk or node would take with it. */
+import { groupBy } from '../../base/index.js';
 import type { WireDrive } from '../../client/index.js';
 import type { ClusterState, SetView } from '../../operations/index.js';
-import { groupBy, shell, type Finding } from '../finding.js';
+import { shell, type Finding } from '../finding.js';
 
 const nameOf = ({ pool, set }: SetView): string => `pool ${pool + 1}, set ${set + 1}`;
 

@@ -1,6 +1,7 @@
 /** Checks of the nodes: availability, versions and clocks. */
+import { groupBy } from '../../base/index.js';
 import type { NodeView } from '../../operations/index.js';
-import { groupBy, shell, type Finding } from '../finding.js';
+import { shell, type Finding } from '../finding.js';
 
 /** Versions are ordered by the clock of the node that wrote them. */
 const SKEW_WARNING_MS = 2000;

@@ -1,5 +1,5 @@
 /** Compares an inventory with the tables by which the server itself applies, ignores and rejects settings. */
-import { errorMessage } from '../../base/index.js';
+import { errorMessage, groupBy } from '../../base/index.js';
 import {
   isInUse,
   nameOf,
@@ -10,7 +10,6 @@ import {
 } from '../../config/index.js';
 import { narrowingsOf, parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
 import { givenVariables } from '../../server/index.js';
-import { groupBy } from '../finding.js';
 import type { BucketInventory, Inventory } from './inventory.js';
 
 /**

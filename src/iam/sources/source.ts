@@ -1,5 +1,5 @@
 /** Shared by the sources of external identities: OpenID providers, LDAP directories and client certificates. */
-import { StorageError, switchOf, UsageError } from '../../base/index.js';
+import { StorageError, switchOf, UsageError, withTimeout } from '../../base/index.js';
 import type { Claims } from '../accounts/session-token.js';
 
 /** An identity that a source has verified. */
@@ -44,14 +44,4 @@ export function refuseExternalUser(message: string, reason: unknown = message): 
 }
 
 /** Rejects with the error from `late` if the work takes longer than SOURCE_MS. */
-export async function inTime<T>(work: Promise<T>, late: () => Error): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const limit = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(late()), SOURCE_MS);
-  });
-  try {
-    return await Promise.race([work, limit]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
+export const inTime = <T>(work: Promise<T>, late: () => Error): Promise<T> => withTimeout(work, SOURCE_MS, late);

@@ -5,7 +5,7 @@
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { createHash } from 'node:crypto';
-import { errorMessage, StorageError } from '../../base/index.js';
+import { errorMessage, forEachParallel, StorageError } from '../../base/index.js';
 import { ConnectionError } from '../../client/index.js';
 import { withoutTier } from '../../format/index.js';
 import type { VersionInfo } from '../../store/index.js';
@@ -102,18 +102,9 @@ export async function convert(
   for (const { name } of await source.listBuckets()) {
     const settings = await source.bucketSettings(name);
     outcome.notes.push(...(await target.beginBucket(name, settings)));
-    const running = new Set<Promise<void>>();
-    const mishaps: unknown[] = [];
-    for await (const versions of keysOf(source, name, signal)) {
-      const work: Promise<void> = convertKey(versions, { target, bucket: name, settings, totals, listener, outcome })
-        .catch((error: unknown) => void mishaps.push(error))
-        .finally(() => running.delete(work));
-      running.add(work);
-      if (running.size >= KEYS_AT_ONCE) await Promise.race(running);
-      if (mishaps.length > 0) break;
-    }
-    await Promise.all(running);
-    if (mishaps.length > 0) throw mishaps[0];
+    await forEachParallel(keysOf(source, name, signal), KEYS_AT_ONCE, (versions) =>
+      convertKey(versions, { target, bucket: name, settings, totals, listener, outcome }),
+    );
     await target.endBucket(name);
   }
   return outcome;

@@ -2,7 +2,7 @@
  * `mts format inspect`: identifies the drive and deployment of each directory, and checks that none is missing.
  * The reference is the deployment that most of the readable drives name.
  */
-import { mostFrequent } from '../../base/index.js';
+import { groupBy, mostFrequent } from '../../base/index.js';
 import { generationName, OFFLINE_DRIVE_ID, type FormatJson } from '../../format/index.js';
 import { summarize } from './summary.js';
 import type { SourceAccess } from './sources.js';
@@ -25,7 +25,7 @@ function compareFormats(sightings: readonly FormatObservation[]): FormatReport {
   const reference = mostFrequent(formats.map(deploymentKey));
   const tables = poolTables(formats.filter((format) => deploymentKey(format) === reference));
   const named = sightings.filter(({ format }) => format !== undefined && format.driveId !== '');
-  const byId = grouped(named, ({ format }) => format?.driveId ?? '');
+  const byId = groupBy(named, ({ format }) => format?.driveId ?? '');
   const drives = sightings.map((sighting) =>
     judge(sighting, { reference, tables, byId, isAlone: sightings.length === 1 }),
   );
@@ -42,19 +42,9 @@ function compareFormats(sightings: readonly FormatObservation[]): FormatReport {
   return { ...facts, summary: summarize(facts) };
 }
 
-function grouped<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    if (group === undefined) groups.set(keyOf(item), [item]);
-    else group.push(item);
-  }
-  return groups;
-}
-
 /** One format per pool, in drive order. Tables that share drives are one pool; the table on most drives wins. */
 function poolTables(formats: readonly FormatJson[]): FormatJson[] {
-  const bySize = [...grouped(formats, tableKey).values()].sort((a, b) => b.length - a.length);
+  const bySize = [...groupBy(formats, tableKey).values()].sort((a, b) => b.length - a.length);
   const pools: FormatJson[] = [];
   for (const [format] of bySize)
     if (format !== undefined && !pools.some((pool) => sharesDrives(pool, format))) pools.push(format);

@@ -1,4 +1,5 @@
 /** Summarizes a comparison of drives in one sentence. */
+import { plural } from '../../base/index.js';
 import type { DriveCondition, FormatReport } from './findings.js';
 
 const FAULTS: readonly (readonly [condition: DriveCondition, one: string, many: string])[] = [
@@ -30,7 +31,7 @@ export function summarize({ drives, deploymentId, pools, missing, isWhole }: Omi
       ? []
       : [`${unlisted} of its drives ${unlisted === 1 ? 'is' : 'are'} not among the specified directories`];
   return (
-    `${capital(name)} (${shape(pools)}) is incomplete: ${good} of its ${counted(total, 'drive')} agree, ` +
+    `${capital(name)} (${shape(pools)}) is incomplete: ${good} of its ${plural(total, 'drive')} agree, ` +
     `${listed([...absent, ...faults(drives)])}.`
   );
 }
@@ -47,13 +48,9 @@ function shape(pools: FormatReport['pools']): string {
   return pools
     .map(
       ({ setCount, drivesPerSet }) =>
-        `${pools.length === 1 ? '' : 'a pool of '}${counted(setCount, 'set')} of ${counted(drivesPerSet, 'drive')}`,
+        `${pools.length === 1 ? '' : 'a pool of '}${plural(setCount, 'set')} of ${plural(drivesPerSet, 'drive')}`,
     )
     .join(' and ');
-}
-
-function counted(count: number, word: string): string {
-  return `${count} ${word}${count === 1 ? '' : 's'}`;
 }
 
 function listed(parts: readonly string[]): string {

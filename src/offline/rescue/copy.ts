@@ -1,15 +1,8 @@
 /** Copies objects from drives: the best readable version of each key, or all versions. */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { isStorageError, mapInOrder, StorageError } from '../../base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
-import {
-  etagOf,
-  inOrder,
-  lostCopyError,
-  whereOnTier,
-  type SalvagedVersion,
-  type StoredVersion,
-} from '../../store/index.js';
+import { etagOf, lostCopyError, whereOnTier, type SalvagedVersion, type StoredVersion } from '../../store/index.js';
 import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
 import { latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
@@ -76,12 +69,15 @@ export async function* copyBucket(
   bucket: string,
   options: CopyOptions,
 ): AsyncGenerator<CopyResult, void> {
-  for await (const results of inOrder(rescuedKeys(rescue, bucket, { ...options, scan: 'normal' }), UNDER_WAY, (key) =>
-    key.isNamesake
-      ? refuseNamesake(key, options)
-      : options.allVersions
-        ? copyVersions(key, options)
-        : copyBest(key, options),
+  for await (const results of mapInOrder(
+    rescuedKeys(rescue, bucket, { ...options, scan: 'normal' }),
+    UNDER_WAY,
+    (key) =>
+      key.isNamesake
+        ? refuseNamesake(key, options)
+        : options.allVersions
+          ? copyVersions(key, options)
+          : copyBest(key, options),
   ))
     yield* results;
 }

@@ -1,41 +1,5 @@
 /** Parses time arguments: a duration before now (`7d10h31s`), a date, or a timestamp as mts prints it. */
-import { UsageError } from '../../base/index.js';
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-  y: 31_536_000_000,
-};
-
-/** A number with an mc unit, or with a spelled-out unit as in output: `7 days`, `5 minutes`. */
-const PIECE =
-  /(\d+(?:\.\d+)?) ?(?:(ns|us|µs|ms|s|m|h|d|w|y)(?![a-z])|(sec|min|second|minute|hour|day|week|year)s?(?![a-z]))/y;
-
-/**
- * Reads `7d10h31s` and `7 days 10 hours`; units ns, us, ms, s, m, h, d, w (7 days), y (365 days).
- * @returns milliseconds, or undefined when the text is no such duration.
- */
-export function parseDurationMs(text: string): number | undefined {
-  let [sum, at] = [0, 0];
-  while (at < text.length) {
-    PIECE.lastIndex = at;
-    const match = PIECE.exec(text);
-    if (match === null) return undefined;
-    const [piece, count = '0', unit, word = ''] = match;
-    sum += Number(count) * (UNIT_MS[unit ?? word.charAt(0)] ?? 0);
-    at += piece.length;
-    // Components may be separated by a space.
-    if (at < text.length - 1 && text[at] === ' ') at += 1;
-  }
-  return text === '' ? undefined : sum;
-}
+import { parseDurationMs, UsageError } from '../../base/index.js';
 
 /** A date with optional time and zone: `2006.01.02`, `2006-01-02T15:04:05Z`, `2006-01-02 15:04:05 CET`. */
 const TIME = /^(\d{4})([-.])(\d{2})\2(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(\.\d+)?)?(?: ?(\S+))?)?$/;
@@ -124,3 +88,5 @@ export function parseAgeMs(text: string, flag: string): number {
     throw new UsageError(`Unable to parse ${flag}=\`${text}\`.`, 'Use a duration such as 7d10h31s.');
   return duration;
 }
+
+export { parseDurationMs };

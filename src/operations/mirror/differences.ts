@@ -1,5 +1,5 @@
 /** Implements `diff`: finds the names and contents that differ between two directories or prefixes. */
-import { mapInOrder } from '../transfer/parallel.js';
+import { mapInOrder } from '../../base/index.js';
 import type { Place } from '../transfer/place.js';
 import { InvalidName, NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';

@@ -1,10 +1,9 @@
 /** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { compareKeys } from '../../base/index.js';
+import { compareKeys, mapInOrder } from '../../base/index.js';
 import { isS3Error, type ObjectEntry } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
-import { mapInOrder } from '../transfer/parallel.js';
 import { placeInside, remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
 import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
 
@@ -62,8 +61,7 @@ export async function* listNames(
   signal: AbortSignal,
   filter: DirectoryFilter,
 ): AsyncGenerator<MirrorEntry> {
-  // eslint-disable-next-line @typescript-eslint/require-await
-  async function* roots(): AsyncGenerator<string> {
+  function* roots(): Generator<string> {
     let directory: string | undefined;
     for (const name of [...new Set(names.flatMap((each) => [each, `${each}/`]))].sort(compareKeys)) {
       if (directory !== undefined && name.startsWith(directory)) continue;

@@ -4,9 +4,8 @@
  */
 import { realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { UsageError } from '../../base/index.js';
+import { mapInOrder, UsageError } from '../../base/index.js';
 import { passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
-import { mapInOrder } from '../transfer/parallel.js';
 import { placeInside, placeName, type Place } from '../transfer/place.js';
 import { LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
 import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';

@@ -4,10 +4,9 @@
  */
 import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { isErrno, LIST_KEYS_MAX } from '../../base/index.js';
+import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
-import { forEachParallel } from '../transfer/parallel.js';
 import { placeInside, placeName, type Place, type RemotePlace } from '../transfer/place.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import { listFolder } from './listing.js';

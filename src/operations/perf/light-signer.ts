@@ -3,6 +3,7 @@
  * that must be signed are.
  */
 import { createHash, createHmac } from 'node:crypto';
+import { deriveSigningKey } from '../../base/index.js';
 import type { TlsOptions } from '../../client/index.js';
 
 export interface PerfEndpoint {
@@ -63,10 +64,6 @@ export class LightSigner {
     const day = this.#stamp.slice(0, 8);
     if (day === this.#day) return;
     this.#day = day;
-    const steps = [day, this.endpoint.region, 's3', 'aws4_request'];
-    this.#key = steps.reduce<Buffer>(
-      (key, text) => createHmac('sha256', key).update(text).digest(),
-      Buffer.from(`AWS4${this.endpoint.secretKey}`),
-    );
+    this.#key = deriveSigningKey(this.endpoint.secretKey, day, this.endpoint.region);
   }
 }

@@ -8,7 +8,7 @@ import { createConnection } from 'node:net';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAuthMethod, Client, ClientChannel, ConnectConfig, SFTPWrapper, ServerHostKeyAlgorithm } from 'ssh2';
-import { errorMessage, UsageError } from '../../base/index.js';
+import { errorMessage, UsageError, withTimeout } from '../../base/index.js';
 import { fingerprint, judgeHostKey, knownKeyTypes } from './known-hosts.js';
 import { settingsFor, type HostSettings } from './ssh-config.js';
 
@@ -349,25 +349,9 @@ async function isFolderOver(sftp: SFTPWrapper, name: string, path: string, timeo
   );
 }
 
-async function bounded<T>(timeoutMs: number, sentence: string, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(
-      () =>
-        reject(
-          new UsageError(
-            `${sentence} within ${timeoutMs / 1000} s`,
-            'check that the host is up and that the network allows SSH',
-          ),
-        ),
-      timeoutMs,
-    );
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function bounded<T>(timeoutMs: number, sentence: string, work: Promise<T>): Promise<T> {
+  const hint = 'check that the host is up and that the network allows SSH';
+  return withTimeout(work, timeoutMs, () => new UsageError(`${sentence} within ${timeoutMs / 1000} s`, hint));
 }
 
 async function textOf(file: string): Promise<string> {

@@ -6,11 +6,10 @@ import { createHash } from 'node:crypto';
 import { open, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
-import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
+import { forEachParallel, PART_NUMBER_MAX, UsageError } from '../../base/index.js';
 import { withRetry, type CompletedPart } from '../../client/index.js';
 import type { ObjectPlace } from './byte-source.js';
 import { openStream, openTarget, partialPath, publish, writeFully } from './local-target.js';
-import { forEachParallel } from './parallel.js';
 import type { TransferContext } from './send.js';
 
 /** The part size grows at this interval, so that 10,000 parts reach 5 TiB while short inputs use little memory. */

@@ -3,6 +3,7 @@
  * object's cheapest digest. Large objects are fetched in concurrent ranges, and a later run can resume them.
  */
 import { open, rm, stat, type FileHandle } from 'node:fs/promises';
+import { forEachParallel } from '../../base/index.js';
 import { isTransient, withRetry } from '../../client/index.js';
 import { combineCrcs, createDigest, type CrcName, type DigestName } from '../../hash/index.js';
 import { BodyDigest, digestOf, digestOfBytes, finishHex, openDigest } from './body-digest.js';
@@ -10,7 +11,6 @@ import type { ByteSource } from './byte-source.js';
 import { fileChunks } from './file-chunks.js';
 import { openDirect, openStream, openTarget, partialPath, publish, type LocalTarget } from './local-target.js';
 import { Meter } from './metered.js';
-import { forEachParallel } from './parallel.js';
 import { partSize, planParts, SMALL_BYTES_MAX, type ByteRange, type PartRange } from './parts.js';
 import { writeSynced } from './quick-files.js';
 import { RangeWriter } from './range-writer.js';

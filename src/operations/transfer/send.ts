@@ -3,7 +3,7 @@
  */
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { PUT_SIZE_MAX, UsageError, type Slots } from '../../base/index.js';
+import { forEachParallel, PUT_SIZE_MAX, UsageError, type Slots } from '../../base/index.js';
 import {
   compositeEtag,
   isS3Error,
@@ -20,7 +20,6 @@ import type { ByteSource, ObjectPlace } from './byte-source.js';
 import type { Checksum } from './checksum.js';
 import { BodyDigest } from './body-digest.js';
 import { Meter } from './metered.js';
-import { forEachParallel } from './parallel.js';
 import {
   choosePartSize,
   OBJECT_SIZE_MAX,

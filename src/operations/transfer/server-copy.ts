@@ -1,11 +1,10 @@
 /**
  * Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that.
  */
-import { PUT_SIZE_MAX } from '../../base/index.js';
+import { forEachParallel, PUT_SIZE_MAX } from '../../base/index.js';
 import { isS3Error, withRetry, type CompletedPart, type Written } from '../../client/index.js';
 import type { ObjectDetails, ObjectPlace } from './byte-source.js';
 import { encodeTags, metadataOf, tagCountOf } from './metadata.js';
-import { forEachParallel } from './parallel.js';
 import { choosePartSize, planParts } from './parts.js';
 import type { TransferContext } from './send.js';
 

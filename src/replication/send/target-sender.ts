@@ -1,8 +1,8 @@
 /** Sends one bucket's changes to one target: schedules keys, retries them, and follows the target's health. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, type Log } from '../../base/index.js';
+import { errorMessage, scheduleByTimers, type Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import { LoadMeter, type LoadSample } from '../load-meter.js';
 import { owedVersions, totalOf } from '../owed.js';
 import type { Amount, TargetStatus } from '../status.js';

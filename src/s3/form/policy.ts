@@ -1,7 +1,7 @@
 /**
  * The POST policy, which restricts a form's fields and file. See "Creating a POST policy" in the S3 reference. Pure.
  */
-import { PUT_SIZE_MAX } from '../../base/index.js';
+import { isRecord, PUT_SIZE_MAX } from '../../base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../format/index.js';
 import { parseJson, SchemaError } from '../../schema/index.js';
 import { S3Error } from '../errors.js';
@@ -124,10 +124,6 @@ function parseSizeRange(condition: readonly unknown[], before: SizeRange): SizeR
   if (condition.length !== 3 || min === undefined || max === undefined)
     throw invalid(`Invalid content-length-range: ${JSON.stringify(condition)}`);
   return { min: Math.max(min, before.min), max: Math.min(max, before.max) };
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isWord(value: unknown, word: string): boolean {

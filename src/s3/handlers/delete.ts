@@ -1,7 +1,7 @@
 /** DeleteObject and DeleteObjects. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, shortened } from '../../base/index.js';
+import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, mapParallel, shortened } from '../../base/index.js';
 import { removalEvent } from '../../bucket/index.js';
 import type { DeleteResult, VersionInfo } from '../../store/index.js';
 import {
@@ -72,17 +72,12 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
   verifyIntegrity(body, claims, bytes);
   const { targets, isQuiet } = parseDelete(bytes);
   await context.store.bucketSettings(bucket);
-  const results: Result[] = [];
-  let next = 0;
-  const work = async (): Promise<void> => {
-    for (let index = next++; index < targets.length; index = next++) {
-      const target = targets[index];
-      if (target) results[index] = await resultOf(context, request, target, bypass);
-      // A refusal needs no I/O, so nothing else would let other requests run.
-      if (results[index]?.errorCode !== undefined) await setImmediate();
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENT_DELETES }, work));
+  const results = await mapParallel(targets, CONCURRENT_DELETES, async (target) => {
+    const result = await resultOf(context, request, target, bypass);
+    // A refusal needs no I/O, so nothing else would let other requests run.
+    if (result.errorCode !== undefined) await setImmediate();
+    return result;
+  });
   // Escaping the keys of a large request costs as much as parsing them.
   if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
   return {

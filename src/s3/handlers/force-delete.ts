@@ -2,7 +2,7 @@
  * MinIO's force delete: removes an object and everything under its key, with all versions, and creates no delete
  * markers.
  */
-import { isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
+import { forEachParallel, isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
 import { isCatchingUp } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import { refuseVersionDeletion } from '../access/access.js';
@@ -42,10 +42,7 @@ async function removeListed(
     const page = { prefix, delimiter: '', after: '', limit: LIST_KEYS_MAX };
     const left = (await store.listVersions(bucket, page)).versions.filter(({ key }) => isMeant(key));
     if (left.length === 0) return;
-    const remove = async (): Promise<void> => {
-      for (let next = left.pop(); next !== undefined; next = left.pop()) await removeVersion(next);
-    };
-    await Promise.all(Array.from({ length: CONCURRENT_DELETES }, remove));
+    await forEachParallel(left.reverse(), CONCURRENT_DELETES, removeVersion);
   }
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {

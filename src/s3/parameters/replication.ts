@@ -1,22 +1,20 @@
 /** The parameters of MinIO's replication calls. */
+import { parseGoDurationMs } from '../../base/index.js';
 import type { ResyncRequest } from '../../replication/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const ID_LENGTH_MAX = 128;
 
 /** @throws S3Error InvalidArgument */
 export function resyncParameters({ target: { query } }: RawRequest): ResyncRequest {
   const age = query.get('older-than') ?? '';
   const id = query.get('reset-id');
-  if (age.length > 64 || !/^(\d+(\.\d+)?(ms|s|m|h))*$/.test(age))
+  const olderThanMs = age === '' ? 0 : parseGoDurationMs(age);
+  if (age.length > 64 || olderThanMs === undefined || olderThanMs < 0)
     throw new S3Error('InvalidArgument', 'older-than must be a duration such as 36h or 90m.');
   if (id !== undefined && (id.length > ID_LENGTH_MAX || id.includes(';')))
     throw new S3Error('InvalidArgument', `reset-id must have at most ${ID_LENGTH_MAX} characters and no semicolon.`);
-  let olderThanMs = 0;
-  for (const [, amount, unit = ''] of age.matchAll(/([\d.]+)([a-z]+)/g))
-    olderThanMs += Number(amount) * (UNITS_MS[unit] ?? 0);
   return { arn: query.get('arn'), id, olderThanMs };
 }
 

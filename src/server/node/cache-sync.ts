@@ -7,11 +7,12 @@ import {
   errorMessage,
   isStorageError,
   Revalidated,
+  scheduleByTimers,
   withLimit,
   type Clock,
   type Log,
 } from '../../base/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import { ChangeLog, type ChangeLogOptions, type LoggedChange } from './change-log.js';
 
 const POLL_MS = CACHE_AGE_MAX_MS / 2;

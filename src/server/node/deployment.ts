@@ -1,5 +1,5 @@
 /** Opens the drives of a layout as a deployment, once enough other nodes have opened theirs. */
-import type { Clock, Log, Random } from '../../base/index.js';
+import { scheduleByTimers, type Clock, type Log, type Random } from '../../base/index.js';
 import {
   NewDirectories,
   openDeployment,
@@ -43,7 +43,7 @@ interface DeploymentTools {
 }
 
 /** The schedule of the periodic drive checks, which also cover idle drives. */
-export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleOnce };
+export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleByTimers };
 
 /** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(
@@ -80,10 +80,4 @@ export function openNodeDeployment(
     readPoolList: (pool) => readPoolList(pool, tools),
     monitor: DRIVE_MONITOR,
   });
-}
-
-function scheduleOnce(callback: () => void, delayMs: number): () => void {
-  const timer = setTimeout(callback, delayMs);
-  timer.unref();
-  return () => clearTimeout(timer);
 }

@@ -1,4 +1,5 @@
 /** This node's view of its cluster: peer connections, quorum locks and internode notifications. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, type Clock, type Log, type Random } from '../../base/index.js';
 import {
   LockGroup,
@@ -191,8 +192,7 @@ export class Peers {
   /** Resolves when every peer is connected or known to be unreachable, or on timeout. */
   async #settled(): Promise<void> {
     const deadline = performance.now() + SETTLE_MS;
-    while (this.#known.size < this.#peers.size && performance.now() < deadline)
-      await new Promise((resolve) => setTimeout(resolve, 50));
+    while (this.#known.size < this.#peers.size && performance.now() < deadline) await sleep(50);
   }
 
   #changed(peer: Peer, { kind }: PeerState): void {

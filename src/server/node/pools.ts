@@ -1,8 +1,8 @@
 /** Keeps this node's processes and event queues in step with decommissions and rebalances, and continues MinIO's. */
-import { errorMessage, isStorageError, type Log } from '../../base/index.js';
+import { errorMessage, isStorageError, scheduleByTimers, type Log } from '../../base/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
 import { QueueHome, moveQueueFiles } from '../../events/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import type { Pools } from '../../store/index.js';
 import type { Closing } from '../closing.js';
 import type { RequestWorkers } from '../workers/request-workers.js';

@@ -1,4 +1,5 @@
 /** Pure functions that format the startup banner. */
+import { plural } from '../../base/index.js';
 import type { DriveStatus } from '../../cluster/index.js';
 import { reachableHosts, urlOf, type ListenAddress } from '../../net/index.js';
 import type { RootKeys } from '../settings/index.js';
@@ -70,7 +71,3 @@ export function bannerFields(facts: BannerInfo): Record<string, unknown> {
 
 export const DEFAULT_KEYS_WARNING =
   'the server uses the default credentials; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}

@@ -1,6 +1,6 @@
 /** Reloads the server's certificate when its files change, as MinIO does, or immediately on SIGHUP. */
-import { errorMessage, UsageError, type Log } from '../../base/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { errorMessage, scheduleByTimers, UsageError, type Log } from '../../base/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import { certificateFault, isSameCertificate, type Certificate } from '../../net/index.js';
 import type { OpenServer } from '../server.js';
 

@@ -1,5 +1,5 @@
 /** Parses and validates the server's environment variables. */
-import { switchOf, UsageError, type Log } from '../../base/index.js';
+import { parseGoDurationMs, switchOf, UsageError, type Log } from '../../base/index.js';
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../net/index.js';
 import { missingFile, withFiles, type Environment } from './environment.js';
@@ -180,18 +180,14 @@ const FINISH_LIMIT_MS = 30_000;
 export const shutdownTimeoutMs = (environment: Environment): number =>
   durationMs(environment, 'MINIO_SHUTDOWN_TIMEOUT', FINISH_LIMIT_MS);
 
-const UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-
 /** Parses Go's duration format: `1h30m`. */
 function durationMs(environment: Environment, name: string, otherwise: number): number {
   const text = (environment[name] ?? '').trim();
   if (text === '') return otherwise;
-  if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text))
+  const ms = parseGoDurationMs(text);
+  if (ms === undefined || ms < 0)
     throw new UsageError(`${name} is ${text}, which is not a valid duration`, 'use a value such as 30s, 10m or 1h');
-  return [...text.matchAll(/([\d.]+)(ms|s|m|h)/g)].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit as keyof typeof UNITS_MS],
-    0,
-  );
+  return ms;
 }
 
 /**

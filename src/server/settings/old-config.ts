@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-import { decodeText, errorMessage, UsageError, type Log } from '../../base/index.js';
+import { decodeText, errorMessage, isErrno, UsageError, type Log } from '../../base/index.js';
 import { readConfigJson, type ConfigJson } from '../../config/index.js';
 import type { Environment } from './environment.js';
 
@@ -32,8 +32,7 @@ export async function readOldConfig(
   try {
     return { file, ...readConfigJson(decodeText(await readFile(file)), file) };
   } catch (error) {
-    if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
-      return undefined;
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
     const reason = errorMessage(error);
     if (folder !== undefined && !hasKeys(environment))
       throw new UsageError(

@@ -1,6 +1,6 @@
 /** Periodic cleanup: stale multipart uploads and interrupted writes. */
-import { errorMessage, type Log, type Random } from '../../base/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { errorMessage, scheduleByTimers, type Log, type Random } from '../../base/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 
 interface TidyStore {
   /** Removes uploads begun longer ago than this. */

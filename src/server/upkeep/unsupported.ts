@@ -1,5 +1,5 @@
 /** Logs, once after startup, the features that MinIO's drives have configured and mts does not support. */
-import { errorMessage, type Log } from '../../base/index.js';
+import { errorMessage, mapInOrder, type Log } from '../../base/index.js';
 import { notificationRules } from '../../bucket/index.js';
 import type { PolicyListener } from '../../iam/index.js';
 import type { Sites } from '../../sites/index.js';
@@ -76,15 +76,14 @@ async function bucketsWithUnknownTargets(
   onPolicy: PolicyListener | undefined,
 ): Promise<string[]> {
   const found: string[] = [];
-  const names = (await store.listBuckets()).map(({ name }) => name);
-  for (let at = 0; at < names.length; at += READ_AT_ONCE) {
-    const some = names.slice(at, at + READ_AT_ONCE);
-    const settings = await Promise.all(some.map((name) => store.bucketSettings(name).catch(() => undefined)));
-    for (const [index, name] of some.entries()) {
-      onPolicy?.(`the policy of bucket "${name}"`, settings[index]?.documents.get('PolicyConfigJSON'), 'bucket');
-      const rules = notificationRules(settings[index] ?? { documents: new Map() });
-      if (rules.some(({ target }) => !targets.includes(target))) found.push(name);
-    }
+  const buckets = mapInOrder(await store.listBuckets(), READ_AT_ONCE, async ({ name }) => ({
+    name,
+    settings: await store.bucketSettings(name).catch(() => undefined),
+  }));
+  for await (const { name, settings } of buckets) {
+    onPolicy?.(`the policy of bucket "${name}"`, settings?.documents.get('PolicyConfigJSON'), 'bucket');
+    const rules = notificationRules(settings ?? { documents: new Map() });
+    if (rules.some(({ target }) => !targets.includes(target))) found.push(name);
   }
   return found;
 }

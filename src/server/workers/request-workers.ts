@@ -1,7 +1,7 @@
 /** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
 import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
-import { assert, errorMessage, pause, type Log, type Tracer } from '../../base/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { assert, errorMessage, pause, scheduleByTimers, type Log, type Tracer } from '../../base/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import type { Certificate, Listener } from '../../net/index.js';
 import type { FreezeGate } from '../endpoints/gate.js';
 import { Demand } from './demand.js';

@@ -3,10 +3,18 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-import { pause, silentLog, type Clock, type Log, type Random, type Tracer } from '../../base/index.js';
+import {
+  pause,
+  scheduleByTimers,
+  silentLog,
+  type Clock,
+  type Log,
+  type Random,
+  type Tracer,
+} from '../../base/index.js';
 import { openDeployment, type ClusterLayout, type DriveEndpoint, type OpenedDeployment } from '../../cluster/index.js';
 import { DiskThreads, PeerDrive, RemoteDrive, serveDrives, SharedDrive, type Drive } from '../../drive/index.js';
-import { PeriodicTask, scheduleByTimers } from '../../jobs/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import { connectPeer, PeerServer, type Peer } from '../../net/index.js';
 import { DRIVE_MONITOR } from '../node/deployment.js';
 import { ownFolders } from '../node/layout.js';

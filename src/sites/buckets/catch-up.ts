@@ -2,7 +2,7 @@
  * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
  * bucket, and continues at the first key that was missing.
  */
-import { errorMessage, isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, mapInOrder } from '../../base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../bucket/index.js';
 import type { Marker, VersionEntry } from '../../client/index.js';
 import { isHidden, nsToMs, NULL_VERSION_ID } from '../../format/index.js';
@@ -98,13 +98,13 @@ export class CatchUp {
     for (let pages = 0; pages < PAGES_PER_ROUND || progress.afterKey === startAfter; pages++) {
       const from = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS, ...(startAfter && { startAfter }) } : { marker };
       const { entries, next } = await client.s3.listVersions(bucket, { ...from, signal });
-      for (let at = 0; at < entries.length; at += CONCURRENT_READS) {
-        const some = entries.slice(at, at + CONCURRENT_READS);
-        const arrived = await Promise.all(some.map(async (one) => !isAwaited(one) || this.#has(bucket, one)));
-        for (const [index, { key }] of some.entries()) {
-          if (key !== lastKey) [progress.afterKey, lastKey] = [lastKey, key];
-          if (arrived[index] !== true) return false;
-        }
+      const arrivals = mapInOrder(entries, CONCURRENT_READS, async (one) => ({
+        key: one.key,
+        hasArrived: !isAwaited(one) || (await this.#has(bucket, one)),
+      }));
+      for await (const { key, hasArrived } of arrivals) {
+        if (key !== lastKey) [progress.afterKey, lastKey] = [lastKey, key];
+        if (!hasArrived) return false;
       }
       if (next === undefined) return true;
       marker = next;

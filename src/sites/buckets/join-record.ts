@@ -2,6 +2,7 @@
  * When MinIO adds a site, it resets the default retention and the versioning exceptions of all its buckets. They are
  * read while it waits for the response to its join request, and restored afterwards.
  */
+import { forEachParallel } from '../../base/index.js';
 import { bucketSiteState, NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../bucket/index.js';
 import { isS3Error, readText } from '../../client/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
@@ -49,8 +50,7 @@ export async function recordBeforeJoin(context: SiteContext, sites: readonly Sit
     await clients.using({ ...site, accessKey: SITE_ACCESS_KEY, secretKey }, async (client) => {
       if (!(await isMinio(client))) return;
       const buckets = await client.s3.listBuckets(client.signal);
-      for (let at = 0; at < buckets.length; at += CONCURRENT_READS)
-        await Promise.all(buckets.slice(at, at + CONCURRENT_READS).map(({ name }) => record(context, client, name)));
+      await forEachParallel(buckets, CONCURRENT_READS, ({ name }) => record(context, client, name));
     });
 }
 

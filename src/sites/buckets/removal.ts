@@ -2,7 +2,7 @@
  * Deletes a bucket that a peer has deleted. Versions that the deleting site never had are kept, and the bucket is
  * restored with them on all sites.
  */
-import { errorMessage, isStorageError, StorageError } from '../../base/index.js';
+import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../base/index.js';
 import {
   bucketSiteState,
   hasExcludedPrefix,
@@ -158,17 +158,14 @@ async function deleteReplicated(
     }
   };
   for await (const page of keyPages(store, bucket, { signal }))
-    for (let at = 0; at < page.length; at += CONCURRENT_DELETES)
-      await Promise.all(
-        page.slice(at, at + CONCURRENT_DELETES).map(({ key, versions }) =>
-          deleteKey(
-            key,
-            versions
-              .filter((entry) => !entry.header.isFreeVersion && !isHidden(entry))
-              .map((entry) => decodeVersion(entry)),
-          ),
-        ),
-      );
+    await forEachParallel(page, CONCURRENT_DELETES, ({ key, versions }) =>
+      deleteKey(
+        key,
+        versions
+          .filter((entry) => !entry.header.isFreeVersion && !isHidden(entry))
+          .map((entry) => decodeVersion(entry)),
+      ),
+    );
 }
 
 /** False while one of the two sites has a bucket that the other has deleted and created again. */

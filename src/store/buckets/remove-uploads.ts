@@ -1,4 +1,5 @@
 /** Removes the multipart uploads of a bucket that no longer exists. See earlier-uploads.ts. */
+import { mapInOrder } from '../../base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import {
   SYSTEM_VOLUME,
@@ -9,7 +10,6 @@ import {
   type ObjectVersion,
 } from '../../format/index.js';
 import { withLock, type StoreContext } from '../context.js';
-import { inOrder } from '../in-order.js';
 import { allUploads } from '../multipart/list-uploads.js';
 import { removeUpload, targetOf, uploadLock } from '../multipart/upload.js';
 import { onEachDrive } from '../outcomes.js';
@@ -22,7 +22,7 @@ const UPLOADS_AT_ONCE = 16;
  */
 export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
   let newestMs: number | undefined;
-  const visits = inOrder(allUploads(context), UPLOADS_AT_ONCE, async ({ set, folder, version, isUnreadable }) => {
+  const visits = mapInOrder(allUploads(context), UPLOADS_AT_ONCE, async ({ set, folder, version, isUnreadable }) => {
     const record = isUnreadable ? await recordOnAnyDrive(set, folder) : version;
     const target = targetOf(record);
     if (target?.startsWith(`${bucket}/`) !== true && !folder.startsWith(oldUploadsFolder(bucket, '')))

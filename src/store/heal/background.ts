@@ -1,8 +1,7 @@
 /** Background heals of objects that operations reported as damaged, and the counters of all background heals. */
 import { setMaxListeners } from 'node:events';
-import { StorageError } from '../../base/index.js';
+import { pause, StorageError, type Schedule } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { sleep, type Schedule } from '../../jobs/index.js';
 import { WAITING_MAX, type DamageNotices, type DamagedObject } from './damage-notices.js';
 import type { HealQueue } from './heal-queue.js';
 import type { BackgroundHealStatus, HealFailure, HealItem } from './types.js';
@@ -75,7 +74,10 @@ export class BackgroundHeals {
   async #heal(object: DamagedObject): Promise<void> {
     const { notices, queue, schedule, heal, onFailure } = this.options;
     try {
-      if (object.isUrgent !== true) await sleep(schedule, DELAY_MS, this.#stopped.signal);
+      if (object.isUrgent !== true) {
+        await pause(DELAY_MS, this.#stopped.signal, schedule);
+        if (this.#stopped.signal.aborted) throw new StorageError('aborted', 'The operation was stopped');
+      }
       await queue.run(object.set, object.volume === SYSTEM_VOLUME ? 'system' : 'read', async () => {
         notices.take(object);
         this.count(await heal(object));

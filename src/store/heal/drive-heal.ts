@@ -9,6 +9,7 @@ import {
   type Clock,
   type Log,
   type Random,
+  type Schedule,
   type StorageErrorCode,
 } from '../../base/index.js';
 import { halfOf, type ErasureSet, type Locker } from '../../cluster/index.js';
@@ -20,15 +21,7 @@ import {
   type HealingCounter,
   type HealingTracker,
 } from '../../format/index.js';
-import {
-  TaskRun,
-  newRecord,
-  tryLease,
-  type Schedule,
-  type Task,
-  type TaskRecord,
-  type Throttle,
-} from '../../jobs/index.js';
+import { TaskRun, newRecord, tryLease, type Task, type TaskRecord, type Throttle } from '../../jobs/index.js';
 import { walkRange, type RemainingRange } from '../list/walk-set.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { fullTooSoon, capacityOf, tooSmall } from './drive-capacity.js';

@@ -1,12 +1,12 @@
 /** The store's healing: requested heals and background healing. */
-import { errorStack, StorageError } from '../../base/index.js';
+import { errorStack, StorageError, type Schedule } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import type { StoreContext } from '../context.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
 import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
 import type { SystemObjects } from '../system-objects.js';
-import { PeriodicTask, Throttle, type JobStatus, type Schedule } from '../../jobs/index.js';
+import { PeriodicTask, Throttle, type JobStatus } from '../../jobs/index.js';
 import { BackgroundHeals } from './background.js';
 import type { DamageNotices } from './damage-notices.js';
 import { DriveHeals } from './drive-heals.js';

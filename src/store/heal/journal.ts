@@ -3,12 +3,11 @@
  * that took the change (transaction.ts). When the drive is back, each listed object or bucket is healed, and its entry
  * is removed once the drive is up to date. Each server does this for its own drives.
  */
-import { StorageError, isStorageError, type Log } from '../../base/index.js';
+import { isStorageError, mapInOrder, StorageError, type Log } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { withLock } from '../context.js';
-import { inOrder } from '../in-order.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { setBehind } from '../read/missed-by.js';
 import type { DriveProblems } from './drive-problems.js';
@@ -157,7 +156,7 @@ export class Journal {
     const ordered = [...names]
       .filter(([key]) => retries.isDue(key))
       .sort(([, a], [, b]) => Number(a.name.path === '') - Number(b.name.path === ''));
-    const work = inOrder(streamOf(ordered, signal), AT_ONCE, async ([key, { name, slots: missed }]) => {
+    const work = mapInOrder(untilAborted(ordered, signal), AT_ONCE, async ([key, { name, slots: missed }]) => {
       const count = await this.#bringOne({ set, ...name, slots: missed });
       if (count < missed.size) retries.failed(key);
       else retries.succeeded(key);
@@ -249,8 +248,8 @@ async function bringBucket(
   return done;
 }
 
-// eslint-disable-next-line @typescript-eslint/require-await -- a stream, so that no new work begins after the end
-async function* streamOf<T>(items: readonly T[], signal: AbortSignal): AsyncGenerator<T, void> {
+/** No new work begins after the signal. */
+function* untilAborted<T>(items: readonly T[], signal: AbortSignal): Generator<T, void> {
   for (const item of items) {
     if (signal.aborted) return;
     yield item;

@@ -1,8 +1,7 @@
 /** Requested heals of the deployment, a bucket, a prefix or one object, with an item for each version. */
-import { StorageError } from '../../base/index.js';
+import { mapInOrder, StorageError } from '../../base/index.js';
 import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../format/index.js';
-import { inOrder } from '../in-order.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { Healer } from './healer.js';
 import { SYSTEM_PREFIXES, isListingCache } from './system-prefixes.js';
@@ -61,7 +60,7 @@ export class RequestedHeals {
   ): AsyncGenerator<HealItem, void> {
     for (const set of sets) {
       const keys = keysOfSet(set, volume, { prefix, from: '', signal: options.signal });
-      const heals = inOrder(keys, OBJECTS_AT_ONCE, async ({ key }) =>
+      const heals = mapInOrder(keys, OBJECTS_AT_ONCE, async ({ key }) =>
         isMeant(key) && !isListingCache(volume, key) ? this.healer.onRequest(set, volume, key, options) : [],
       );
       for await (const items of heals) {

@@ -1,10 +1,9 @@
 /** Walks the keys of a job's erasure set, continuing at the task's checkpoint. */
-import { StorageError, compareKeys, isStorageError, keyAfter } from '../../base/index.js';
+import { compareKeys, isStorageError, keyAfter, mapInOrder, StorageError } from '../../base/index.js';
 import { halfOf } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { XlVersionEntry } from '../../format/index.js';
 import type { Task } from '../../jobs/index.js';
-import { inOrder } from '../in-order.js';
 import { agreedVersions } from '../read/merge-versions.js';
 import { keysOfSet, type SetKey } from './set-keys.js';
 
@@ -105,7 +104,7 @@ export async function walkRange<Result>(
   const { set, signal } = task;
   const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: halfOf(set.size), signal });
   const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
-  const results = inOrder(keys, concurrency, visit, weightOf);
+  const results = mapInOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {
     // Work that was cut short by the signal may have returned normally.
     if (signal.aborted) throw new StorageError('aborted', 'The job was stopped');

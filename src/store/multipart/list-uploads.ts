@@ -1,6 +1,6 @@
 /** ListMultipartUploads, and the expiry of abandoned uploads. */
 import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
-import { StorageError, compareKeys } from '../../base/index.js';
+import { compareKeys, mapInOrder, StorageError } from '../../base/index.js';
 import { bucketLifecycle, uploadDueMs, type BucketSettings } from '../../bucket/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -19,7 +19,6 @@ import {
   type ObjectVersion,
 } from '../../format/index.js';
 import { inUse, movingPools, withLock, type StoreContext } from '../context.js';
-import { inOrder } from '../in-order.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
 import { versionsOfError, type Outcome } from '../quorum.js';
 import type { ListOptions, UploadInfo, UploadListing } from '../types.js';
@@ -151,7 +150,7 @@ export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): Asy
   for (const bucket of keyNames.filter((name) => !isUploadsFolderName(name)))
     yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${bucket}/`);
   const folders = uploadFolders(context, set, keyNames.filter(isUploadsFolderName));
-  yield* inOrder(folders, LOOKUPS_MAX, ({ folder, name }) => lookUp(context, set, folder, name));
+  yield* mapInOrder(folders, LOOKUPS_MAX, ({ folder, name }) => lookUp(context, set, folder, name));
 }
 
 async function* uploadFolders(
@@ -163,8 +162,7 @@ async function* uploadFolders(
     const parent = `${MULTIPART_FOLDER}/${keyName}`;
     return (await foldersIn(context, set, parent)).map((name) => ({ folder: `${parent}/${name}`, name }));
   };
-  for (let start = 0; start < keyNames.length; start += KEYS_AT_ONCE)
-    yield* (await Promise.all(keyNames.slice(start, start + KEYS_AT_ONCE).map(list))).flat();
+  for await (const folders of mapInOrder(keyNames, KEYS_AT_ONCE, list)) yield* folders;
 }
 
 /** Uploads that releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */

@@ -2,12 +2,12 @@
  * A drive that missed the replacement of a part still has the shard of the earlier upload, with valid bitrot hashes. It
  * must not become a part of the object.
  */
-import { StorageError, isStorageError } from '../../base/index.js';
+import { forEachParallel, isStorageError, StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { inBatches, partIdentity, readMeta, type AgreedPart } from './part-metas.js';
+import { partIdentity, readMeta, READS_MAX, type AgreedPart } from './part-metas.js';
 import type { Upload } from './upload.js';
 
 /**
@@ -32,7 +32,7 @@ export async function removeOutdatedParts(
   const identify = partIdentity(version);
   let hasParts = doubtful.length < chosen.length;
   const present = doubtful.filter(({ meta }) => names.has(`part.${meta.number}`));
-  await inBatches(present, async ({ meta }) => {
+  await forEachParallel(present, READS_MAX, async ({ meta }) => {
     const path = `${dataFolder}/part.${meta.number}`;
     // The drive may only have been too slow to report the part.
     const own = await readMeta(drive, SYSTEM_VOLUME, `${path}.meta`);
@@ -60,7 +60,7 @@ export async function removeUnlistedFiles(
   const names = new Set(listed.ok ? listed.value.filter((name) => name.startsWith('part.')) : []);
   const identify = partIdentity(version);
   let isReplaced = false;
-  await inBatches(chosen, async ({ meta }) => {
+  await forEachParallel(chosen, READS_MAX, async ({ meta }) => {
     const name = `part.${meta.number}`;
     const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${folder}/${name}.meta`) : undefined;
     if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;

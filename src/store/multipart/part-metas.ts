@@ -1,5 +1,5 @@
 /** The parts of an upload, as the `part.N.meta` files of a quorum of drives have them. */
-import { StorageError, isStorageError } from '../../base/index.js';
+import { forEachParallel, isStorageError, StorageError } from '../../base/index.js';
 import { readQuorum, writeQuorum } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -22,7 +22,7 @@ import type { Upload } from './upload.js';
 const ALL_PARTS: PartRange = { first: 1, last: Infinity };
 
 /** Files read at once on each drive. */
-const READS_MAX = 256;
+export const READS_MAX = 256;
 
 export interface AgreedPart {
   readonly info: PartInfo;
@@ -138,7 +138,7 @@ async function partsOn(drive: Drive, { folder, version }: Upload, range: PartRan
   const recorded = await recordedOn(drive, { folder, version });
   const listed = new Set(names.ok ? names.value : []);
   const held = new Map<number, PartMeta | undefined | 'silent'>();
-  await inBatches(numbers, async (number) => {
+  await forEachParallel(numbers, READS_MAX, async (number) => {
     const name = `part.${number}.meta`;
     const meta = listed.has(name)
       ? await readMeta(drive, SYSTEM_VOLUME, `${dataFolder}/${name}`)
@@ -146,12 +146,6 @@ async function partsOn(drive: Drive, { folder, version }: Upload, range: PartRan
     held.set(number, meta);
   });
   return held;
-}
-
-/** Runs one drive call for each item, a limited number at once. */
-export async function inBatches<T>(items: readonly T[], call: (item: T) => Promise<void>): Promise<void> {
-  for (let start = 0; start < items.length; start += READS_MAX)
-    await Promise.all(items.slice(start, start + READS_MAX).map(call));
 }
 
 function isIn({ first, last }: PartRange, number: number): boolean {

@@ -4,7 +4,7 @@
  * Once every process knows that a pool is closed, a write that still lands there moves itself before it is acknowledged.
  * Uploads are moved before keys, so one that is completed in the pool becomes an object that the walk finds.
  */
-import { StorageError, isStorageError } from '../../base/index.js';
+import { isStorageError, mapInOrder, StorageError } from '../../base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import {
   NO_DECOMMISSION,
@@ -20,7 +20,6 @@ import {
 } from '../../format/index.js';
 import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
 import { inUse } from '../context.js';
-import { inOrder } from '../in-order.js';
 import { remainingRanges, walkRange } from '../list/walk-set.js';
 import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
@@ -176,7 +175,7 @@ function drainUploads(
         return [{ bucket: SYSTEM_VOLUME, key: folder, reason: error.message, error, bytes: 0 }];
       }
     });
-  return inOrder(
+  return mapInOrder(
     uploadsOfSet(context, set),
     UPLOADS_AT_ONCE,
     ({ folder }) => task?.paced(() => move(folder)) ?? move(folder),
@@ -201,7 +200,7 @@ async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionP
     for await (const failures of drainUploads(context, set, ATTEMPTS)) refuse(failures);
     const keys = keysToMove(set, await rangesToMove(context, set, buckets));
     const { concurrency, weightOf } = MOVE_CONCURRENCY;
-    const moves = inOrder(
+    const moves = mapInOrder(
       keys,
       concurrency,
       (key) => drainKey(context, { ...key, set }, { attempts: ATTEMPTS }),

@@ -1,8 +1,8 @@
 /** The work that decommission and rebalance share: moving the keys of one erasure set to other pools. */
-import { StorageError, isStorageError, pause } from '../../base/index.js';
+import { isStorageError, pause, StorageError, type Schedule } from '../../base/index.js';
 import { majorityOf, type ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../format/index.js';
-import { sleep, type FailedItem, type Jobs, type Schedule, type Task } from '../../jobs/index.js';
+import type { FailedItem, Jobs, Task } from '../../jobs/index.js';
 import { setsOf, type StoreContext } from '../context.js';
 import { healBucket } from '../heal/heal-bucket.js';
 import type { SetKey } from '../list/set-keys.js';
@@ -49,7 +49,10 @@ export const MOVE_CONCURRENCY = {
 
 /** Resolves when no process works with an earlier state of the pools. Throws aborted. */
 export async function propagateState(context: MoveContext, signal: AbortSignal): Promise<void> {
-  if (!(await context.announce())) await sleep(context.schedule, STATE_AGE_MAX_MS + EXPIRY_MARGIN_MS, signal);
+  if (!(await context.announce())) {
+    await pause(STATE_AGE_MAX_MS + EXPIRY_MARGIN_MS, signal, context.schedule);
+    if (signal.aborted) throw new StorageError('aborted', 'The operation was stopped');
+  }
 }
 
 /** The names of all buckets. Each then has its directory in every set, which a new pool may still lack. */

@@ -1,7 +1,7 @@
 /** Assesses the keys of a set concurrently and yields them in order. */
+import { mapInOrder } from '../../base/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import type { HealScan } from '../heal/types.js';
-import { inOrder } from '../in-order.js';
 import { judgeVersions } from './judge.js';
 import { queryDirectly, heldKeys, type HeldKey, type HeldKeysOptions } from './keys.js';
 import type { SalvageSet, SalvagedVersion } from './types.js';
@@ -26,7 +26,9 @@ export async function* salvagedKeys(
   options: HeldKeysOptions & { readonly scan: HealScan },
 ): AsyncGenerator<SalvagedKey, void> {
   const drives = set.sources.map(({ drive }) => drive);
-  const keys = inOrder(heldKeys(drives, volume, options), UNDER_WAY, (held) => judged(set, volume, held, options.scan));
+  const keys = mapInOrder(heldKeys(drives, volume, options), UNDER_WAY, (held) =>
+    judged(set, volume, held, options.scan),
+  );
   // Skip objects that have only free versions.
   for await (const key of keys)
     if (key.versions.length > 0 || key.faults.some((fault) => fault !== undefined)) yield key;

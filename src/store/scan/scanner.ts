@@ -2,14 +2,13 @@
  * Scan cycles. One node, the leader, decides when a cycle is due and publishes its result. Each erasure set is a task
  * (set-scan.ts) that any node can run and that continues at its checkpoint after an interruption.
  */
-import { StorageError, isStorageError, type Random } from '../../base/index.js';
+import { isStorageError, pause, StorageError, type Random } from '../../base/index.js';
 import { allSets, type LockHandle } from '../../cluster/index.js';
 import { decodeUsageJson, encodeUsageJson, type BucketUsage } from '../../format/index.js';
 import {
   PeriodicTask,
   TaskGroup,
   jobStatus,
-  sleep,
   tryLease,
   type Amount,
   type JobContext,
@@ -317,7 +316,7 @@ export class Scanner {
         this.#woken = new AbortController();
         const records = await group.round();
         if (records !== undefined) return records;
-        await sleep(this.options.schedule, TASK_POLL_MS, this.#woken.signal).catch(() => undefined);
+        await pause(TASK_POLL_MS, this.#woken.signal, this.options.schedule);
       } while (await isCurrent());
       return undefined;
     } finally {

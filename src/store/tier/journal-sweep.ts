@@ -1,8 +1,7 @@
 /** Resolves the entries of the tier journal, whichever node wrote them. */
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, mapInOrder } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { objectRef, withLock } from '../context.js';
-import { inOrder } from '../in-order.js';
 import { keyVersions } from '../write/key-versions.js';
 import { dueActions, NO_TIER_RULES } from './due.js';
 import type { JournalEntry, RemoteObject } from './journal.js';
@@ -40,7 +39,7 @@ export class JournalSweep {
       }
       remaining.add(path);
     };
-    for await (const _ of inOrder(journal.paths(), KEYS_AT_ONCE, resolve)) signal.throwIfAborted();
+    for await (const _ of mapInOrder(journal.paths(), KEYS_AT_ONCE, resolve)) signal.throwIfAborted();
     this.#deletedMs = new Map([...this.#deletedMs].filter(([path]) => remaining.has(path)));
     return remaining.size;
   }

@@ -1,5 +1,5 @@
 /** The keys that wait for tier work on this node. It is held in memory; the scanner finds what it loses. */
-import type { Schedule } from '../../jobs/index.js';
+import type { Schedule } from '../../base/index.js';
 
 const KEYS_MAX = 100_000;
 /** Keys that are processed concurrently for one tier. Each may hold one part of an upload in memory. */

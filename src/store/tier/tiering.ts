@@ -1,9 +1,9 @@
 /** Schedules tier work: for keys that requests or the scanner name, and for the journal. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, isStorageError } from '../../base/index.js';
+import { errorMessage, isStorageError, type Schedule } from '../../base/index.js';
 import { transitionsAtOnce } from '../../bucket/index.js';
 import { SYSTEM_VOLUME, tierOf } from '../../format/index.js';
-import { PeriodicTask, type Schedule } from '../../jobs/index.js';
+import { PeriodicTask } from '../../jobs/index.js';
 import { objectRef, type ObjectRef, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';
 import type { ScanHook } from '../scan/hooks.js';

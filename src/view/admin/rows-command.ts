@@ -1,8 +1,7 @@
 /** The base of commands that print a table, or one JSON object per row. */
 import type { Command } from '@oclif/core';
-import { sanitize, UsageError } from '../../base/index.js';
+import { parseDurationMs, sanitize, UsageError } from '../../base/index.js';
 import { loadAdmin, type Diagnostics } from '../../client/index.js';
-import { parseDurationMs } from '../../operations/index.js';
 import { renderTable } from '../output/table.js';
 import { AdminCommand } from './admin-command.js';
 

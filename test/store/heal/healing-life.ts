@@ -3,7 +3,7 @@ import { StorageError } from '../../../src/base/index.js';
 import { Activity } from '../../../src/store/activity.js';
 import { DamageNotices } from '../../../src/store/heal/damage-notices.js';
 import { StoreHealing } from '../../../src/store/heal/healing.js';
-import type { Schedule } from '../../../src/jobs/index.js';
+import type { Schedule } from '../../../src/base/index.js';
 import { isBucketName } from '../../../src/store/buckets/bucket-name.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
 import type { Life } from '../life.js';

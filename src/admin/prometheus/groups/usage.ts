@@ -1,4 +1,5 @@
 /** What the buckets hold, as of the last scan cycle, and their quotas. */
+import { mapParallel } from '../../../base/index.js';
 import { quotaBytes } from '../../../bucket/index.js';
 import type { BucketUsage } from '../../../store/index.js';
 import { CLUSTER_LABEL, gauge, metricGroup, sum, type Labels, type MetricGroup, type Scrape } from '../group.js';
@@ -128,10 +129,7 @@ async function quotasOf(scrape: Scrape): Promise<{ readonly bucket: string; read
     const settings = await scrape.context.store.bucketSettings(bucket).catch(() => undefined);
     return { bucket, bytes: quotaBytes(settings?.documents.get('QuotaConfigJSON')) };
   };
-  const quotas = [];
-  for (let start = 0; start < buckets.length; start += READS_AT_ONCE)
-    quotas.push(...(await Promise.all(buckets.slice(start, start + READS_AT_ONCE).map(quotaOf))));
-  return quotas.filter(({ bytes }) => bytes > 0);
+  return (await mapParallel(buckets, READS_AT_ONCE, quotaOf)).filter(({ bytes }) => bytes > 0);
 }
 
 const quotas = metricGroup(quotasOf)({

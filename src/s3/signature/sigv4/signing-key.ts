@@ -1,6 +1,7 @@
 /** Signing keys, derived once per access key, day and region; and the comparison of signatures. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
+import { deriveSigningKey } from '../../../base/index.js';
 import type { CredentialScope } from './scope.js';
 
 /** About 2,000 ordinary entries; a miss costs 8 microseconds. The client chooses the region, which is part of the name. */
@@ -23,20 +24,11 @@ export class SigningKeys {
     const name = `${credential.accessKey}/${credential.scope}`;
     const cached = this.#cache.get(name);
     if (cached !== undefined && cached.secretKey === secretKey) return cached.key;
-    const key = deriveSigningKey(secretKey, credential);
+    const key = deriveSigningKey(secretKey, credential.date, credential.region, credential.service);
     // A copy: a string that was cut out of a header keeps the whole header in memory.
     this.#cache.set(Buffer.from(name, 'utf16le').toString('utf16le'), { secretKey, key });
     return key;
   }
-}
-
-function deriveSigningKey(secretKey: string, { date, region, service }: CredentialScope): Buffer {
-  const dateKey = hmac(`AWS4${secretKey}`, date);
-  return hmac(hmac(hmac(dateKey, region), service), 'aws4_request');
-}
-
-function hmac(key: string | Buffer, text: string): Buffer {
-  return createHmac('sha256', key).update(text, 'utf8').digest();
 }
 
 /** The hex signature of a string to sign (ASCII). */
