@@ -53,25 +53,14 @@ export function openEventDispatcher({
   });
 }
 
-/** Publishes what lifecycle rules do, once `later` has its dispatcher. */
-export function lifecycleListeners(
-  later: { readonly events?: EventDispatcher },
-  kms: Kms | undefined,
-): {
-  readonly onExpired: (expired: Expired) => Promise<void>;
-  readonly onTierEvent: (event: TierEvent) => Promise<void>;
-} {
-  return {
-    onExpired: async (expired) => later.events && publishExpiration(later.events, expired),
-    onTierEvent: async (event) => later.events && publishTierEvent(later.events, event, kms),
-  };
-}
-
 /** Publishes a lifecycle expiration, which has no requester. */
-const publishExpiration = (dispatcher: EventDispatcher, { bucket, key, asked, result }: Expired): Promise<void> =>
+export const publishExpiration = (
+  dispatcher: EventDispatcher,
+  { bucket, key, asked, result }: Expired,
+): Promise<void> =>
   dispatcher.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
 
-function publishTierEvent(
+export function publishTierEvent(
   dispatcher: EventDispatcher,
   { name, bucket, info }: TierEvent,
   kms: Kms | undefined,

@@ -3,7 +3,7 @@ import type { Clock, Log, Random, Tracer } from '../../base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../content/index.js';
 import { useDirectIo } from '../../drive/index.js';
 import type { EventDispatcher } from '../../events/index.js';
-import { policyWarnings, type Authority } from '../../iam/index.js';
+import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
 import type { RequestHandler } from '../../net/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
 import { createS3Handler, type Traffic } from '../../s3/index.js';
@@ -31,6 +31,8 @@ interface Tools {
   readonly store: Store;
   readonly kms: Kms | undefined;
   readonly authority: Authority;
+  /** The node's own listener, so that each policy is reported once. Default: a new one. */
+  readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
   readonly replication?: Replication;
   readonly sites?: Sites;

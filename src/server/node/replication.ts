@@ -1,4 +1,5 @@
 /** Bucket replication of a node. */
+import type { Log } from '../../base/index.js';
 import { clientSize } from '../../content/index.js';
 import type { EventDispatcher, EventSource } from '../../events/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
@@ -7,11 +8,8 @@ import type { Closing } from '../closing.js';
 import type { Peers } from './peers.js';
 import { SystemDocuments } from './system-documents.js';
 
-interface Options extends Omit<ReplicationOptions, 'cluster' | 'documents' | 'onOutcome' | 'deploymentId'> {
-  readonly deployment: { readonly id: string };
+interface Options extends Omit<ReplicationOptions, 'cluster' | 'documents'> {
   readonly peers: Peers | undefined;
-  /** Holds the dispatcher by the time anything is sent. */
-  readonly later: { readonly events?: EventDispatcher };
 }
 
 const SOURCE: EventSource = {
@@ -22,30 +20,12 @@ const SOURCE: EventSource = {
   hostId: '',
 };
 
-export function openReplication({ peers, later, deployment, ...options }: Options): Replication {
+export function openReplication({ peers, ...options }: Options): Replication {
   const documents = new SystemDocuments(options.store, {});
   return new Replication({
     ...options,
-    deploymentId: deployment.id,
     cluster: peers && { peers: peers.all, service: peers.server },
     documents: { read: (path) => documents.readStored(path), write: (path, bytes) => documents.write(path, bytes) },
-    async onOutcome({ bucket, key, version, etag = '', isFailed }) {
-      const { events } = later;
-      if (events === undefined || events.isIdle) return;
-      const name = `s3:Replication:Operation${isFailed ? 'Failed' : 'Completed'}Replication` as const;
-      const versionId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
-      const content =
-        version.kind === 'object'
-          ? () => {
-              const metadata = new Map([...version.metaUser].filter(([one]) => !/^(etag|x-amz-tagging)$/i.test(one)));
-              metadata.set('X-Amz-Replication-Status', isFailed ? 'FAILED' : 'COMPLETED');
-              return Promise.resolve({ size: clientSize(version), etag, metadata });
-            }
-          : undefined;
-      await events
-        .tell({ name, bucket, key, versionId }, SOURCE, content)
-        .catch((cause: unknown) => options.log.error('a replication event could not be queued', { cause }));
-    },
   });
 }
 
@@ -53,4 +33,27 @@ export function openReplication({ peers, later, deployment, ...options }: Option
 export function startReplication(replication: Replication, services: Closing): void {
   replication.start();
   services.defer(() => replication.close());
+}
+
+export type ReplicationOutcome = Parameters<ReplicationOptions['onOutcome']>[0];
+
+export async function publishReplicationOutcome(
+  events: EventDispatcher,
+  { bucket, key, version, etag = '', isFailed }: ReplicationOutcome,
+  log: Log,
+): Promise<void> {
+  if (events.isIdle) return;
+  const name = `s3:Replication:Operation${isFailed ? 'Failed' : 'Completed'}Replication` as const;
+  const versionId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
+  const content =
+    version.kind === 'object'
+      ? () => {
+          const metadata = new Map([...version.metaUser].filter(([one]) => !/^(etag|x-amz-tagging)$/i.test(one)));
+          metadata.set('X-Amz-Replication-Status', isFailed ? 'FAILED' : 'COMPLETED');
+          return Promise.resolve({ size: clientSize(version), etag, metadata });
+        }
+      : undefined;
+  await events
+    .tell({ name, bucket, key, versionId }, SOURCE, content)
+    .catch((cause: unknown) => log.error('a replication event could not be queued', { cause }));
 }

@@ -1,0 +1,61 @@
+/** The store of a node's main process, kept in step with the other processes that serve the same drives. */
+import type { ClusterLayout, OpenedDeployment } from '../../cluster/index.js';
+import type { Kms } from '../../content/index.js';
+import type { Store } from '../../store/index.js';
+import type { RemoteTiers } from '../../tiers/index.js';
+import type { Closing } from '../closing.js';
+import type { RequestWorkers } from '../workers/request-workers.js';
+import type { Peers } from './peers.js';
+import { NodePools } from './pools.js';
+import { openStore, type StoreOptions } from './store.js';
+import { openTiers } from './tiers.js';
+
+interface SharedStoreOptions extends Omit<
+  StoreOptions,
+  'deployment' | 'announceBucket' | 'announceDrives' | 'announcePools' | 'cluster' | 'tiers'
+> {
+  readonly layout: ClusterLayout;
+  readonly kms: Kms | undefined;
+  readonly authorities: readonly string[];
+  readonly opened: OpenedDeployment;
+  readonly peers: Peers | undefined;
+  readonly workers: RequestWorkers | undefined;
+  readonly services: Closing;
+}
+
+export async function openSharedStore({ opened, peers, workers, services, ...options }: SharedStoreOptions): Promise<{
+  readonly store: Store;
+  readonly tiers: RemoteTiers;
+  readonly pools: NodePools;
+  /** Resolves when all other reachable processes know that a bucket changed. */
+  readonly announceBucket: (bucket: string) => Promise<void>;
+}> {
+  const announceBucket = async (bucket: string): Promise<void> => {
+    await Promise.all([peers?.tell('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
+  };
+  const { layout, kms, authorities, isReadOnly, clock, log } = options;
+  const tiers = openTiers(() => store, { kms, authorities, clock, services });
+  const pools = new NodePools({ layout, peers, workers, isReadOnly, log });
+  const store: Store = openStore({
+    ...options,
+    tiers,
+    deployment: opened.deployment,
+    announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
+    announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
+    announcePools: pools.announce,
+    cluster: peers && { node: peers.self, announce: (what) => peers.tell(`${what}.changed`, undefined) },
+  });
+  pools.follow(store.pools);
+  peers?.server.handle('jobs.changed', () => store.jobs.wake());
+  peers?.server.handle('scanner.changed', () => store.healing.wakeScanner());
+  services.defer(async () => {
+    await store.healing.close();
+    // Cleanup after acknowledged changes may still be running on the drives.
+    await store.idle();
+  });
+  await peers?.join(opened, async (bucket) => {
+    store.forgetBucket(bucket);
+    await workers?.forgetBucket(bucket);
+  });
+  return { store, tiers, pools, announceBucket };
+}
