@@ -9,6 +9,8 @@ export const WORKER_SCRIPT = new URL('./worker-process.js', import.meta.url);
 
 /** Relative to the script, which is in `dist/src/server/workers/`. */
 const FILES = [
+  './worker-process.js',
+  '../../../../bin/bundles.js',
   '../../../../package.json',
   ...['worker-process', 'drive-thread', 'digest-thread', 'cipher-thread'].map((name) => `../../../bundles/${name}.js`),
 ].map((path) => new URL(path, WORKER_SCRIPT));
